@@ -31,7 +31,7 @@ pub struct Problem {
     pub command: Option<String>,
 }
 
-/// What a job has told its webhook so far.
+/// The alerts that a job has posted to its webhook so far.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq, Serialize)]
 #[serde(default)]
 pub struct Posted {
@@ -39,6 +39,36 @@ pub struct Posted {
     pub problems: BTreeMap<String, (String, i64)>,
     /// The webhook asked us to wait until then, in seconds since 1970.
     pub not_before: Option<i64>,
+}
+
+impl Posted {
+    /// The state and count that were last recorded for a problem.
+    fn baseline(&self, problem: &Problem) -> Option<(State, i64)> {
+        let (state, count) = self.problems.get(problem.key.as_ref()?)?;
+        Some((State::from_word(state)?, *count))
+    }
+
+    /// Whether a problem is new, has a higher state, or has at least doubled its count.
+    fn is_worse(&self, problem: &Problem) -> bool {
+        self.baseline(problem).is_none_or(|(state, count)| {
+            problem.state > state || problem.count >= count.max(1).saturating_mul(2)
+        })
+    }
+
+    /// The baseline to record for a problem after a run that posts `event`.
+    fn next_baseline(&self, problem: &Problem, event: Option<Event>) -> (State, i64) {
+        match self.baseline(problem) {
+            // An unknown result is no improvement.
+            Some((state, count)) if problem.state == State::Unknown => {
+                (state.max(problem.state), count)
+            }
+            // Small changes don't move the baseline, so that slow growth is noticed eventually.
+            Some((_, count)) if event.is_none() && problem.count > count / 2 => {
+                (problem.state, count)
+            }
+            _ => (problem.state, problem.count),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -69,63 +99,51 @@ impl Alert {
 
     /// Decides whether to post, and returns what to remember afterwards.
     ///
-    /// It is worse if there is a new problem, a higher state, or twice the count. Otherwise a
-    /// backlog that keeps growing would post on every run.
+    /// An open alert is only posted again if there is a new problem, a higher state, or twice the
+    /// count. Otherwise a backlog that keeps growing would post on every run.
     pub fn news(&self, before: &Posted) -> (Option<Event>, Posted) {
-        let posted = |problem: &Problem| {
-            let (state, count) = before.problems.get(problem.key.as_ref()?)?;
-            Some((State::from_word(state)?, *count))
-        };
-        let is_worse = |problem: &Problem| {
-            posted(problem).is_none_or(|(state, count)| {
-                problem.state > state || problem.count >= count.max(1).saturating_mul(2)
-            })
-        };
-        let event = match (before.problems.is_empty(), self.problems.is_empty()) {
-            (true, true) => None,
-            (true, false) => Some(Event::Problem),
-            (false, true) => Some(Event::Resolved),
-            (false, false) => self.problems.iter().any(is_worse).then_some(Event::Worse),
-        };
+        let event = self.event_since(before);
 
-        let remembered = |problem: &Problem| {
-            let (state, count) = match posted(problem) {
-                // An unknown result is no improvement.
-                Some((state, count)) if problem.state == State::Unknown => {
-                    (state.max(problem.state), count)
-                }
-                // Small changes don't move the baseline, so that slow growth is noticed eventually.
-                Some((_, count)) if event.is_none() && problem.count > count / 2 => {
-                    (problem.state, count)
-                }
-                _ => (problem.state, problem.count),
-            };
+        let mut posted = Posted::default();
+        for problem in &self.problems {
+            if let Some(key) = &problem.key {
+                let (state, count) = before.next_baseline(problem, event);
+                posted
+                    .problems
+                    .insert(key.clone(), (state.word().to_owned(), count));
+            }
+        }
 
-            Some((problem.key.clone()?, (state.word().to_owned(), count)))
-        };
+        (event, posted)
+    }
 
-        (
-            event,
-            Posted {
-                problems: self.problems.iter().filter_map(remembered).collect(),
-                not_before: None,
-            },
-        )
+    fn event_since(&self, before: &Posted) -> Option<Event> {
+        let had_problems = !before.problems.is_empty();
+        if self.problems.is_empty() {
+            had_problems.then_some(Event::Resolved)
+        } else if !had_problems {
+            Some(Event::Problem)
+        } else if self.problems.iter().any(|problem| before.is_worse(problem)) {
+            Some(Event::Worse)
+        } else {
+            None
+        }
     }
 
     pub fn redact(&mut self, redactor: &Redactor) {
-        let problems = self
-            .problems
-            .iter_mut()
-            .flat_map(|problem| [&mut problem.text].into_iter().chain(&mut problem.command));
-        let tenants = self.tenants.iter_mut().map(|(name, _)| name);
-        for text in problems
-            .chain(tenants)
-            .chain(&mut self.notes)
-            .chain([&mut self.subject])
-        {
-            *text = redactor.redact_text(text);
+        for problem in &mut self.problems {
+            problem.text = redactor.redact_text(&problem.text);
+            if let Some(command) = &mut problem.command {
+                *command = redactor.redact_text(command);
+            }
         }
+        for (tenant, _) in &mut self.tenants {
+            *tenant = redactor.redact_text(tenant);
+        }
+        for note in &mut self.notes {
+            *note = redactor.redact_text(note);
+        }
+        self.subject = redactor.redact_text(&self.subject);
     }
 }
 
@@ -134,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_trouble_posts_once_again_if_worse_and_once_when_it_clears() {
+    fn a_problem_is_posted_when_it_appears_gets_worse_and_clears() {
         use State::{Critical, Unknown, Warning};
         type Problems = &'static [(&'static str, State, i64)];
 
@@ -169,11 +187,11 @@ mod tests {
                 command: None,
             };
 
-            let (event, next) = Alert {
+            let alert = Alert {
                 problems: found.iter().map(problem).collect(),
                 ..Alert::default()
-            }
-            .news(&posted);
+            };
+            let (event, next) = alert.news(&posted);
             assert_eq!(event, expected, "run {number}");
             posted = next;
         }

@@ -15,11 +15,14 @@ pub enum Approval {
 ///
 /// Having nobody to ask never counts as approval.
 pub fn needed(yes: bool, interactive: bool, ready: u64) -> Approval {
-    match (yes, interactive) {
-        (true, _) => Approval::Given,
-        (false, false) => Approval::Missing,
-        (false, true) if ready == 0 => Approval::Given,
-        (false, true) => Approval::Ask,
+    if yes {
+        Approval::Given
+    } else if !interactive {
+        Approval::Missing
+    } else if ready == 0 {
+        Approval::Given
+    } else {
+        Approval::Ask
     }
 }
 
@@ -28,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_to_ask_is_not_approval() {
+    fn an_unattended_change_needs_the_yes_flag() {
         assert_eq!(needed(false, false, 1), Approval::Missing);
         assert_eq!(needed(false, false, 0), Approval::Missing);
     }

@@ -1,5 +1,5 @@
 //! The audit chain: each record holds the hash of the record before it, so that a changed or
-//! missing record shows.
+//! missing record can be detected.
 //!
 //! hash = sha256(previous hash, sequence in decimal, newline, body).
 
@@ -91,7 +91,6 @@ impl Chain {
         hasher.update(link.sequence.to_string());
         hasher.update(b"\n");
         hasher.update(link.body);
-
         if hasher.finalize()[..] != *link.hash {
             return Err((link.sequence, Break::Hash));
         }
@@ -121,37 +120,51 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn chain(bodies: &[String]) -> Vec<(i64, String, Vec<u8>, Vec<u8>)> {
-        let mut previous = Sha256::digest(GENESIS).to_vec();
+    #[derive(Clone)]
+    struct ChainedRecord {
+        sequence: i64,
+        body: String,
+        previous_hash: Vec<u8>,
+        hash: Vec<u8>,
+    }
+
+    fn chain(bodies: &[String]) -> Vec<ChainedRecord> {
+        let mut previous_hash = Sha256::digest(GENESIS).to_vec();
         let mut records = Vec::new();
         for (sequence, body) in (1..).zip(bodies) {
             let text = [
-                previous.as_slice(),
+                previous_hash.as_slice(),
                 format!("{sequence}\n{body}").as_bytes(),
             ]
             .concat();
             let hash = Sha256::digest(text).to_vec();
-            records.push((sequence, body.clone(), previous, hash.clone()));
-            previous = hash;
+            records.push(ChainedRecord {
+                sequence,
+                body: body.clone(),
+                previous_hash,
+                hash: hash.clone(),
+            });
+            previous_hash = hash;
         }
         records
     }
 
-    fn follow(
-        records: &[(i64, String, Vec<u8>, Vec<u8>)],
-        end: (i64, &[u8]),
+    fn verify(
+        records: &[ChainedRecord],
+        head_sequence: i64,
+        head_hash: &[u8],
     ) -> Result<(), (i64, Break)> {
         let mut chain = Chain::default();
-        for (sequence, body, previous_hash, hash) in records {
+        for record in records {
             chain.follow(&Link {
-                sequence: *sequence,
-                body,
-                previous_hash,
-                hash,
+                sequence: record.sequence,
+                body: &record.body,
+                previous_hash: &record.previous_hash,
+                hash: &record.hash,
             })?;
         }
 
-        chain.finish(end.0, end.1)
+        chain.finish(head_sequence, head_hash)
     }
 
     fn bodies() -> impl Strategy<Value = Vec<String>> {
@@ -165,45 +178,60 @@ mod tests {
 
     #[test]
     fn an_empty_chain_is_valid() {
-        assert_eq!(follow(&[], (0, &Sha256::digest(GENESIS))), Ok(()));
-        assert_eq!(follow(&[], (3, &[0])), Err((1, Break::Missing)));
+        assert_eq!(verify(&[], 0, &Sha256::digest(GENESIS)), Ok(()));
+        assert_eq!(verify(&[], 3, &[0]), Err((1, Break::Missing)));
     }
 
     proptest! {
         #[test]
         fn an_untouched_chain_is_valid(bodies in bodies()) {
             let records = chain(&bodies);
-            let end = records.last().unwrap();
-            prop_assert_eq!(follow(&records, (end.0, &end.3)), Ok(()));
+            let head = records.last().unwrap();
+            prop_assert_eq!(verify(&records, head.sequence, &head.hash), Ok(()));
         }
 
         #[test]
-        fn a_changed_body_is_found_where_it_is(bodies in bodies(), at: prop::sample::Index) {
+        fn a_changed_body_is_reported_at_its_record(bodies in bodies(), at: prop::sample::Index) {
             let mut records = chain(&bodies);
-            let end = records.last().unwrap().clone();
+            let head = records.last().unwrap().clone();
             let at = at.index(records.len());
-            records[at].1.push(' ');
-            prop_assert_eq!(follow(&records, (end.0, &end.3)), Err((records[at].0, Break::Hash)));
+            records[at].body.push(' ');
+
+            prop_assert_eq!(
+                verify(&records, head.sequence, &head.hash),
+                Err((records[at].sequence, Break::Hash))
+            );
         }
 
         #[test]
         fn a_missing_record_is_named(bodies in bodies(), at: prop::sample::Index) {
             let mut records = chain(&bodies);
-            let end = records.last().unwrap().clone();
+            let head = records.last().unwrap().clone();
             let removed = records.remove(at.index(records.len()));
-            prop_assert_eq!(follow(&records, (end.0, &end.3)), Err((removed.0, Break::Missing)));
+
+            prop_assert_eq!(
+                verify(&records, head.sequence, &head.hash),
+                Err((removed.sequence, Break::Missing))
+            );
         }
 
         #[test]
-        fn a_rehashed_record_breaks_the_next_or_the_head(bodies in bodies(), at: prop::sample::Index) {
+        fn a_rehashed_record_breaks_the_next_or_the_head(
+            bodies in bodies(),
+            at: prop::sample::Index,
+        ) {
             let mut records = chain(&bodies);
-            let end = records.last().unwrap().clone();
+            let head = records.last().unwrap().clone();
             let at = at.index(records.len());
             let mut forged = bodies.clone();
             forged[at] = "{}  ".to_owned();
             records[at] = chain(&forged)[at].clone();
-            let expected = if at + 1 == records.len() { (end.0, Break::Head) } else { (records[at + 1].0, Break::PreviousHash) };
-            prop_assert_eq!(follow(&records, (end.0, &end.3)), Err(expected));
+
+            let expected = match records.get(at + 1) {
+                Some(next) => (next.sequence, Break::PreviousHash),
+                None => (head.sequence, Break::Head),
+            };
+            prop_assert_eq!(verify(&records, head.sequence, &head.hash), Err(expected));
         }
     }
 }

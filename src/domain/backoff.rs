@@ -18,8 +18,8 @@ pub const SETTLED_AT: i64 = 4;
 /// The service's default for the number of attempts, in all three tables.
 pub const DEFAULT_MAX_ATTEMPTS: i32 = 10;
 
-/// The delay after the failure that brought the counter to `attempts`: 30 s × min(2^min(attempts,
-/// 10), 10).
+/// The delay after the failure that brought the counter to `attempts`:
+/// 30 s × min(2^min(attempts, 10), 10).
 pub fn delay(attempts: i32) -> Duration {
     let exponent = u32::try_from(attempts.clamp(0, 10)).unwrap_or_default();
     Duration::from_secs(BASE_SECONDS * MAX_FACTOR.min(1 << exponent))
@@ -82,7 +82,7 @@ impl Wait {
 /// Which column decides whether a worker gives a row up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Counter {
-    /// `attempts`: each claim adds one before the worker looks.
+    /// `attempts`: each claim adds one before the worker compares it with the cap.
     Attempts,
     /// `failures` of a projection item: each reported failure adds one, a claim none.
     Failures,
@@ -114,17 +114,17 @@ pub fn dies_in(
         Some(time) => time.since(now).unwrap_or_default(),
         None => Duration::ZERO,
     };
+
     let next = i64::from(count.max(0)) + 1;
     let last = last_try(table, counter, cap);
     let growing: u64 = (next..=last.min(SETTLED_AT - 1))
         .filter_map(|count| i32::try_from(count).ok())
         .map(|count| delay(count).as_secs())
         .sum();
-    let settled = u64::try_from(last - next.max(SETTLED_AT) + 1).unwrap_or_default();
+    let settled_tries = u64::try_from(last - next.max(SETTLED_AT) + 1).unwrap_or_default();
+    let delays = Duration::from_secs(growing + settled_tries * BASE_SECONDS * MAX_FACTOR);
 
-    Some(wait.saturating_add(Duration::from_secs(
-        growing + settled * BASE_SECONDS * MAX_FACTOR,
-    )))
+    Some(wait.saturating_add(delays))
 }
 
 /// The counter after the last try that still runs and fails.
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn an_outbox_row_dies_with_its_tenth_claim_others_with_the_eleventh() {
+    fn the_tenth_claim_dead_letters_an_outbox_row_and_the_eleventh_any_other() {
         let left = |table, count| tries_left(table, Counter::Attempts, count, 10);
         assert_eq!(left(WorkTable::Outbox, 8), 1);
         assert_eq!(left(WorkTable::Outbox, 9), 0);
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn death_comes_after_the_remaining_delays() {
+    fn a_row_is_dead_lettered_after_the_remaining_delays() {
         let dies =
             |table, count, scheduled| dies_in(table, Counter::Attempts, count, 10, scheduled, NOW);
 
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_is_explained_by_the_rule_only_where_the_rule_can_be_its_cause() {
+    fn a_wait_is_called_a_backoff_only_if_the_backoff_could_have_set_it() {
         let at = |seconds| Some(NOW.saturating_add(secs(seconds)));
         assert_eq!(explain(2, true, None, NOW), Wait::Due);
         assert_eq!(explain(2, true, Some(NOW), NOW), Wait::Due);
@@ -225,25 +225,26 @@ mod tests {
     proptest! {
         #[test]
         fn no_numbers_make_it_panic(count: i32, cap: i32, at: i64, now: i64) {
-            let (at, now) = (Some(Instant::from_pg_micros(at)), Instant::from_pg_micros(now));
+            let at = Some(Instant::from_pg_micros(at));
+            let now = Instant::from_pg_micros(now);
             for table in WorkTable::ALL {
                 for counter in [Counter::Attempts, Counter::Failures] {
-                    let _ = (tries_left(table, counter, count, cap), dies_in(table, counter, count, cap, at, now));
+                    let _ = tries_left(table, counter, count, cap);
+                    let _ = dies_in(table, counter, count, cap, at, now);
                 }
             }
             let _ = explain(count, true, at, now).sentence(count, now);
         }
 
         #[test]
-        fn death_equals_the_sum_step_by_step(count in 0_i32..15, cap in 1_i32..15) {
+        fn the_time_left_is_the_sum_of_the_delays(count in 0_i32..15, cap in 1_i32..15) {
             for table in WorkTable::ALL {
-                let mut claimed = count + 1;
-                let mut total = Duration::ZERO;
-                while if table == WorkTable::Outbox { claimed < cap } else { claimed <= cap } {
-                    total += delay(claimed);
-                    claimed += 1;
-                }
-                prop_assert_eq!(dies_in(table, Counter::Attempts, count, cap, None, NOW), Some(total));
+                let last_attempt = if table == WorkTable::Outbox { cap - 1 } else { cap };
+                let total: Duration = (count + 1..=last_attempt).map(delay).sum();
+                prop_assert_eq!(
+                    dies_in(table, Counter::Attempts, count, cap, None, NOW),
+                    Some(total)
+                );
             }
         }
     }

@@ -71,7 +71,7 @@ pub struct Cohort {
 }
 
 impl Cohort {
-    /// Whether the service puts its dead letters back by itself now or soon.
+    /// Whether the service is requeuing these dead letters, or is about to.
     pub fn is_running(&self) -> bool {
         match self.campaign.as_ref().map(|campaign| campaign.verdict) {
             Some(CampaignVerdict::Pending) => true,
@@ -81,20 +81,20 @@ impl Cohort {
     }
 
     /// Warns against a manual replay while the campaign may replay the same dead letter.
-    pub fn warning(&self, probe: bool) -> Option<String> {
-        let running = self.campaign.as_ref().filter(|_| self.is_running())?;
-        let what = match (probe, running.verdict) {
-            (true, CampaignVerdict::Pending) => {
-                "it is a probe in the service's canary campaign for this error, and replaying it \
-                 may skew the campaign's verdict"
-            }
-            _ => {
-                "the service is running a canary campaign for this error and may requeue the same \
-                 messages itself"
-            }
-        };
+    pub fn warning(&self, is_probe: bool) -> Option<String> {
+        let campaign = self.campaign.as_ref()?;
+        if !self.is_running() {
+            return None;
+        }
 
-        Some(format!("{what}; see {}", command!("dlq campaigns")))
+        let risk = if is_probe && campaign.verdict == CampaignVerdict::Pending {
+            "it is a probe in the service's canary campaign for this error, and replaying it may \
+             skew the campaign's verdict"
+        } else {
+            "the service is running a canary campaign for this error and may requeue the same \
+             messages itself"
+        };
+        Some(format!("{risk}; see {}", command!("dlq campaigns")))
     }
 
     /// Describes the campaign's state and its next step.
@@ -111,23 +111,23 @@ impl Cohort {
             wave,
             ..
         } = campaign;
-        let counted = format!("{succeeded} of {probes} probes succeeded, {failed} failed");
+        let progress = format!("{succeeded} of {probes} probes succeeded, {failed} failed");
 
         match campaign.verdict {
-            CampaignVerdict::Pending => format!("retrying a sample: {counted} so far"),
+            CampaignVerdict::Pending => format!("retrying a sample: {progress} so far"),
             CampaignVerdict::Pass if *held > 0 => {
                 format!(
-                    "{counted}; the service is releasing the rest in waves (now on wave {wave})"
+                    "{progress}; the service is releasing the rest in waves (now on wave {wave})"
                 )
             }
-            CampaignVerdict::Pass => format!("{counted}; none are still held"),
+            CampaignVerdict::Pass => format!("{progress}; none are still held"),
             CampaignVerdict::Fail | CampaignVerdict::Mixed if *held > 0 => {
-                format!("{counted}; the rest stay held until an operator acts")
+                format!("{progress}; the rest stay held until an operator acts")
             }
             CampaignVerdict::Fail | CampaignVerdict::Mixed => {
-                format!("{counted}; none are still held")
+                format!("{progress}; none are still held")
             }
-            CampaignVerdict::Unknown(number) => format!("{counted}; unknown verdict {number}"),
+            CampaignVerdict::Unknown(number) => format!("{progress}; unknown verdict {number}"),
         }
     }
 }

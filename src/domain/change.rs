@@ -65,7 +65,7 @@ pub enum Action {
     Look,
     /// Removes the row images of old operations from the audit log.
     Prune,
-    /// Creates or upgrades our own schema.
+    /// Creates or upgrades the `whizbang_operator` schema.
     Migrate,
 }
 
@@ -75,7 +75,7 @@ impl Action {
         matches!(self, Self::Compensate | Self::Complete)
     }
 
-    /// Whether `undo` takes it back. Deleted rows have a `restore` of their own, and an undo is
+    /// Whether `undo` can reverse it. Deleted rows have a `restore` of their own, and an undo is
     /// reversed by making the change again.
     pub const fn can_be_undone(self) -> bool {
         !matches!(
@@ -198,20 +198,25 @@ impl Objection {
         }
     }
 
-    /// Whether none of the given flags overrides it.
-    pub fn stands(&self, overrides: &[&'static str]) -> bool {
-        self.flag.is_none_or(|flag| !overrides.contains(&flag))
-    }
-
     /// An objection that `flag` overrides, or a yes at the prompt.
-    pub fn ask(flag: &'static str, code: &'static str, message: impl Into<String>) -> Self {
+    pub fn unless_confirmed(
+        flag: &'static str,
+        code: &'static str,
+        message: impl Into<String>,
+    ) -> Self {
         Self {
             ask: true,
             ..Self::unless(flag, code, message)
         }
     }
+
+    /// Whether none of `overrides` overrides it.
+    pub fn stands(&self, overrides: &[&'static str]) -> bool {
+        self.flag.is_none_or(|flag| !overrides.contains(&flag))
+    }
 }
 
+/// The row that an item of a change refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
     /// `outbox`, `inbox`, `perspective`, `broker`, or the stored text if it is none of these.
@@ -238,28 +243,19 @@ pub struct Planned<F> {
     pub warnings: Vec<String>,
     /// What the change does, as a short phrase ("scheduled_for: infinity").
     pub effect: String,
-    /// What the verb knows of the row.
+    /// What the verb knows about the row.
     pub facts: Option<F>,
 }
 
 impl<F> Planned<F> {
-    pub fn map_facts<G>(self, change: impl FnOnce(F) -> G) -> Planned<G> {
-        let Self {
-            named,
-            target,
-            objections,
-            warnings,
-            effect,
-            facts,
-        } = self;
-
+    pub fn map_facts<G>(self, convert: impl FnOnce(F) -> G) -> Planned<G> {
         Planned {
-            named,
-            target,
-            objections,
-            warnings,
-            effect,
-            facts: facts.map(change),
+            named: self.named,
+            target: self.target,
+            objections: self.objections,
+            warnings: self.warnings,
+            effect: self.effect,
+            facts: self.facts.map(convert),
         }
     }
 
@@ -298,7 +294,7 @@ impl<F> Planned<F> {
         }
     }
 
-    /// The objections that none of the given flags overrides.
+    /// The objections that none of `overrides` overrides.
     pub fn standing<'a>(
         &'a self,
         overrides: &'a [&'static str],
@@ -308,7 +304,7 @@ impl<F> Planned<F> {
             .filter(|objection| objection.stands(overrides))
     }
 
-    /// The objections that a given flag overrides.
+    /// The objections that one of `overrides` overrides.
     pub fn overridden<'a>(
         &'a self,
         overrides: &'a [&'static str],
@@ -326,7 +322,7 @@ impl<F> Planned<F> {
             .objections
             .iter()
             .filter(|objection| objection.stands(overrides))
-            .partition(|one| one.flag.is_none());
+            .partition(|objection| objection.flag.is_none());
         if fixed.is_empty() { overridable } else { fixed }
     }
 
@@ -375,14 +371,12 @@ pub struct Outcome {
 impl Outcome {
     /// The outcome of an item that is not a row.
     pub fn new(named: impl Into<String>, result: ItemResult, message: impl Into<String>) -> Self {
-        let named = named.into();
-        let message = message.into();
         Self {
-            named,
+            named: named.into(),
             target: None,
             result,
             code: None,
-            message,
+            message: message.into(),
             warnings: Vec::new(),
             after: Value::Null,
         }

@@ -67,12 +67,12 @@ pub struct Previewed {
 }
 
 impl Previewed {
-    /// The service does not have what the command is about.
+    /// The command's subject doesn't exist in this service.
     pub const NOT_HERE: Self = Self {
         unknown: 1,
         ..Self::ready(0)
     };
-    /// The service has it, but would leave it alone.
+    /// The command's subject exists, but would be skipped.
     pub const SKIPPED: Self = Self {
         skipped: 1,
         ..Self::ready(0)

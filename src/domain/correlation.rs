@@ -17,23 +17,17 @@ impl Correlation {
     pub const PLACEHOLDERS: [&str; 2] = ["{trace_id}", "{correlation_id}"];
 
     /// Fills in a template. Returns `None` if it needs an id that the message doesn't have.
-    pub fn link(template: &str, found: &[Self]) -> Option<String> {
-        let encoded = |byte: u8| {
-            if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-                char::from(byte).to_string()
-            } else {
-                format!("%{byte:02X}")
-            }
-        };
+    pub fn link(template: &str, correlations: &[Self]) -> Option<String> {
+        let [trace_placeholder, correlation_placeholder] = Self::PLACEHOLDERS;
 
         let mut url = template.to_owned();
-        for (placeholder, is_trace) in Self::PLACEHOLDERS.into_iter().zip([true, false]) {
+        for (placeholder, is_trace) in [(trace_placeholder, true), (correlation_placeholder, false)]
+        {
             if url.contains(placeholder) {
-                let id = &found
+                let correlation = correlations
                     .iter()
-                    .find(|correlation| correlation.is_trace == is_trace)?
-                    .id;
-                url = url.replace(placeholder, &id.bytes().map(encoded).collect::<String>());
+                    .find(|correlation| correlation.is_trace == is_trace)?;
+                url = url.replace(placeholder, &percent_encode(&correlation.id));
             }
         }
 
@@ -47,7 +41,7 @@ impl Correlation {
             Value::Object(fields) => {
                 let own = fields
                     .iter()
-                    .filter_map(|(key, value)| Self::of_field(key, value));
+                    .filter_map(|(key, value)| Self::from_field(key, value));
                 own.chain(fields.values().flat_map(Self::all_in)).collect()
             }
             _ => Vec::new(),
@@ -55,8 +49,8 @@ impl Correlation {
     }
 
     /// The first correlation id, else the first trace id.
-    pub fn best(found: impl IntoIterator<Item = Self>) -> Option<Self> {
-        found
+    pub fn best(correlations: impl IntoIterator<Item = Self>) -> Option<Self> {
+        correlations
             .into_iter()
             .min_by_key(|correlation| correlation.is_trace)
     }
@@ -69,7 +63,7 @@ impl Correlation {
         }
     }
 
-    fn of_field(key: &str, value: &Value) -> Option<Self> {
+    fn from_field(key: &str, value: &Value) -> Option<Self> {
         let text = match value {
             Value::String(text) => text.trim().to_owned(),
             Value::Number(number) => number.to_string(),
@@ -92,13 +86,23 @@ impl Correlation {
         }
 
         let is_hex = id.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
-        Some(Self {
-            id: if is_hex {
-                id.to_lowercase()
-            } else {
-                id.to_owned()
-            },
-            is_trace,
-        })
+        let id = if is_hex {
+            id.to_lowercase()
+        } else {
+            id.to_owned()
+        };
+        Some(Self { id, is_trace })
     }
+}
+
+fn percent_encode(text: &str) -> String {
+    let mut encoded = String::new();
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+            encoded.push(char::from(byte));
+        } else {
+            encoded.push_str(&format!("%{byte:02X}"));
+        }
+    }
+    encoded
 }

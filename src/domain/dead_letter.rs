@@ -1,4 +1,4 @@
-//! A dead letter as lists and verbs see it (facts §1.9), without its body.
+//! A dead letter without its body (facts §1.9), and what the service does with it next.
 
 use uuid::Uuid;
 
@@ -70,7 +70,7 @@ pub enum Next {
     HeldUntilDeploy,
     /// Held across deploys, until an operator or a canary campaign acts.
     HeldUntilCampaign,
-    /// Its recovery began and did not end; the service recovers only what is pending.
+    /// Its recovery started but never finished, and the service only recovers pending dead letters.
     Interrupted,
     /// Its message was requeued and waits in its queue, or is being handled.
     InQueue,
@@ -176,7 +176,7 @@ impl Next {
             Self::HeldUntilCampaign => "held until campaign",
             Self::GivenUp => "given up",
             Self::InQueue => "in its queue",
-            word => word.name(),
+            other => other.name(),
         }
     }
 }

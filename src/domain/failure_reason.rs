@@ -70,7 +70,7 @@ impl FailureReason {
     pub const SERIALIZATION_ERROR: Self = Self(3);
     pub const VALIDATION_ERROR: Self = Self(4);
     pub const MAX_ATTEMPTS_EXCEEDED: Self = Self(5);
-    /// 6: a lease ran out without a reported outcome.
+    /// 6: a lease expired without a reported outcome.
     pub const LEASE_EXPIRED: Self = Self(6);
     /// 7: the event store refused the event.
     pub const EVENT_STORAGE_FAILURE: Self = Self(7);
@@ -84,7 +84,7 @@ impl FailureReason {
     pub const BODY_CLAIM_INTEGRITY_FAILURE: Self = Self(14);
     /// 15: a composite holds more events than are allowed.
     pub const COMPOSITE_INNER_EVENT_LIMIT_EXCEEDED: Self = Self(15);
-    /// 16: a composite could not be taken apart.
+    /// 16: a composite could not be expanded into its events.
     pub const COMPOSITE_EXPANSION_FAILURE: Self = Self(16);
     /// 17: imported from the broker's dead-letter queue.
     pub const BROKER_DEAD_LETTER: Self = Self(17);

@@ -55,11 +55,12 @@ impl MessageFilter {
     /// Whether a message with this error and verdict passes the conditions that the database cannot
     /// judge.
     pub fn admits(&self, error: Option<&str>, judgement: Option<&Judgement>) -> bool {
-        self.admits_error(error) && self.admits_verdict(judgement.map(|found| found.verdict))
+        self.admits_error(error)
+            && self.admits_verdict(judgement.map(|judgement| judgement.verdict))
     }
 
-    pub fn admits_signature(&self, found: Option<ErrorSignature>) -> bool {
-        self.signatures.is_empty() || self.signatures.contains(&ErrorGroupKey(found))
+    pub fn admits_signature(&self, signature: Option<ErrorSignature>) -> bool {
+        self.signatures.is_empty() || self.signatures.contains(&ErrorGroupKey(signature))
     }
 
     pub fn admits_verdict(&self, verdict: Option<Verdict>) -> bool {
@@ -73,18 +74,21 @@ impl MessageFilter {
 
     /// A hint for an empty result that may be due to a mistake in the filter.
     pub fn note_when_nothing_found(&self) -> Option<&'static str> {
-        WhereClause::note_when_nothing_found(&self.conditions).or_else(|| {
-            (!self.stream_ids.is_empty())
-                .then_some("no such stream was found; --stream takes a stream id, not a message id")
-        })
+        if let Some(note) = WhereClause::note_when_nothing_found(&self.conditions) {
+            Some(note)
+        } else if self.stream_ids.is_empty() {
+            None
+        } else {
+            Some("no such stream was found; --stream takes a stream id, not a message id")
+        }
     }
 
     /// Whether a condition looks into error texts or bodies, which takes far longer than comparing
     /// a column.
     pub fn searches(&self) -> bool {
-        !(self.error_contains.is_empty()
-            && self.error_matches.is_empty()
-            && self.conditions.is_empty())
+        !self.error_contains.is_empty()
+            || !self.error_matches.is_empty()
+            || !self.conditions.is_empty()
     }
 
     pub fn without_searches(&self) -> Self {
@@ -108,20 +112,11 @@ impl MessageFilter {
     /// Whether there is a condition that the database can check. It cannot check signatures and
     /// verdicts.
     pub fn narrows(&self) -> bool {
-        let Self {
-            failure_reasons,
-            message_types,
-            destinations,
-            perspectives,
-            stream_ids,
-            ..
-        } = self;
-
-        !(failure_reasons.is_empty()
-            && message_types.is_empty()
-            && destinations.is_empty()
-            && perspectives.is_empty()
-            && stream_ids.is_empty())
+        !self.failure_reasons.is_empty()
+            || !self.message_types.is_empty()
+            || !self.destinations.is_empty()
+            || !self.perspectives.is_empty()
+            || !self.stream_ids.is_empty()
             || self.searches()
             || self.counts_attempts()
             || self.older_than.is_some()
@@ -145,8 +140,10 @@ pub struct DeadLetterFilter {
 impl DeadLetterFilter {
     /// As [`MessageFilter::narrows`].
     pub fn narrows(&self) -> bool {
-        let own = self.tables.is_empty() && self.statuses.is_empty() && self.generations.is_empty();
-        !own || self.messages.narrows()
+        !self.tables.is_empty()
+            || !self.statuses.is_empty()
+            || !self.generations.is_empty()
+            || self.messages.narrows()
     }
 }
 
@@ -174,21 +171,23 @@ impl FromStr for Attempts {
     /// `10`, `=10`, `>=10`, `>10`, `<=10` or `<10`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let digits = text.trim_start_matches(['<', '>', '=']);
-        let wrong = || {
+
+        let invalid = || {
             "expected a number, optionally preceded by >=, >, <= or <, such as `>=10`".to_owned()
         };
-        let number: i32 = digits.trim().parse().map_err(|_| wrong())?;
+        let number: i32 = digits.trim().parse().map_err(|_| invalid())?;
         if number < 0 {
-            return Err(wrong());
+            return Err(invalid());
         }
 
-        let (least, most) = match &text[..text.len() - digits.len()] {
+        let operator = &text[..text.len() - digits.len()];
+        let (least, most) = match operator {
             "" | "=" => (Some(number), Some(number)),
             ">=" => (Some(number), None),
             ">" => (Some(number.saturating_add(1)), None),
             "<=" => (None, Some(number)),
             "<" => (None, Some(number - 1)),
-            _ => return Err(wrong()),
+            _ => return Err(invalid()),
         };
 
         Ok(Self { least, most })
@@ -201,19 +200,19 @@ mod tests {
 
     #[test]
     fn attempts_are_compared_as_they_are_written() {
-        let read = |text: &str| {
+        let parse = |text: &str| {
             text.parse::<Attempts>()
                 .map(|attempts| (attempts.least, attempts.most))
         };
-        assert_eq!(read("10"), Ok((Some(10), Some(10))));
-        assert_eq!(read("=0"), Ok((Some(0), Some(0))));
-        assert_eq!(read(">=10"), Ok((Some(10), None)));
-        assert_eq!(read("> 10"), Ok((Some(11), None)));
-        assert_eq!(read("<=3"), Ok((None, Some(3))));
-        assert_eq!(read("<3"), Ok((None, Some(2))));
-        assert_eq!(read(">2147483647"), Ok((Some(i32::MAX), None)));
+        assert_eq!(parse("10"), Ok((Some(10), Some(10))));
+        assert_eq!(parse("=0"), Ok((Some(0), Some(0))));
+        assert_eq!(parse(">=10"), Ok((Some(10), None)));
+        assert_eq!(parse("> 10"), Ok((Some(11), None)));
+        assert_eq!(parse("<=3"), Ok((None, Some(3))));
+        assert_eq!(parse("<3"), Ok((None, Some(2))));
+        assert_eq!(parse(">2147483647"), Ok((Some(i32::MAX), None)));
 
-        for wrong in [
+        for invalid in [
             "",
             ">",
             "=>3",
@@ -224,7 +223,7 @@ mod tests {
             "ten",
             "99999999999",
         ] {
-            assert!(read(wrong).is_err(), "{wrong}");
+            assert!(parse(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -43,8 +43,8 @@ pub struct Finding {
     pub evidence: Option<String>,
     /// The operation that resolved it.
     pub operation_id: Option<Uuid>,
-    /// Whether resolving it needs approval because money is at risk. Our schema decides and
-    /// enforces this.
+    /// Whether resolving it needs approval because money is at risk. The `whizbang_operator` schema
+    /// decides and enforces this.
     pub needs_approval: bool,
 }
 

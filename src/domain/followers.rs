@@ -15,7 +15,7 @@ pub struct QueuedRow {
     pub stream_id: Uuid,
     /// Rows of different perspectives do not wait for each other.
     pub perspective_name: Option<String>,
-    /// Its place in the line; rows that share one do not wait for each other.
+    /// Its position in the queue. Rows that share one do not wait for each other.
     pub place: i64,
     /// The row is not finished.
     pub waiting: bool,
@@ -28,7 +28,7 @@ pub struct QueuedRow {
 }
 
 impl QueuedRow {
-    fn shares_line(&self, other: &Self) -> bool {
+    fn shares_queue_with(&self, other: &Self) -> bool {
         self.stream_id == other.stream_id && self.perspective_name == other.perspective_name
     }
 }
@@ -43,7 +43,7 @@ pub struct RowsBehind {
     pub blocks: bool,
     /// Earlier rows that block this one.
     pub blockers: u64,
-    /// What keeps the other rows waiting; `None` where there are none.
+    /// What keeps the other rows waiting, if anything does.
     pub rest: Option<RemainingRows>,
 }
 
@@ -57,19 +57,18 @@ pub struct RemainingRows {
     pub until: Option<Instant>,
 }
 
-/// The waiting rows behind row `id`, nearest first, without those in `away`.
-pub fn next_waiting(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
-    let Some(own) = line.iter().find(|row| row.message_id == id) else {
+/// The waiting rows behind row `id`, nearest first, without those in `removed`.
+pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
+    let Some(own) = queue.iter().find(|row| row.message_id == id) else {
         return Vec::new();
     };
 
-    // Rows that share a place are claimed in the order of their ids.
+    // Rows that share a position are claimed in the order of their ids.
     let order = |row: &QueuedRow| (row.place, row.message_id);
-    let follows = |row: &&QueuedRow| row.shares_line(own) && row.waiting && order(row) > order(own);
-    let mut rows: Vec<_> = line
+    let mut rows: Vec<_> = queue
         .iter()
-        .filter(follows)
-        .filter(|row| !away.contains(&row.message_id))
+        .filter(|row| row.shares_queue_with(own) && row.waiting && order(row) > order(own))
+        .filter(|row| !removed.contains(&row.message_id))
         .map(order)
         .collect();
     rows.sort_unstable();
@@ -79,36 +78,54 @@ pub fn next_waiting(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Vec<
 
 /// Counts the followers of row `id`, or returns `None` if it is missing.
 ///
-/// `line` holds every row of the stream. `away` holds the rows that the same change removes.
-pub fn behind(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Option<RowsBehind> {
-    let own = line.iter().find(|row| row.message_id == id)?;
-    let stays = |row: &&QueuedRow| row.message_id != id && !away.contains(&row.message_id);
-    let others = || line.iter().filter(stays).filter(|row| row.shares_line(own));
-    let followers = || others().filter(|row| row.waiting && row.place > own.place);
-    let last = followers().map(|row| row.place).max();
-    let keeps_any = |row: &&QueuedRow| {
-        row.blocks && last.is_some_and(|last| row.place < last || row.waiting && row.place == last)
-    };
-    let rest = || others().filter(keeps_any);
+/// `queue` holds every row of the stream. `removed` holds the rows that the same change removes.
+pub fn behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
+    let own = queue.iter().find(|row| row.message_id == id)?;
+    let others: Vec<&QueuedRow> = queue
+        .iter()
+        .filter(|row| row.message_id != id && !removed.contains(&row.message_id))
+        .filter(|row| row.shares_queue_with(own))
+        .collect();
+    let followers: Vec<&QueuedRow> = others
+        .iter()
+        .copied()
+        .filter(|row| row.waiting && row.place > own.place)
+        .collect();
+    let earlier_blockers = others
+        .iter()
+        .filter(|row| row.blocks && row.place < own.place)
+        .count();
+
+    // Another blocker only matters if it delays a follower, which may be the blocker itself.
+    let last_follower = followers.iter().map(|row| row.place).max();
+    let other_blockers: Vec<&QueuedRow> = others
+        .iter()
+        .copied()
+        .filter(|row| row.blocks)
+        .filter(|row| {
+            last_follower.is_some_and(|last| row.place < last || (row.waiting && row.place == last))
+        })
+        .collect();
 
     // Whatever is behind the first other blocker keeps waiting for that one.
-    let first = rest().min_by_key(|row| (row.place, row.message_id));
-    let next_blocker = first.map(|row| row.place);
-    let freed = followers()
-        .filter(|row| row.due && !row.blocks && next_blocker.is_none_or(|place| row.place <= place))
+    let next_blocker = other_blockers
+        .iter()
+        .min_by_key(|row| (row.place, row.message_id));
+    let freed = followers
+        .iter()
+        .filter(|row| row.due && !row.blocks)
+        .filter(|row| next_blocker.is_none_or(|blocker| row.place <= blocker.place))
         .count();
 
     Some(RowsBehind {
-        rows: followers().count() as u64,
+        rows: followers.len() as u64,
         freed: if own.blocks { freed as u64 } else { 0 },
         blocks: own.blocks,
-        blockers: others()
-            .filter(|row| row.blocks && row.place < own.place)
-            .count() as u64,
-        rest: first.map(|row| RemainingRows {
-            rows: rest().count() as u64,
-            first: row.message_id,
-            until: row.until,
+        blockers: earlier_blockers as u64,
+        rest: next_blocker.map(|blocker| RemainingRows {
+            rows: other_blockers.len() as u64,
+            first: blocker.message_id,
+            until: blocker.until,
         }),
     })
 }
@@ -138,15 +155,15 @@ mod tests {
         })
     }
 
-    fn of(line: &[QueuedRow], number: u128) -> RowsBehind {
-        behind(line, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
+    fn rows_behind(queue: &[QueuedRow], number: u128) -> RowsBehind {
+        behind(queue, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
     }
 
     #[test]
     fn the_only_blocker_frees_all_that_wait() {
-        let line = [row(1, true), row(2, false), row(3, false)];
+        let queue = [row(1, true), row(2, false), row(3, false)];
         assert_eq!(
-            of(&line, 1),
+            rows_behind(&queue, 1),
             RowsBehind {
                 rows: 2,
                 freed: 2,
@@ -155,7 +172,7 @@ mod tests {
             }
         );
         assert_eq!(
-            of(&line, 3),
+            rows_behind(&queue, 3),
             RowsBehind {
                 blockers: 1,
                 ..RowsBehind::default()
@@ -165,7 +182,7 @@ mod tests {
 
     #[test]
     fn rows_behind_another_blocker_stay_blocked() {
-        let line = [row(1, true), row(2, false), row(3, true), row(4, false)];
+        let queue = [row(1, true), row(2, false), row(3, true), row(4, false)];
         let first = RowsBehind {
             rows: 3,
             freed: 1,
@@ -173,9 +190,9 @@ mod tests {
             blockers: 0,
             rest: rest(1, 3),
         };
-        assert_eq!(of(&line, 1), first);
+        assert_eq!(rows_behind(&queue, 1), first);
         assert_eq!(
-            of(&line, 3),
+            rows_behind(&queue, 3),
             RowsBehind {
                 rows: 1,
                 freed: 0,
@@ -185,9 +202,9 @@ mod tests {
             }
         );
 
-        let line = [row(1, true), row(2, true), row(3, true)];
+        let queue = [row(1, true), row(2, true), row(3, true)];
         assert_eq!(
-            of(&line, 1).rest,
+            rows_behind(&queue, 1).rest,
             rest(2, 2),
             "the last one waits for its own time"
         );
@@ -195,8 +212,8 @@ mod tests {
 
     #[test]
     fn rows_removed_by_the_same_change_do_not_block() {
-        let line = [row(1, true), row(2, true), row(3, false)];
-        let away = [1, 2].map(Uuid::from_u128).into();
+        let queue = [row(1, true), row(2, true), row(3, false)];
+        let removed = [1, 2].map(Uuid::from_u128).into();
         let free = RowsBehind {
             rows: 1,
             freed: 1,
@@ -204,7 +221,7 @@ mod tests {
             ..RowsBehind::default()
         };
         assert_eq!(
-            [1, 2].map(|id| behind(&line, Uuid::from_u128(id), &away)),
+            [1, 2].map(|id| behind(&queue, Uuid::from_u128(id), &removed)),
             [Some(free); 2]
         );
     }
@@ -212,7 +229,7 @@ mod tests {
     #[test]
     fn a_row_that_blocks_nothing_frees_nothing() {
         assert_eq!(
-            of(&[row(1, false), row(2, false)], 1),
+            rows_behind(&[row(1, false), row(2, false)], 1),
             RowsBehind {
                 rows: 1,
                 ..RowsBehind::default()
@@ -221,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_places_and_other_lines_do_not_wait() {
+    fn rows_at_the_same_position_or_in_other_queues_do_not_wait() {
         let twin = QueuedRow {
             place: 1,
             ..row(2, false)
@@ -234,7 +251,10 @@ mod tests {
             waiting: false,
             ..row(4, false)
         };
-        assert_eq!(of(&[row(1, true), twin, elsewhere, finished], 1).rows, 0);
+        assert_eq!(
+            rows_behind(&[row(1, true), twin, elsewhere, finished], 1).rows,
+            0
+        );
         assert_eq!(behind(&[], Uuid::nil(), &BTreeSet::new()), None);
     }
 }

@@ -50,20 +50,19 @@ pub struct Tally {
 impl Tally {
     /// Adds a group to the one with the same key.
     pub fn add(&mut self, group: Group) {
-        let Some(known) = self.groups.get_mut(&group.key) else {
+        let Some(existing) = self.groups.get_mut(&group.key) else {
             self.groups.insert(group.key.clone(), group);
             return;
         };
 
-        known.count += group.count;
-        known.needs_decision = known
-            .needs_decision
-            .zip(group.needs_decision)
-            .map(|(known, more)| known + more);
-        known.oldest = [known.oldest, group.oldest].into_iter().flatten().min();
-        known.newest = known.newest.max(group.newest);
-
-        known.example = known.example.take().or(group.example);
+        existing.count += group.count;
+        existing.needs_decision = match (existing.needs_decision, group.needs_decision) {
+            (Some(so_far), Some(more)) => Some(so_far + more),
+            _ => None,
+        };
+        existing.oldest = [existing.oldest, group.oldest].into_iter().flatten().min();
+        existing.newest = existing.newest.max(group.newest);
+        existing.example = existing.example.take().or(group.example);
     }
 
     /// Sorts the groups and keeps the first `limit`.
@@ -79,6 +78,7 @@ impl Tally {
         let total = groups.iter().map(|group| group.count).sum();
         let group_count = i64::try_from(groups.len()).unwrap_or(i64::MAX);
         groups.truncate(limit);
+
         Histogram {
             groups,
             group_count,
@@ -89,12 +89,14 @@ impl Tally {
 
 impl Extend<Group> for Tally {
     fn extend<T: IntoIterator<Item = Group>>(&mut self, groups: T) {
-        groups.into_iter().for_each(|group| self.add(group));
+        for group in groups {
+            self.add(group);
+        }
     }
 }
 
 /// The bounds of the age buckets in seconds, youngest first.
-const AGES: [(u64, &str); 7] = [
+const AGE_BUCKETS: [(u64, &str); 7] = [
     (60, "under 1m"),
     (300, "1m to 5m"),
     (900, "5m to 15m"),
@@ -103,11 +105,12 @@ const AGES: [(u64, &str); 7] = [
     (86_400, "6h to 1d"),
     (604_800, "1d to 7d"),
 ];
-const OLDEST: &str = "7d and more";
+const LAST_BUCKET: &str = "7d and more";
 
 /// The bounds of the age buckets, ascending as `width_bucket` requires.
 pub fn age_bounds(now: Instant) -> Vec<Instant> {
-    AGES.iter()
+    AGE_BUCKETS
+        .iter()
         .rev()
         .map(|(seconds, _)| now.saturating_sub(Duration::from_secs(*seconds)))
         .collect()
@@ -118,22 +121,26 @@ pub fn age_bounds(now: Instant) -> Vec<Instant> {
 ///
 /// [`Order::Descending`] puts the youngest first.
 pub fn age_name(bucket: usize) -> &'static str {
-    AGES.len()
+    AGE_BUCKETS
+        .len()
         .checked_sub(bucket)
-        .and_then(|index| AGES.get(index))
-        .map_or(OLDEST, |(_, name)| name)
+        .and_then(|index| AGE_BUCKETS.get(index))
+        .map_or(LAST_BUCKET, |(_, name)| name)
 }
 
 /// Like [`age_bounds`], for future times.
 pub fn ahead_bounds(now: Instant) -> Vec<Instant> {
-    AGES.iter()
+    AGE_BUCKETS
+        .iter()
         .map(|(seconds, _)| now.saturating_add(Duration::from_secs(*seconds)))
         .collect()
 }
 
 /// Names a bucket of [`ahead_bounds`]. Bucket 0 is the soonest.
 pub fn ahead_name(bucket: usize) -> &'static str {
-    AGES.get(bucket).map_or(OLDEST, |(_, name)| name)
+    AGE_BUCKETS
+        .get(bucket)
+        .map_or(LAST_BUCKET, |(_, name)| name)
 }
 
 #[cfg(test)]
@@ -153,22 +160,22 @@ mod tests {
         }
     }
 
+    /// What PostgreSQL's function of this name computes.
+    fn width_bucket(time: Instant, bounds: &[Instant]) -> usize {
+        bounds.iter().filter(|bound| **bound <= time).count()
+    }
+
     #[test]
-    fn groups_of_one_key_are_one_group() {
+    fn groups_with_the_same_key_are_merged() {
         let mut tally = Tally::default();
         tally.add(group("a", 2, 10));
         tally.add(group("b", 4, 5));
         tally.add(group("a", 1, 99));
 
         let histogram = tally.histogram(Order::MostFirst, 1);
-        assert_eq!(
-            (
-                histogram.total,
-                histogram.group_count,
-                histogram.groups.len()
-            ),
-            (7, 2, 1)
-        );
+        assert_eq!(histogram.total, 7);
+        assert_eq!(histogram.group_count, 2);
+        assert_eq!(histogram.groups.len(), 1);
         assert_eq!(histogram.groups[0].key.as_deref(), Some("b"));
     }
 
@@ -207,33 +214,27 @@ mod tests {
     fn every_age_has_the_name_of_its_bucket() {
         let name = |seconds| {
             let time = NOW.saturating_sub(Duration::from_secs(seconds));
-            age_name(
-                age_bounds(NOW)
-                    .iter()
-                    .filter(|bound| **bound <= time)
-                    .count(),
-            )
+            age_name(width_bucket(time, &age_bounds(NOW)))
         };
         let names = [0, 61, 400, 1_000, 7_000, 80_000, 200_000, 900_000].map(name);
-        let all: Vec<_> = AGES.iter().map(|(_, name)| *name).chain([OLDEST]).collect();
+        let all: Vec<_> = AGE_BUCKETS
+            .iter()
+            .map(|(_, name)| *name)
+            .chain([LAST_BUCKET])
+            .collect();
         assert_eq!(names.to_vec(), all);
-        assert_eq!(age_name(99), OLDEST);
+        assert_eq!(age_name(99), LAST_BUCKET);
     }
 
     #[test]
     fn future_buckets_are_named_by_distance() {
         let name = |seconds| {
             let time = NOW.saturating_add(Duration::from_secs(seconds));
-            ahead_name(
-                ahead_bounds(NOW)
-                    .iter()
-                    .filter(|bound| **bound <= time)
-                    .count(),
-            )
+            ahead_name(width_bucket(time, &ahead_bounds(NOW)))
         };
         assert_eq!(
             [5, 120, 9_000_000].map(name),
-            ["under 1m", "1m to 5m", OLDEST]
+            ["under 1m", "1m to 5m", LAST_BUCKET]
         );
     }
 }

@@ -6,6 +6,7 @@ use uuid::Uuid;
 use super::dead_letter::{DeadLetter, Next, RecoveryRules};
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
 use super::tables::SourceTable;
+use crate::base::duration::exact;
 use crate::base::instant::Instant;
 use crate::invocation::suggest::command;
 
@@ -40,9 +41,11 @@ impl Incarnation {
     /// Whether maintenance marked it as recovered without running it. Only the note shows that
     /// (facts §1.17).
     pub fn never_ran(&self) -> bool {
-        let mut notes = self.operator_notes.iter().flat_map(|notes| notes.lines());
+        let notes = self.operator_notes.as_deref().unwrap_or_default();
         self.letter.recovered_at.is_some()
-            && notes.any(|note| note.starts_with("auto-settled by maintenance"))
+            && notes
+                .lines()
+                .any(|note| note.starts_with("auto-settled by maintenance"))
     }
 }
 
@@ -69,9 +72,11 @@ impl DeadLetter {
                  letters (run {} to make it pending again)",
                 command!("dlq retry-by-service {}", self.dead_letter_id).of(service)
             ),
-            Next::InQueue => "nothing; the message was requeued, and this dead letter will be \
-                              settled once the service has handled it"
-                .to_owned(),
+            Next::InQueue => {
+                "nothing; the message was requeued, and this dead letter will be settled once the \
+                 service has handled it"
+                    .to_owned()
+            }
             Next::Service(_) => self.policy_sentence(),
             Next::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => format!(
                 "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't \
@@ -91,14 +96,14 @@ impl DeadLetter {
 
 /// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
 pub fn scan_note(rules: RecoveryRules) -> String {
-    let every = crate::base::duration::exact(SCAN_INTERVAL);
+    let every = exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
-    let most = if rules.sweep_keeps_held {
+    let batch_size = if rules.sweep_keeps_held {
         "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"
     } else {
         "up to 200"
     };
-    let rests = if rules.sweep_keeps_held {
+    let pause = if rules.sweep_keeps_held {
         ". It pauses for 1h if most messages fail in three consecutive batches"
     } else {
         ""
@@ -110,7 +115,7 @@ pub fn scan_note(rules: RecoveryRules) -> String {
     };
 
     format!(
-        "the service requeues due dead letters every {every} ({most}){rests}. A message requeued \
-         this way loses {loses}, which `replay` preserves{except}"
+        "the service requeues due dead letters every {every} ({batch_size}){pause}. A message \
+         requeued this way loses {loses}, which `replay` preserves{except}"
     )
 }

@@ -10,6 +10,16 @@ pub struct Index {
     pub predicate: Option<String>,
 }
 
+impl Index {
+    fn starts_with(&self, columns: &[&str]) -> bool {
+        !columns.is_empty()
+            && self
+                .columns
+                .get(..columns.len())
+                .is_some_and(|leading| leading == columns)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecommendedIndex {
     /// Its table, without the schema.
@@ -80,27 +90,15 @@ pub const WANTED: [RecommendedIndex; 7] = [
 
 impl RecommendedIndex {
     pub fn served_by(&self, index: &Index) -> bool {
-        let leads = |wanted: &[&str]| {
-            !wanted.is_empty()
-                && index.columns.len() >= wanted.len()
-                && index
-                    .columns
-                    .iter()
-                    .zip(wanted)
-                    .all(|(column, wanted)| column == wanted)
-        };
+        let has_columns = index.starts_with(self.columns) || index.starts_with(self.instead);
+        // An index on scheduled rows alone leaves out most of a stream.
+        let has_rows = index.predicate.as_ref().is_none_or(|predicate| {
+            self.waiting
+                && predicate.contains("processed_at IS NULL")
+                && !predicate.contains("scheduled_for IS NOT NULL")
+        });
 
-        index.table == self.table
-            && (leads(self.columns) || leads(self.instead))
-            && match &index.predicate {
-                None => true,
-                // An index on scheduled rows alone leaves out most of a stream.
-                Some(predicate) => {
-                    self.waiting
-                        && predicate.contains("processed_at IS NULL")
-                        && !predicate.contains("scheduled_for IS NOT NULL")
-                }
-            }
+        index.table == self.table && has_columns && has_rows
     }
 
     /// The statement that creates the index without stopping the service. `relation` is the quoted,

@@ -1,6 +1,5 @@
 //! Invariants: rules that must always hold, and the violations that their queries find.
 
-use crate::invocation::suggest::command;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
@@ -9,13 +8,15 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use crate::invocation::suggest::command;
+
 /// The maximum length of a violation's key in bytes, so that it fits in an index.
-const LONGEST_KEY: usize = 1_000;
+const MAX_KEY_BYTES: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Severity {
-    /// Needs a look.
+    /// Needs attention.
     Warning,
     /// Needs action now.
     Critical,
@@ -49,7 +50,7 @@ impl RepairPolicy {
     }
 }
 
-macro_rules! words {
+macro_rules! impl_display_and_from_str {
     ($($type:ty),+) => {$(
         impl fmt::Display for $type {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -61,15 +62,14 @@ macro_rules! words {
             type Err = String;
 
             fn from_str(word: &str) -> Result<Self, String> {
-                let found = Self::ALL.into_iter().find(|one| one.name() == word);
-                found.ok_or_else(|| {
+                Self::ALL.into_iter().find(|value| value.name() == word).ok_or_else(|| {
                     format!("expected one of {}", Self::ALL.map(Self::name).join(", "))
                 })
             }
         }
     )+};
 }
-words!(Severity, RepairPolicy);
+impl_display_and_from_str!(Severity, RepairPolicy);
 
 /// A rule that holds when its query returns no rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -127,7 +127,7 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
 
     BuiltIn::ALL
         .iter()
-        .any(|known| known.name() == name)
+        .any(|built_in| built_in.name() == name)
         .then_some("this name is reserved for a built-in invariant")
 }
 
@@ -302,8 +302,7 @@ pub fn violations(
     for mut row in rows {
         let saga_id = row.remove("saga_id").flatten();
         let key = row.remove("key").flatten().or_else(|| saga_id.clone());
-        let key = key.filter(|key| !key.is_empty());
-        let Some(key) = key else {
+        let Some(key) = key.filter(|key| !key.is_empty()) else {
             return Err("its query returned a row with no saga_id or key".to_owned());
         };
 
@@ -317,43 +316,43 @@ pub fn violations(
 }
 
 /// Merges violations with the same key. The error is a sentence fragment about an invalid key.
-pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
-    let mut by_key: BTreeMap<String, (Option<String>, Vec<Value>)> = BTreeMap::new();
-    for Violation {
-        key,
-        saga_id,
-        details,
-    } in found
-    {
-        if key.len() > LONGEST_KEY {
+pub fn merged(violations: Vec<Violation>) -> Result<Vec<Violation>, String> {
+    let mut by_key: BTreeMap<String, Vec<Violation>> = BTreeMap::new();
+    for violation in violations {
+        if violation.key.len() > MAX_KEY_BYTES {
             return Err(format!(
-                "its query returned a key longer than {LONGEST_KEY} bytes"
+                "its query returned a key longer than {MAX_KEY_BYTES} bytes"
             ));
         }
-
-        let entry = by_key.entry(key).or_insert((None, Vec::new()));
-        entry.0 = entry.0.take().or(saga_id);
-        entry.1.push(details);
+        by_key
+            .entry(violation.key.clone())
+            .or_default()
+            .push(violation);
     }
 
     Ok(by_key
         .into_iter()
-        .map(|(key, (saga_id, mut details))| {
-            // Sorted, because a query may give its rows in any order.
-            details.sort_by_cached_key(Value::to_string);
-            let details = if details.len() == 1 {
-                details.remove(0)
-            } else {
-                Value::Array(details)
-            };
-
-            Violation {
-                key,
-                saga_id,
-                details,
-            }
-        })
+        .map(|(key, parts)| merge(key, parts))
         .collect())
+}
+
+fn merge(key: String, parts: Vec<Violation>) -> Violation {
+    let saga_id = parts.iter().find_map(|part| part.saga_id.clone());
+
+    // Sorted, because a query may give its rows in any order.
+    let mut details: Vec<Value> = parts.into_iter().map(|part| part.details).collect();
+    details.sort_by_cached_key(Value::to_string);
+    let details = if details.len() == 1 {
+        details.remove(0)
+    } else {
+        Value::Array(details)
+    };
+
+    Violation {
+        key,
+        saga_id,
+        details,
+    }
 }
 
 #[cfg(test)]
@@ -368,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_is_known_by_its_key_or_else_by_its_saga() {
+    fn a_row_is_identified_by_its_key_or_else_by_its_saga() {
         let found = violations([
             row(&[
                 ("saga_id", Some("7")),
@@ -381,7 +380,7 @@ mod tests {
 
         let keys: Vec<_> = found
             .iter()
-            .map(|one| (one.key.as_str(), one.saga_id.as_deref()))
+            .map(|violation| (violation.key.as_str(), violation.saga_id.as_deref()))
             .collect();
         assert_eq!(keys, [("7", Some("7")), ("capture 1", Some("7"))]);
         assert_eq!(found[1].details, json!({"amount": "12.50"}));
@@ -389,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_without_a_key_proves_nothing() {
+    fn a_row_without_a_valid_key_is_an_error() {
         for columns in [
             &[("id", Some("7"))][..],
             &[("key", None)],
@@ -399,12 +398,12 @@ mod tests {
             assert!(violations([row(columns)]).is_err(), "{columns:?}");
         }
 
-        let long = "x".repeat(LONGEST_KEY + 1);
+        let long = "x".repeat(MAX_KEY_BYTES + 1);
         assert!(violations([row(&[("key", Some(&long))])]).is_err());
     }
 
     #[test]
-    fn rows_of_one_key_are_one_violation_in_whatever_order_they_come() {
+    fn rows_with_the_same_key_form_one_violation_in_any_order() {
         let rows = [
             row(&[("key", Some("1")), ("at", Some("b"))]),
             row(&[("key", Some("1")), ("at", Some("a"))]),
@@ -413,8 +412,8 @@ mod tests {
         assert_eq!(found.len(), 1);
         assert_eq!(found[0].details, json!([{"at": "a"}, {"at": "b"}]));
 
-        let turned = violations(rows.into_iter().rev()).unwrap();
-        assert_eq!(found[0].digest(), turned[0].digest());
+        let reversed = violations(rows.into_iter().rev()).unwrap();
+        assert_eq!(found[0].digest(), reversed[0].digest());
         assert_ne!(
             found[0].digest(),
             violations([row(&[("key", Some("1"))])]).unwrap()[0].digest()

@@ -12,7 +12,7 @@ use crate::base::instant::Instant;
 use crate::base::text::first_line;
 
 /// How long a service remembers a receipt by default (facts §1.12).
-const RECEIPTS_KEPT: Duration = Duration::from_secs(30 * 86_400);
+const RECEIPT_RETENTION: Duration = Duration::from_secs(30 * 86_400);
 
 pub struct Event {
     pub event_id: Uuid,
@@ -83,7 +83,7 @@ pub struct Step {
 }
 
 impl Step {
-    fn saying(self, detail: impl Into<String>) -> Self {
+    fn with_detail(self, detail: impl Into<String>) -> Self {
         Self {
             detail: Some(detail.into()),
             ..self
@@ -103,48 +103,63 @@ pub fn is_failing(row: &WorkRow) -> bool {
 }
 
 /// The steps of the messages, oldest first. Each service comes with the name of its profile.
-pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) -> Vec<Step> {
-    let mut steps = Vec::new();
-    let mut shared = BTreeSet::new();
+pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], requested: Uuid) -> Vec<Step> {
     let types: BTreeMap<Uuid, &str> = services.iter().flat_map(|(_, rows)| rows.types()).collect();
+    let mut steps = Vec::new();
+    let mut shared_steps = BTreeSet::new();
+
     for &id in messages {
-        let message_type = types.get(&id).copied();
         let visits: Vec<Visit<'_>> = services
             .iter()
             .map(|(profile, rows)| Visit {
                 profile,
                 rows,
                 id,
-                is_asked: id == asked,
-                message_type,
+                is_asked: id == requested,
+                message_type: types.get(&id).copied(),
             })
             .collect();
         let only_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
 
-        for (at, visit) in visits.iter().enumerate() {
+        for (index, visit) in visits.iter().enumerate() {
             let is_sender = only_one_sender && visit.may_have_sent();
+            let arrival = if is_sender {
+                first_arrival_elsewhere(&visits, index)
+            } else {
+                None
+            };
             steps.extend(visit.origin(is_sender));
-            let elsewhere = visits
-                .iter()
-                .enumerate()
-                .filter(|(other, _)| is_sender && *other != at);
-            let arrival = elsewhere
-                .filter_map(|(_, other)| Some((other.arrived_by()?, other.profile)))
-                .min();
             steps.extend(visit.publication(arrival));
             steps.extend(visit.receipt());
             steps.extend(visit.pending());
 
             // Services of era B share their dead letters, so each of them finds the same ones.
-            let deaths = visit.deaths().into_iter();
-            steps.extend(deaths.filter(|step| {
-                visit.owns_dead_letters() || shared.insert((step.dead_letter_id, step.stage))
-            }));
+            for step in visit.dead_letter_steps() {
+                if visit.owns_dead_letters()
+                    || shared_steps.insert((step.dead_letter_id, step.stage))
+                {
+                    steps.push(step);
+                }
+            }
         }
     }
 
     steps.sort_by_key(|step| (step.position, step.stage));
     steps
+}
+
+/// When the message first reached a service other than `visits[sender]`, and under which profile.
+fn first_arrival_elsewhere<'a>(visits: &[Visit<'a>], sender: usize) -> Option<(Instant, &'a str)> {
+    visits
+        .iter()
+        .enumerate()
+        .filter(|(index, _)| *index != sender)
+        .filter_map(|(_, visit)| Some((visit.arrived_by()?, visit.profile)))
+        .min()
+}
+
+fn earliest<const N: usize>(times: [Option<Instant>; N]) -> Option<Instant> {
+    times.into_iter().flatten().min()
 }
 
 impl Evidence {
@@ -214,48 +229,49 @@ impl Visit<'_> {
 
     /// When the message was first dead-lettered from `table`. Shared dead letters do not name their
     /// service, so they do not count.
-    fn died_in(&self, table: &str) -> Option<Instant> {
-        let letters = self.rows.dead.iter().map(|row| &row.letter);
-        let letters =
-            letters.filter(|letter| letter.source_id == self.id && letter.source_table == table);
-        letters
+    fn first_dead_lettered_from(&self, table: &str) -> Option<Instant> {
+        if !self.owns_dead_letters() {
+            return None;
+        }
+
+        self.rows
+            .dead
+            .iter()
+            .map(|row| &row.letter)
+            .filter(|letter| letter.source_id == self.id && letter.source_table == table)
             .map(|letter| letter.dead_lettered_at)
             .min()
-            .filter(|_| self.owns_dead_letters())
     }
 
     fn received_at(&self) -> Option<Instant> {
-        let seen = self
-            .rows
-            .receipts
+        let receipts = self.rows.receipts.as_deref().unwrap_or_default();
+        let first_receipt = receipts
             .iter()
-            .flatten()
             .filter(|(id, _)| *id == self.id)
-            .map(|(_, time)| *time);
+            .map(|(_, time)| *time)
+            .min();
 
-        seen.chain(self.row(WorkTable::Inbox).map(|row| row.created_at))
-            .min()
+        earliest([
+            first_receipt,
+            self.row(WorkTable::Inbox).map(|row| row.created_at),
+        ])
     }
 
     /// The earliest sign that the broker delivered the message to this service.
     fn arrived_by(&self) -> Option<Instant> {
-        [
+        earliest([
             self.received_at(),
-            self.died_in("wh_inbox"),
-            self.died_in("broker"),
-        ]
-        .into_iter()
-        .flatten()
-        .min()
+            self.first_dead_lettered_from("wh_inbox"),
+            self.first_dead_lettered_from("broker"),
+        ])
     }
 
     /// The earliest sign that it was in the outbox.
     fn queued_by(&self) -> Option<Instant> {
-        self.row(WorkTable::Outbox)
-            .map(|row| row.created_at)
-            .into_iter()
-            .chain(self.died_in("wh_outbox"))
-            .min()
+        earliest([
+            self.row(WorkTable::Outbox).map(|row| row.created_at),
+            self.first_dead_lettered_from("wh_outbox"),
+        ])
     }
 
     /// Whether this service may be the sender. Receivers store the event too, so a stored event
@@ -263,18 +279,18 @@ impl Visit<'_> {
     fn may_have_sent(&self) -> bool {
         let recent = self
             .stored_at()
-            .is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPTS_KEPT));
+            .is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPT_RETENTION));
         self.queued_by().is_some()
             || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
     }
 
     fn origin(&self, is_sender: bool) -> Option<Step> {
-        let first = self.stored_at().into_iter().chain(self.queued_by()).min()?;
+        let first = earliest([self.stored_at(), self.queued_by()])?;
         if self.arrived_by().is_some_and(|arrived| arrived <= first) {
             return None;
         }
 
-        if self.died_in("wh_outbox") == Some(first) {
+        if self.first_dead_lettered_from("wh_outbox") == Some(first) {
             // A dead letter does not record when its work row was created.
             return Some(self.step(Stage::Made, first).untimed());
         }
@@ -283,7 +299,7 @@ impl Visit<'_> {
             self.step(Stage::Made, first)
         } else {
             self.step(Stage::Stored, first)
-                .saying("can't tell whether it originated here")
+                .with_detail("can't tell whether it originated here")
         })
     }
 
@@ -301,16 +317,15 @@ impl Visit<'_> {
         Some(
             self.step(Stage::Published, time)
                 .untimed()
-                .saying(format!("it reached {profile}")),
+                .with_detail(format!("it reached {profile}")),
         )
     }
 
     fn receipt(&self) -> Option<Step> {
-        let first = self
-            .received_at()
-            .into_iter()
-            .chain(self.died_in("wh_inbox"))
-            .min()?;
+        let first = earliest([
+            self.received_at(),
+            self.first_dead_lettered_from("wh_inbox"),
+        ])?;
 
         Some(Step {
             time: self.received_at().filter(|time| *time == first),
@@ -325,65 +340,61 @@ impl Visit<'_> {
     /// last.
     fn pending(&self) -> Vec<Step> {
         let mut steps = Vec::new();
-        for row in self
-            .rows
-            .work
-            .iter()
-            .filter(|row| row.event_id.unwrap_or(row.message_id) == self.id)
-        {
+        for row in &self.rows.work {
+            if row.event_id.unwrap_or(row.message_id) != self.id {
+                continue;
+            }
+
             let step = |stage: Stage| self.step(stage, Instant::Infinity).untimed();
-            let place = row.perspective_name.as_deref().unwrap_or(row.table.name());
+            let queue = row.perspective_name.as_deref().unwrap_or(row.table.name());
             let state = row.state(self.rows.now).name();
             if is_failing(row) {
-                steps.push(
-                    step(Stage::Failing)
-                        .saying(format!("{place}, {state}: {}", error(row.error.as_deref()))),
-                );
+                let error = summarize_error(row.error.as_deref());
+                steps.push(step(Stage::Failing).with_detail(format!("{queue}, {state}: {error}")));
             } else if row.table == WorkTable::Outbox && row.processed_at.is_none() {
-                steps.push(step(Stage::Waits).saying(format!("in the outbox: {state}")));
+                steps.push(step(Stage::Waits).with_detail(format!("in the outbox: {state}")));
             }
         }
         steps
     }
 
-    fn deaths(&self) -> Vec<Step> {
+    fn dead_letter_steps(&self) -> Vec<Step> {
         let mut steps = Vec::new();
-        for row in self
-            .rows
-            .dead
-            .iter()
-            .filter(|row| row.event_id.unwrap_or(row.letter.source_id) == self.id)
-        {
+        for row in &self.rows.dead {
             let letter = &row.letter;
+            if row.event_id.unwrap_or(letter.source_id) != self.id {
+                continue;
+            }
+
             let step = |stage: Stage, time: Instant| Step {
                 service: self.rows.dead_letter_home.clone(),
                 dead_letter_id: Some(letter.dead_letter_id),
                 ..self.step(stage, time)
             };
-            let place = letter
+            let queue = letter
                 .perspective_name
                 .as_deref()
                 .unwrap_or(letter.source_table.trim_start_matches("wh_"));
-            let detail = format!("{place}: {}", error(letter.error_text.as_deref()));
-            steps.push(step(Stage::Died, letter.dead_lettered_at).saying(detail));
+            let detail = format!("{queue}: {}", summarize_error(letter.error_text.as_deref()));
+            steps.push(step(Stage::Died, letter.dead_lettered_at).with_detail(detail));
 
-            // The service also marks a discarded dead letter as recovered. Only the note tells them
-            // apart.
-            let note = row
-                .operator_notes
-                .as_deref()
-                .and_then(|notes| notes.lines().next_back());
-            let detail = note.map(|note| format!("last note: {note}"));
-
-            steps.extend(letter.recovered_at.map(|time| Step {
-                detail,
-                ..step(Stage::Recovered, time)
-            }));
+            if let Some(recovered_at) = letter.recovered_at {
+                // The service also marks a discarded dead letter as recovered. Only the note tells
+                // them apart.
+                let last_note = row
+                    .operator_notes
+                    .as_deref()
+                    .and_then(|notes| notes.lines().next_back());
+                steps.push(Step {
+                    detail: last_note.map(|note| format!("last note: {note}")),
+                    ..step(Stage::Recovered, recovered_at)
+                });
+            }
         }
         steps
     }
 }
 
-fn error(text: Option<&str>) -> &str {
+fn summarize_error(text: Option<&str>) -> &str {
     text.map_or("no error was recorded", first_line)
 }

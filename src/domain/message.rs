@@ -9,34 +9,41 @@ use serde_json::Value;
 /// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss
 /// breaks the guarantee.
 pub fn at_most_once(metadata: &Value) -> Option<String> {
-    let places = metadata
-        .as_array()
-        .map_or(std::slice::from_ref(metadata), Vec::as_slice);
-    let fields = || places.iter().filter_map(Value::as_object).flatten();
-    let field = |name: &str| {
-        fields()
-            .find(|(key, _)| key.eq_ignore_ascii_case(name))
-            .map(|(_, value)| value)
-    };
-    let once = match field("deliveryGuarantee")? {
-        // Compare as f64, because jsonb keeps `1.0` as written.
-        Value::Number(number) => number.as_f64() == Some(1.0),
-        Value::String(text) => {
-            text.trim() == "1"
-                || text
-                    .replace(['-', '_', ' '], "")
-                    .eq_ignore_ascii_case("AtMostOnce")
-        }
-        _ => false,
-    };
-    if !once {
+    if !is_at_most_once(field(metadata, "deliveryGuarantee")?) {
         return None;
     }
 
-    match field("scheduleId")? {
+    match field(metadata, "scheduleId")? {
         Value::Null => None,
         Value::String(id) => Some(id.clone()),
         other => Some(other.to_string()),
+    }
+}
+
+/// The first field with this name, ignoring case, in an object or in an array of objects.
+fn field<'a>(metadata: &'a Value, name: &str) -> Option<&'a Value> {
+    let documents = match metadata {
+        Value::Array(documents) => documents.as_slice(),
+        document => std::slice::from_ref(document),
+    };
+
+    documents
+        .iter()
+        .filter_map(Value::as_object)
+        .flatten()
+        .find(|(key, _)| key.eq_ignore_ascii_case(name))
+        .map(|(_, value)| value)
+}
+
+fn is_at_most_once(guarantee: &Value) -> bool {
+    match guarantee {
+        // Compare as f64, because jsonb keeps `1.0` as written.
+        Value::Number(number) => number.as_f64() == Some(1.0),
+        Value::String(text) => {
+            let word = text.replace(['-', '_', ' '], "");
+            text.trim() == "1" || word.eq_ignore_ascii_case("AtMostOnce")
+        }
+        _ => false,
     }
 }
 
@@ -62,8 +69,8 @@ mod tests {
             );
         }
 
-        let places = json!([{"scheduleId": "s-1"}, "odd", null, {"deliveryGuarantee": 1}]);
-        assert_eq!(at_most_once(&places).as_deref(), Some("s-1"));
+        let documents = json!([{"scheduleId": "s-1"}, "odd", null, {"deliveryGuarantee": 1}]);
+        assert_eq!(at_most_once(&documents).as_deref(), Some("s-1"));
         assert_eq!(
             at_most_once(&json!({"ScheduleId": 7, "DeliveryGuarantee": 1})).as_deref(),
             Some("7")

@@ -16,15 +16,15 @@ pub(super) struct Names {
 }
 
 impl Names {
-    pub(super) fn kebab(&self, number: i32) -> Option<&'static str> {
+    pub(super) fn name_of(&self, number: i32) -> Option<&'static str> {
         self.entries
             .iter()
-            .find(|entry| entry.0 == number)
-            .map(|entry| entry.1)
+            .find(|(code, _)| *code == number)
+            .map(|(_, name)| *name)
     }
 
     pub(super) fn write(&self, number: i32, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.kebab(number) {
+        match self.name_of(number) {
             Some(name) => f.pad(name),
             None => f.pad(&format!("{}-{number}", self.prefix)),
         }
@@ -33,9 +33,13 @@ impl Names {
     /// Reads a name in any case and with any separators, `prefix-N`, or a bare number.
     pub(super) fn parse(&self, text: &str) -> Result<i32, UnknownName> {
         let text = text.trim();
-        let wanted = folded(text);
-        if let Some(entry) = self.entries.iter().find(|entry| folded(entry.1) == wanted) {
-            return Ok(entry.0);
+        let wanted = normalize(text);
+        if let Some((number, _)) = self
+            .entries
+            .iter()
+            .find(|(_, name)| normalize(name) == wanted)
+        {
+            return Ok(*number);
         }
 
         let lower = text.to_ascii_lowercase();
@@ -46,12 +50,12 @@ impl Names {
 
         digits.parse().map_err(|_| UnknownName {
             what: self.what,
-            names: self.entries.iter().map(|entry| entry.1).collect(),
+            names: self.entries.iter().map(|(_, name)| *name).collect(),
         })
     }
 }
 
-fn folded(name: &str) -> String {
+fn normalize(name: &str) -> String {
     name.chars()
         .filter(|c| !matches!(c, '-' | '_' | ' '))
         .map(|c| c.to_ascii_lowercase())
@@ -78,7 +82,7 @@ macro_rules! numbered {
             /// Every name, in the order in which they are listed.
             #[allow(dead_code, reason = "some of these values are not valid flags")]
             pub fn names() -> impl Iterator<Item = &'static str> {
-                $names.entries.iter().map(|entry| entry.1)
+                $names.entries.iter().map(|(_, name)| *name)
             }
 
             pub const fn as_i32(self) -> i32 {

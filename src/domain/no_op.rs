@@ -36,7 +36,7 @@ impl NoOp {
         }
     }
 
-    /// The name that SQL knows it by.
+    /// Its name in SQL.
     pub fn name(self) -> &'static str {
         self.into()
     }

@@ -14,7 +14,7 @@ pub enum OtherId {
         tables: Vec<WorkTable>,
     },
     Stream,
-    /// An operation of ours.
+    /// A whizbang operation.
     Operation,
     Schedule {
         /// The stream of its occurrences, where it has one.
@@ -31,7 +31,7 @@ pub enum OtherId {
         /// The perspective and `event_work_id` of each projection row.
         items: Vec<(String, Uuid)>,
     },
-    /// A dead letter or message known from our operations. The service's rows are deleted once they
+    /// A dead letter or message known from the audit log. The service's rows are deleted once they
     /// are finished.
     Recorded {
         message: Uuid,
@@ -79,25 +79,25 @@ impl OtherId {
 
     /// Says in one sentence what `id` refers to in `service`, and what to do instead.
     pub fn sentence(&self, id: Uuid, service: &str) -> String {
-        let of = |command: Command| command.of(service);
+        let in_service = |command: Command| command.of(service);
         match self {
             Self::Message { tables } => {
                 let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
                 format!(
                     "{id} is in the {}, not a dead letter; see {}",
                     tables.join(" and the "),
-                    of(command!("message show {id}"))
+                    in_service(command!("message show {id}"))
                 )
             }
             Self::Stream => format!(
                 "{id} is a stream; run {} to see what blocks it, or {} to list its dead letters",
-                of(command!("stream blocked {id}")),
-                of(command!("dlq list --stream {id}"))
+                in_service(command!("stream blocked {id}")),
+                in_service(command!("dlq list --stream {id}"))
             ),
             Self::Operation => {
                 format!(
                     "{id} is an operation; run {} to see what it did",
-                    of(command!("audit show {id}"))
+                    in_service(command!("audit show {id}"))
                 )
             }
             Self::Schedule {
@@ -105,7 +105,7 @@ impl OtherId {
             } => {
                 format!(
                     "{id} is a schedule; run {} to see its occurrences",
-                    of(command!("stream show {stream}"))
+                    in_service(command!("stream show {stream}"))
                 )
             }
             Self::Schedule { stream: None } => {
@@ -122,7 +122,7 @@ impl OtherId {
                      Commands don't accept instance ids, but {} shows how many instances are \
                      running",
                     last_heartbeat_at.rfc3339(),
-                    of(command!("overview"))
+                    in_service(command!("overview"))
                 )
             }
             Self::Recorded { message } => {
@@ -134,13 +134,13 @@ impl OtherId {
 
                 format!(
                     "{id} is {what}; run {} to see what happened to it",
-                    of(command!("message show {message}"))
+                    in_service(command!("message show {message}"))
                 )
             }
             Self::Event { items } if items.is_empty() => {
                 format!(
                     "{id} is an event; run {} to see what happened to it",
-                    of(command!("message show {id}"))
+                    in_service(command!("message show {id}"))
                 )
             }
             Self::Event { items } => {
@@ -152,7 +152,7 @@ impl OtherId {
                 format!(
                     "{id} is an event (projection items: {}); run {} to see its dead letters too",
                     items.join(", "),
-                    of(command!("message show {id}"))
+                    in_service(command!("message show {id}"))
                 )
             }
         }

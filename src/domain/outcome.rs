@@ -97,35 +97,35 @@ impl OutcomeEvidence {
     /// A new dead letter outranks everything. A work row outranks other traces, which may be from
     /// an earlier run.
     pub fn fate(self) -> (Fate, Option<Evidence>) {
-        match self {
-            Self { dead: true, .. } => (Fate::DeadAgain, Some(Evidence::DeadLetter)),
-            Self {
-                asked: Some(true),
-                is_there: false,
-                ..
-            } => (Fate::Waiting, Some(Evidence::DeadLetter)),
-            Self {
-                asked: Some(false),
-                is_there: false,
-                ..
-            } => (Fate::Refused, Some(Evidence::DeadLetter)),
-            Self {
-                waits: true,
-                failed: true,
-                ..
-            } => (Fate::Failing, Some(Evidence::Row)),
-            Self { waits: true, .. } => (Fate::Waiting, Some(Evidence::Row)),
-            Self { is_there: true, .. } => (Fate::Processed, Some(Evidence::Row)),
-            Self {
-                evidence: Some(evidence),
-                ..
-            } => (Fate::Processed, Some(evidence)),
-            Self { settled: true, .. } => (Fate::Settled, Some(Evidence::DeadLetter)),
-            Self {
-                may_be_deleted: true,
-                ..
-            } => (Fate::MaybeDeleted, None),
-            _ => (Fate::Settled, None),
+        if self.dead {
+            return (Fate::DeadAgain, Some(Evidence::DeadLetter));
+        }
+
+        if let Some(can_be_recovered) = self.asked
+            && !self.is_there
+        {
+            let fate = if can_be_recovered {
+                Fate::Waiting
+            } else {
+                Fate::Refused
+            };
+            return (fate, Some(Evidence::DeadLetter));
+        }
+
+        if self.waits && self.failed {
+            (Fate::Failing, Some(Evidence::Row))
+        } else if self.waits {
+            (Fate::Waiting, Some(Evidence::Row))
+        } else if self.is_there {
+            (Fate::Processed, Some(Evidence::Row))
+        } else if self.evidence.is_some() {
+            (Fate::Processed, self.evidence)
+        } else if self.settled {
+            (Fate::Settled, Some(Evidence::DeadLetter))
+        } else if self.may_be_deleted {
+            (Fate::MaybeDeleted, None)
+        } else {
+            (Fate::Settled, None)
         }
     }
 }
@@ -170,51 +170,50 @@ mod tests {
         };
         assert_eq!(all.fate(), (Fate::DeadAgain, Some(Evidence::DeadLetter)));
 
-        let seen = OutcomeEvidence { dead: false, ..all };
-        assert_eq!(seen.fate(), (Fate::Failing, Some(Evidence::Row)));
+        let observed = OutcomeEvidence { dead: false, ..all };
+        assert_eq!(observed.fate(), (Fate::Failing, Some(Evidence::Row)));
 
-        let seen = OutcomeEvidence {
+        let observed = OutcomeEvidence {
             failed: false,
-            ..seen
+            ..observed
         };
-        assert_eq!(seen.fate(), (Fate::Waiting, Some(Evidence::Row)));
+        assert_eq!(observed.fate(), (Fate::Waiting, Some(Evidence::Row)));
 
-        let seen = OutcomeEvidence {
+        let observed = OutcomeEvidence {
             waits: false,
-            ..seen
+            ..observed
         };
-        assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Row)));
+        assert_eq!(observed.fate(), (Fate::Processed, Some(Evidence::Row)));
 
-        let seen = OutcomeEvidence {
+        let observed = OutcomeEvidence {
             is_there: false,
-            ..seen
+            ..observed
         };
-        assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Event)));
+        assert_eq!(observed.fate(), (Fate::Processed, Some(Evidence::Event)));
 
-        let seen = OutcomeEvidence {
+        let observed = OutcomeEvidence {
             evidence: None,
-            ..seen
+            ..observed
         };
-        assert_eq!(seen.fate(), (Fate::Settled, Some(Evidence::DeadLetter)));
+        assert_eq!(observed.fate(), (Fate::Settled, Some(Evidence::DeadLetter)));
 
-        let seen = OutcomeEvidence {
+        let observed = OutcomeEvidence {
             settled: false,
-            ..seen
+            ..observed
         };
-        assert_eq!(seen.fate(), (Fate::MaybeDeleted, None));
+        assert_eq!(observed.fate(), (Fate::MaybeDeleted, None));
         assert_eq!(OutcomeEvidence::default().fate(), (Fate::Settled, None));
 
-        let asked = OutcomeEvidence {
-            asked: Some(true),
+        let requested = |can_be_recovered| OutcomeEvidence {
+            asked: Some(can_be_recovered),
             ..OutcomeEvidence::default()
         };
-        assert_eq!(asked.fate(), (Fate::Waiting, Some(Evidence::DeadLetter)));
         assert_eq!(
-            OutcomeEvidence {
-                asked: Some(false),
-                ..asked
-            }
-            .fate(),
+            requested(true).fate(),
+            (Fate::Waiting, Some(Evidence::DeadLetter))
+        );
+        assert_eq!(
+            requested(false).fate(),
             (Fate::Refused, Some(Evidence::DeadLetter))
         );
     }

@@ -1,7 +1,7 @@
 //! Infers a service's partition count from streams whose partition is known.
 
 /// The service's default.
-const USUAL: i32 = 10_000;
+const DEFAULT_COUNT: i32 = 10_000;
 
 /// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits.
 /// Any other count needs at least five pairs.
@@ -11,8 +11,8 @@ pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
             .iter()
             .all(|(hash, partition)| hash % count == *partition)
     };
-    if fits(USUAL) {
-        return Some(USUAL);
+    if fits(DEFAULT_COUNT) {
+        return Some(DEFAULT_COUNT);
     }
 
     // Each `hash - partition` is a multiple of the count, so the count divides their GCD.
@@ -35,7 +35,7 @@ fn gcd(a: i32, b: i32) -> i32 {
 mod tests {
     use super::*;
 
-    fn shared(count: i32) -> Vec<(i32, i32)> {
+    fn partitioned(count: i32) -> Vec<(i32, i32)> {
         let hashes = [
             812_345_671,
             1_998_877_123,
@@ -53,15 +53,15 @@ mod tests {
 
     #[test]
     fn the_count_is_inferred_from_streams() {
-        assert_eq!(count(&shared(10_000)), Some(10_000));
-        assert_eq!(count(&shared(64)), Some(64));
-        assert_eq!(count(&shared(2_048)), Some(2_048));
+        assert_eq!(count(&partitioned(10_000)), Some(10_000));
+        assert_eq!(count(&partitioned(64)), Some(64));
+        assert_eq!(count(&partitioned(2_048)), Some(2_048));
         assert_eq!(count(&[]), Some(10_000));
     }
 
     #[test]
     fn inconsistent_partitions_give_no_count() {
-        let mut odd = shared(64);
+        let mut odd = partitioned(64);
         odd[0].1 += 1;
         assert_eq!(count(&odd), None);
     }

@@ -13,9 +13,11 @@ use crate::base::duration::exact;
 /// How often the service looks for due dead letters.
 pub const SCAN_INTERVAL: Duration = Duration::from_secs(600);
 
-/// The batch size of the service's first scan, its growth per scan, and its maximum.
+/// The batch size of the service's first scan.
 const FIRST_SCAN: u64 = 50;
+/// How much the batch size grows with each scan.
 const SCAN_GROWTH: u64 = 200;
+/// The maximum batch size.
 const LARGEST_SCAN: u64 = 2_000;
 
 /// How long an idle service needs to reach the last of `count` due dead letters.
@@ -41,6 +43,16 @@ pub enum EndState {
     /// Held for review.
     Held,
     GivenUp,
+}
+
+impl EndState {
+    /// What the service does, as the rest of a sentence.
+    const fn phrase(self) -> &'static str {
+        match self {
+            Self::Held => "holds it for review",
+            Self::GivenUp => "gives it up permanently",
+        }
+    }
 }
 
 /// The service's default policy for one failure reason.
@@ -126,20 +138,10 @@ impl PolicyStep {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Recover { .. } => "recover",
-            Self::End {
-                policy:
-                    RecoveryPolicy {
-                        end: EndState::Held,
-                        ..
-                    },
-            } => "hold",
-            Self::End {
-                policy:
-                    RecoveryPolicy {
-                        end: EndState::GivenUp,
-                        ..
-                    },
-            } => "give-up",
+            Self::End { policy } => match policy.end {
+                EndState::Held => "hold",
+                EndState::GivenUp => "give-up",
+            },
         }
     }
 
@@ -156,10 +158,7 @@ impl PolicyStep {
                     FailureReason::AWAITING_RESTORE => " once its stream is restored",
                     _ => "",
                 };
-                let end = match policy.end {
-                    EndState::Held => "holds it for review",
-                    EndState::GivenUp => "gives it up permanently",
-                };
+                let end = policy.end.phrase();
 
                 format!(
                     "the service will requeue it automatically{restored} (attempt {attempt} of {} \
@@ -168,10 +167,7 @@ impl PolicyStep {
                 )
             }
             Self::End { policy } => {
-                let end = match policy.end {
-                    EndState::Held => "holds it for review",
-                    EndState::GivenUp => "gives it up permanently",
-                };
+                let end = policy.end.phrase();
                 let why = match policy.max_attempts {
                     0 => format!("it never retries messages that failed with {reason}"),
                     1 => format!("its only retry for {reason} has been used"),
@@ -210,7 +206,7 @@ mod tests {
         }
     }
 
-    fn numbers(reason: i32) -> (i32, u64, EndState) {
+    fn policy_in_minutes(reason: i32) -> (i32, u64, EndState) {
         let policy = policy(FailureReason::from_i32(reason));
         (
             policy.max_attempts,
@@ -220,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn the_policy_of_every_reason() {
+    fn every_reason_has_its_documented_policy() {
         use EndState::{GivenUp, Held};
 
         for (reason, expected) in [
@@ -243,18 +239,18 @@ mod tests {
             (28, (0, 0, Held)),
             (29, (0, 0, Held)),
         ] {
-            assert_eq!(numbers(reason), expected, "{reason}");
+            assert_eq!(policy_in_minutes(reason), expected, "{reason}");
         }
 
         for reason in [0, 10, 11, 12, 13, 14, 15, 16, 19, 20, 21, 42, 99] {
-            assert_eq!(numbers(reason), (1, 60, Held), "{reason}");
+            assert_eq!(policy_in_minutes(reason), (1, 60, Held), "{reason}");
         }
     }
 
     #[test]
     fn steps_end_when_the_recoveries_are_used_up() {
         let names =
-            |reason, upto| -> Vec<_> { (0..upto).map(|n| next_step(reason, n).name()).collect() };
+            |reason, count| -> Vec<_> { (0..count).map(|n| next_step(reason, n).name()).collect() };
         assert_eq!(
             names(FailureReason::THROTTLED, 5),
             ["recover", "recover", "recover", "give-up", "give-up"]
@@ -269,25 +265,25 @@ mod tests {
 
     #[test]
     fn sentences_name_reason_count_and_end() {
-        let say = |reason, attempts| next_step(reason, attempts).sentence(reason);
+        let sentence = |reason, attempts| next_step(reason, attempts).sentence(reason);
         assert_eq!(
-            say(FailureReason::TRANSPORT_EXCEPTION, 1),
+            sentence(FailureReason::TRANSPORT_EXCEPTION, 1),
             "the service will requeue it automatically (attempt 2 of 3 for transport-exception, at \
              least 1h after the previous one); if the last attempt fails, the service gives it up \
              permanently"
         );
         assert_eq!(
-            say(FailureReason::LEASE_EXPIRED, 0),
+            sentence(FailureReason::LEASE_EXPIRED, 0),
             "the service will requeue it automatically (attempt 1 of 5 for lease-expired); if the \
              last attempt fails, the service gives it up permanently"
         );
         assert_eq!(
-            say(FailureReason::MAX_ATTEMPTS_EXCEEDED, 1),
+            sentence(FailureReason::MAX_ATTEMPTS_EXCEEDED, 1),
             "the service holds it for review: its only retry for max-attempts-exceeded has been \
              used"
         );
         assert_eq!(
-            say(FailureReason::VALIDATION_ERROR, 0),
+            sentence(FailureReason::VALIDATION_ERROR, 0),
             "the service holds it for review: it never retries messages that failed with \
              validation-error"
         );

@@ -20,12 +20,13 @@ pub struct CommandParts {
 impl CommandParts {
     /// The command line without the program's name. A positional can't be mistaken for an option.
     pub fn words(&self) -> Vec<String> {
-        let separator = (!self.positionals.is_empty()).then(|| "--".to_owned());
-        let path = self.path.split(' ').map(str::to_owned);
-        path.chain(self.options.iter().cloned())
-            .chain(separator)
-            .chain(self.positionals.iter().cloned())
-            .collect()
+        let mut words: Vec<String> = self.path.split(' ').map(str::to_owned).collect();
+        words.extend_from_slice(&self.options);
+        if !self.positionals.is_empty() {
+            words.push("--".to_owned());
+            words.extend_from_slice(&self.positionals);
+        }
+        words
     }
 
     pub fn has(&self, flag: &str) -> bool {

@@ -122,7 +122,11 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Obj
         }
         LaterRan::Unknown if route == Route::Replay => {
             let message = format!("newer messages in its stream may have already run: {evidence}");
-            Some(Objection::ask(ALLOW_OUT_OF_ORDER, "order-unknown", message))
+            Some(Objection::unless_confirmed(
+                ALLOW_OUT_OF_ORDER,
+                "order-unknown",
+                message,
+            ))
         }
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }
@@ -146,7 +150,7 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
         WorkTable::Perspective => false,
     };
 
-    if let (true, Some(sealed_at)) = (is_appended, stream.sealed_at) {
+    if is_appended && let Some(sealed_at) = stream.sealed_at {
         let message = format!(
             "its stream was sealed at {} and accepts no more events",
             sealed_at.rfc3339()
@@ -160,8 +164,12 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
         return None;
     }
 
+    Some(archived_stream(stream))
+}
+
+fn archived_stream(stream: &Stream) -> Objection {
     let restore_it = "restore the stream from the service's C# code first";
-    Some(match &stream.restore {
+    match &stream.restore {
         Some(Restore::Running) => Objection::new(
             "awaits-restore",
             "its stream is being restored from the archive; the service will recover the message \
@@ -181,23 +189,29 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
             "stream-archived",
             format!("its stream is archived; {restore_it}"),
         ),
-    })
+    }
 }
 
 fn body_gone(evidence: &Evidence) -> Option<Objection> {
-    evidence.body_gone.then(|| {
-        let message = "its event no longer has a body, so the projection can never apply it; give \
-                       it up instead";
-        Objection::new("event-body-missing", message)
-    })
+    if !evidence.body_gone {
+        return None;
+    }
+
+    let message =
+        "its event no longer has a body, so the projection can never apply it; give it up instead";
+    Some(Objection::new("event-body-missing", message))
 }
 
 fn completed(evidence: &Evidence) -> Option<Objection> {
+    if evidence.completed != Some(true) {
+        return None;
+    }
+
     let message = match evidence.table? {
         WorkTable::Perspective => "the projection has already applied this event",
         _ => "the service has already handled this event, so its receptors would run twice",
     };
-    (evidence.completed == Some(true)).then(|| Objection::unless(AGAIN, "already-handled", message))
+    Some(Objection::unless(AGAIN, "already-handled", message))
 }
 
 fn superseded(evidence: &Evidence, route: Route) -> Option<Objection> {
@@ -207,10 +221,12 @@ fn superseded(evidence: &Evidence, route: Route) -> Option<Objection> {
         Route::Replay => evidence.table == Some(WorkTable::Outbox) && evidence.is_stored,
         Route::Recovery => false,
     };
+    if waits && keeps_position {
+        return None;
+    }
+
     let message = format!(
         "the newer event {event_id} supersedes it, and running it would bring back the old state"
     );
-
-    (!(waits && keeps_position))
-        .then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
+    Some(Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
 }

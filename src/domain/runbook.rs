@@ -44,7 +44,7 @@ pub struct Step {
 /// What a step's command may write, as the parser of the command line understands it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StepAccess {
-    /// Whether it makes a change, which the runbook's record then covers.
+    /// Whether it makes a change, which the runbook's audit record then covers.
     pub changes: bool,
     /// The flag that it still needs in order to write nothing.
     pub dry_run_flag: Option<&'static str>,
@@ -54,10 +54,10 @@ pub struct StepAccess {
 
 impl Step {
     /// Whether this result counts as success.
-    pub fn allows(&self, ran: &StepOutput) -> bool {
-        ran.exit == 0
-            || self.allow.contains(&ran.exit)
-            || (self.allow_skipped && ran.only_skipped())
+    pub fn allows(&self, output: &StepOutput) -> bool {
+        output.exit == 0
+            || self.allow.contains(&output.exit)
+            || (self.allow_skipped && output.only_skipped())
     }
 }
 
@@ -85,27 +85,28 @@ impl StepOutput {
     /// Whether the only problem is that it skipped items: all of them (exit code 6) or some (3).
     pub fn only_skipped(&self) -> bool {
         let number = |key: &str| self.summary.get(key).and_then(Value::as_i64);
-        let skipped = number("skipped").is_some_and(|skipped| skipped > 0);
-        let partial = [ExitStatus::Conflict as u8, ExitStatus::Partial as u8].contains(&self.exit);
-        partial
-            && skipped
-            && ["failed", "pending"]
-                .iter()
-                .all(|key| number(key).is_none_or(|left| left == 0))
+        let is_zero = |key: &str| number(key).is_none_or(|count| count == 0);
+        let is_incomplete =
+            self.exit == ExitStatus::Conflict as u8 || self.exit == ExitStatus::Partial as u8;
+
+        is_incomplete
+            && number("skipped").is_some_and(|skipped| skipped > 0)
+            && is_zero("failed")
+            && is_zero("pending")
     }
 }
 
 impl Condition {
     /// Keeps only what a dry run can predict: the number of items, but not their outcome.
     pub fn of_preview(&self) -> Self {
-        let matched = self.summary.iter().filter(|(key, _)| *key == "matched");
+        let mut summary = self.summary.clone();
+        summary.retain(|key, _| key == "matched");
+
         Self {
             step: self.step.clone(),
             exit: BTreeSet::new(),
             rows: None,
-            summary: matched
-                .map(|(key, comparison)| (key.clone(), *comparison))
-                .collect(),
+            summary,
         }
     }
 
@@ -114,78 +115,75 @@ impl Condition {
     ///
     /// Fails if the step did not report a required value, because a missing answer is neither yes
     /// nor no.
-    pub fn holds(&self, ran: Option<&StepOutput>) -> Result<bool, String> {
-        let Some(ran) = ran else { return Ok(false) };
-        if !self.exit.is_empty() && !self.exit.contains(&ran.exit) {
+    pub fn holds(&self, output: Option<&StepOutput>) -> Result<bool, String> {
+        let Some(output) = output else {
+            return Ok(false);
+        };
+        if !self.exit.is_empty() && !self.exit.contains(&output.exit) {
             return Ok(false);
         }
 
-        if let Some(rows) = self.rows {
-            let found = ran.rows.ok_or_else(|| {
-                format!(
+        if let Some(comparison) = self.rows {
+            let Some(rows) = output.rows else {
+                return Err(format!(
                     "step `{}` produced no report, so its rows can't be counted",
                     self.step
-                )
-            })?;
-            if !rows.holds(found) {
+                ));
+            };
+            if !comparison.holds(rows) {
                 return Ok(false);
             }
         }
 
         for (key, comparison) in &self.summary {
-            let found = ran
-                .summary
-                .get(key)
-                .and_then(Value::as_i64)
-                .ok_or_else(|| {
-                    let known: Vec<&str> = ran
-                        .summary
-                        .iter()
-                        .filter(|(_, value)| value.is_i64())
-                        .map(|(key, _)| key.as_str())
-                        .collect();
-
-                    let known = if known.is_empty() {
-                        "none".to_owned()
-                    } else {
-                        known.join(", ")
-                    };
-
-                    format!(
-                        "the summary of step `{}` has no number named `{key}` (available: {known})",
-                        self.step
-                    )
-                })?;
-            if !comparison.holds(found) {
+            if !comparison.holds(self.summary_number(output, key)?) {
                 return Ok(false);
             }
         }
 
         Ok(true)
     }
+
+    fn summary_number(&self, output: &StepOutput, key: &str) -> Result<i64, String> {
+        if let Some(number) = output.summary.get(key).and_then(Value::as_i64) {
+            return Ok(number);
+        }
+
+        let numeric_keys: Vec<&str> = output
+            .summary
+            .iter()
+            .filter(|(_, value)| value.is_i64())
+            .map(|(key, _)| key.as_str())
+            .collect();
+        let available = if numeric_keys.is_empty() {
+            "none".to_owned()
+        } else {
+            numeric_keys.join(", ")
+        };
+
+        Err(format!(
+            "the summary of step `{}` has no number named `{key}` (available: {available})",
+            self.step
+        ))
+    }
 }
 
 /// A comparison with a whole number: `>0`, `<=10`, `!=3`, `=5` or `5`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Comparison {
-    /// Whether less, equal and greater are accepted.
-    allowed: (bool, bool, bool),
+    /// How a value may compare with `number`.
+    accepted: &'static [Ordering],
     number: i64,
 }
 
 impl Comparison {
     pub fn holds(self, number: i64) -> bool {
-        let (less, equal, greater) = self.allowed;
-        match number.cmp(&self.number) {
-            Ordering::Less => less,
-            Ordering::Equal => equal,
-            Ordering::Greater => greater,
-        }
+        self.accepted.contains(&number.cmp(&self.number))
     }
 
     pub const fn equal_to(number: i64) -> Self {
         Self {
-            allowed: (false, true, false),
+            accepted: &[Ordering::Equal],
             number,
         }
     }
@@ -195,25 +193,27 @@ impl FromStr for Comparison {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        use Ordering::{Equal, Greater, Less};
+
         // Longer operators first, because the shorter ones are their prefixes.
-        const SIGNS: [(&str, (bool, bool, bool)); 7] = [
-            (">=", (false, true, true)),
-            ("<=", (true, true, false)),
-            ("!=", (true, false, true)),
-            ("==", (false, true, false)),
-            (">", (false, false, true)),
-            ("<", (true, false, false)),
-            ("=", (false, true, false)),
+        const OPERATORS: [(&str, &[Ordering]); 7] = [
+            (">=", &[Equal, Greater]),
+            ("<=", &[Less, Equal]),
+            ("!=", &[Less, Greater]),
+            ("==", &[Equal]),
+            (">", &[Greater]),
+            ("<", &[Less]),
+            ("=", &[Equal]),
         ];
 
         let text = text.trim();
-        let (rest, allowed) = SIGNS
+        let (rest, accepted) = OPERATORS
             .into_iter()
-            .find_map(|(sign, allowed)| Some((text.strip_prefix(sign)?, allowed)))
-            .unwrap_or((text, (false, true, false)));
+            .find_map(|(operator, accepted)| Some((text.strip_prefix(operator)?, accepted)))
+            .unwrap_or((text, &[Equal]));
 
         match rest.trim().parse() {
-            Ok(number) => Ok(Self { allowed, number }),
+            Ok(number) => Ok(Self { accepted, number }),
             Err(_) => Err(format!(
                 "invalid comparison `{text}`; use a form such as \">0\", \"<=10\", \"!=3\" or 5"
             )),
@@ -249,21 +249,19 @@ impl fmt::Display for StepResult {
 ///
 /// The codes of `check` have other meanings, and foreign codes (a signal) have none, so both become
 /// a general failure.
-pub fn exit_of(step: &Step, ran: &StepOutput) -> ExitStatus {
-    if step.allows(ran) {
+pub fn exit_of(step: &Step, output: &StepOutput) -> ExitStatus {
+    if step.allows(output) {
         return ExitStatus::Ok;
     }
+    if step.run.first().is_some_and(|word| word == "check") {
+        return ExitStatus::Failed;
+    }
 
-    let exit = ran.exit;
-    let ours = ExitStatus::ALL
+    ExitStatus::ALL
         .into_iter()
         .map(|(status, _)| status)
-        .find(|status| *status as u8 == exit);
-
-    match ours {
-        Some(status) if step.run.first().is_none_or(|word| word != "check") => status,
-        _ => ExitStatus::Failed,
-    }
+        .find(|status| *status as u8 == output.exit)
+        .unwrap_or(ExitStatus::Failed)
 }
 
 /// Exit codes, the most urgent first.
@@ -288,9 +286,12 @@ const WORST_FIRST: [ExitStatus; 17] = [
 ];
 
 /// The worst of the exit codes, or 0 if there are none.
-pub fn worst(all: impl IntoIterator<Item = ExitStatus>) -> ExitStatus {
-    let rank = |status: &ExitStatus| WORST_FIRST.iter().position(|one| one == status);
-    all.into_iter().min_by_key(rank).unwrap_or(ExitStatus::Ok)
+pub fn worst(statuses: impl IntoIterator<Item = ExitStatus>) -> ExitStatus {
+    let rank = |status: &ExitStatus| WORST_FIRST.iter().position(|ranked| ranked == status);
+    statuses
+        .into_iter()
+        .min_by_key(rank)
+        .unwrap_or(ExitStatus::Ok)
 }
 
 #[cfg(test)]
@@ -325,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn comparisons_say_what_they_mean() {
+    fn each_operator_accepts_the_expected_numbers() {
         for (text, less, equal, greater) in [
             (">5", false, false, true),
             (">=5", false, true, true),
@@ -337,15 +338,8 @@ mod tests {
             (" 5 ", false, true, false),
         ] {
             let comparison: Comparison = text.parse().unwrap();
-            assert_eq!(
-                (
-                    comparison.holds(4),
-                    comparison.holds(5),
-                    comparison.holds(6)
-                ),
-                (less, equal, greater),
-                "{text}"
-            );
+            let results = [4, 5, 6].map(|number| comparison.holds(number));
+            assert_eq!(results, [less, equal, greater], "{text}");
         }
 
         for text in ["", ">", "5.0", "=>5", "a", "5 6", "<>5"] {
@@ -356,7 +350,7 @@ mod tests {
     #[test]
     fn a_condition_holds_if_all_its_parts_do() {
         let summary = json!({"matched": 3, "skipped": 0, "name": "x"});
-        let ran = StepOutput {
+        let output = StepOutput {
             exit: 3,
             rows: Some(2),
             summary: summary.as_object().cloned().unwrap(),
@@ -377,31 +371,35 @@ mod tests {
                 false,
             ),
         ] {
-            assert_eq!(condition.holds(Some(&ran)), Ok(expected), "{condition:?}");
+            assert_eq!(
+                condition.holds(Some(&output)),
+                Ok(expected),
+                "{condition:?}"
+            );
             assert_eq!(
                 condition.holds(None),
                 Ok(false),
-                "nothing holds of what was not run"
+                "a condition on a step that did not run is false"
             );
         }
     }
 
     #[test]
     fn a_condition_on_an_unreported_value_is_an_error() {
-        let ran = StepOutput {
+        let output = StepOutput {
             exit: 0,
             rows: None,
             summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
         };
         assert!(
             condition(&[], Some(">0"), &[])
-                .holds(Some(&ran))
+                .holds(Some(&output))
                 .unwrap_err()
                 .contains("produced no report")
         );
 
         let unknown = condition(&[], None, &[("x", ">0")])
-            .holds(Some(&ran))
+            .holds(Some(&output))
             .unwrap_err();
         assert!(
             unknown.contains("no number named `x` (available: done)"),
@@ -410,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn the_exit_code_of_a_step_counts_where_it_is_ours_and_not_allowed() {
+    fn a_step_passes_on_its_exit_code_unless_it_is_allowed_or_foreign() {
         for (run, allow, exit, expected) in [
             ("dlq", &[][..], 0, ExitStatus::Ok),
             ("dlq", &[4][..], 4, ExitStatus::Ok),
@@ -421,12 +419,12 @@ mod tests {
             ("check", &[][..], 2, ExitStatus::Failed),
             ("check", &[1][..], 1, ExitStatus::Ok),
         ] {
-            let ran = StepOutput {
+            let output = StepOutput {
                 exit,
                 ..StepOutput::default()
             };
             assert_eq!(
-                exit_of(&step(&[run], allow), &ran),
+                exit_of(&step(&[run], allow), &output),
                 expected,
                 "{run} {exit}"
             );
@@ -434,42 +432,35 @@ mod tests {
     }
 
     #[test]
-    fn a_step_may_skip_items_and_nothing_else() {
+    fn allow_skipped_excuses_skipped_items_and_nothing_else() {
         let step = Step {
             allow_skipped: true,
             ..step(&["replay"], &[])
         };
 
+        let counts = |done, failed, pending| {
+            json!({
+                "done": done,
+                "skipped": 2,
+                "failed": failed,
+                "pending": pending,
+            })
+        };
+
         for (exit, summary, allowed) in [
-            (
-                6,
-                json!({"done": 0, "skipped": 2, "failed": 0, "pending": 0}),
-                true,
-            ),
-            (
-                3,
-                json!({"done": 1, "skipped": 2, "failed": 0, "pending": 0}),
-                true,
-            ),
-            (
-                3,
-                json!({"done": 1, "skipped": 2, "failed": 1, "pending": 0}),
-                false,
-            ),
-            (
-                3,
-                json!({"done": 1, "skipped": 2, "failed": 0, "pending": 4}),
-                false,
-            ),
+            (6, counts(0, 0, 0), true),
+            (3, counts(1, 0, 0), true),
+            (3, counts(1, 1, 0), false),
+            (3, counts(1, 0, 4), false),
             (6, json!({}), false),
             (8, json!({"skipped": 2}), false),
         ] {
-            let ran = StepOutput {
+            let output = StepOutput {
                 exit,
                 rows: None,
                 summary: summary.as_object().cloned().unwrap(),
             };
-            assert_eq!(step.allows(&ran), allowed, "{exit} {summary}");
+            assert_eq!(step.allows(&output), allowed, "{exit} {summary}");
         }
     }
 
@@ -478,7 +469,7 @@ mod tests {
         let all = ExitStatus::ALL.map(|(status, _)| status);
         assert!(
             all.iter().all(|status| WORST_FIRST.contains(status)),
-            "each has its place"
+            "every exit code is ranked"
         );
 
         for (pair, expected) in [

@@ -63,8 +63,11 @@ impl<K> TimePlace<K> {
 /// For "oldest first", a marker precedes the parts of the key.
 impl<K: Position> Position for TimePlace<K> {
     fn parts(&self) -> Vec<String> {
-        let word = (self.order() == TimeOrder::Oldest).then(|| OLDEST.to_owned());
-        word.into_iter().chain(self.key().parts()).collect()
+        let mut parts = self.key().parts();
+        if self.order() == TimeOrder::Oldest {
+            parts.insert(0, OLDEST.to_owned());
+        }
+        parts
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
@@ -122,7 +125,8 @@ impl Position for DeadLetterPosition {
 
 impl Position for (Instant, Uuid) {
     fn parts(&self) -> Vec<String> {
-        vec![self.0.to_pg_micros().to_string(), self.1.to_string()]
+        let (time, id) = self;
+        vec![time.to_pg_micros().to_string(), id.to_string()]
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
@@ -140,20 +144,20 @@ mod tests {
     use crate::base::cursor::Cursor;
 
     #[test]
-    fn a_place_keeps_its_order_in_a_cursor() {
+    fn a_position_keeps_its_order_in_a_cursor() {
         let key = (Instant::from_pg_micros(-5), Uuid::now_v7());
         for order in [TimeOrder::Newest, TimeOrder::Oldest] {
-            let place = TimePlace::of(order, key);
-            let cursor: Cursor = Cursor::encode(&place, "orders~svc")
+            let position = TimePlace::of(order, key);
+            let cursor: Cursor = Cursor::encode(&position, "orders~svc")
                 .to_string()
                 .parse()
                 .unwrap();
-            assert_eq!(cursor.decode(), Ok((place, "orders~svc".to_owned())));
+            assert_eq!(cursor.decode(), Ok((position, "orders~svc".to_owned())));
         }
     }
 
     #[test]
-    fn the_newest_or_the_oldest_is_the_smallest_place() {
+    fn the_first_row_of_either_order_has_the_smallest_position() {
         let early = Uuid::from_u128(1);
         let late = Uuid::from_u128(2);
         assert!(TimePlace::of(TimeOrder::Newest, late) < TimePlace::of(TimeOrder::Newest, early));

@@ -3,7 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-/// A standby that lags by more seconds than this is out of date.
+/// A standby that lags by more seconds than this is out of date. It is text because it is also the
+/// default range of a check.
 pub const MAX_LAG_SECONDS: &str = "30";
 
 #[derive(Clone, Copy, Debug)]
@@ -15,11 +16,10 @@ pub struct Standby {
 
 impl Standby {
     pub fn is_current(self) -> bool {
-        !self.paused
-            && self
-                .lag_seconds
-                .zip(MAX_LAG_SECONDS.parse().ok())
-                .is_some_and(|(lag, max)| lag <= max)
+        match (self.lag_seconds, MAX_LAG_SECONDS.parse()) {
+            (Some(lag), Ok(max)) => !self.paused && lag <= max,
+            _ => false,
+        }
     }
 }
 
@@ -35,11 +35,8 @@ impl fmt::Display for Standby {
             None => f.write_str("has an unknown lag"),
             Some(0) => f.write_str("is up to date"),
             Some(lag) => {
-                write!(
-                    f,
-                    "is up to {} behind",
-                    humantime::format_duration(Duration::from_secs(lag))
-                )
+                let lag = humantime::format_duration(Duration::from_secs(lag));
+                write!(f, "is up to {lag} behind")
             }
         }
     }

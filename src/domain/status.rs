@@ -42,15 +42,17 @@ impl MessageStatus {
 
     /// Names of the set bits in ascending order; bits unknown here come last, as `bits-0x..`.
     pub fn names(self) -> Vec<String> {
-        let known = BITS.iter().fold(0, |all, (bit, _)| all | bit);
-        let mut names: Vec<String> = BITS
-            .iter()
-            .filter(|(bit, _)| self.0 & bit != 0)
-            .map(|(_, name)| (*name).to_owned())
-            .collect();
-        let rest = self.0 & !known;
-        if rest != 0 {
-            names.push(format!("bits-{rest:#x}"));
+        let mut names = Vec::new();
+        let mut unknown = self.0;
+        for (bit, name) in BITS {
+            if self.0 & bit != 0 {
+                names.push(name.to_owned());
+                unknown &= !bit;
+            }
+        }
+
+        if unknown != 0 {
+            names.push(format!("bits-{unknown:#x}"));
         }
         names
     }
@@ -87,7 +89,7 @@ static RECOVERY_NAMES: Names = Names {
         (2, "held"),
         (3, "recovered"),
         (4, "given-up"),
-        // Only for filters. `service/dead_letters/passing.sql` defines these.
+        // Only for filters. The SQL fragment `PASSING` defines these.
         (-1, "undecided"),
         (-2, "needs-decision"),
         (-3, "held-by-operator"),
@@ -104,9 +106,9 @@ impl RecoveryStatus {
     pub const RECOVERING: Self = Self(1);
     /// 2: held for review.
     pub const HELD: Self = Self(2);
-    /// 3: put back into a work table or, from era E on, handled there.
+    /// 3: requeued into a work table or, from era E on, handled there.
     pub const RECOVERED: Self = Self(3);
-    /// 4: given up for good.
+    /// 4: given up permanently.
     pub const GIVEN_UP: Self = Self(4);
     /// Only for filters.
     pub const HELD_BY_OPERATOR: Self = Self(-3);
@@ -171,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn recovery_status_takes_our_names_and_the_service_s_numbers() {
+    fn a_recovery_status_is_parsed_from_its_name_or_its_number() {
         assert_eq!("given-up".parse(), Ok(RecoveryStatus::GIVEN_UP));
         assert_eq!("HELD".parse(), Ok(RecoveryStatus::HELD));
         assert_eq!("2".parse(), Ok(RecoveryStatus::HELD));

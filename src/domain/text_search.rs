@@ -6,6 +6,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use crate::base::json_path::path_text;
+use crate::base::time_input::TypedTime;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchText {
@@ -52,20 +53,17 @@ impl Search {
 /// The tenant in a message's saved scope, or else in the last current hop of its envelope
 /// (facts §3.6).
 pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
-    let hops = envelope
-        .and_then(|envelope| envelope["h"].as_array())
-        .into_iter()
-        .flatten();
-    let of_hops = hops
-        .filter(|hop| hop["ty"] != 1)
-        .filter_map(|hop| hop.pointer("/sc/v/Sc"))
-        .next_back();
+    let scope = match scope {
+        Some(scope) if !scope.is_null() => scope,
+        _ => envelope?["h"]
+            .as_array()?
+            .iter()
+            .rev()
+            .filter(|hop| hop["ty"] != 1)
+            .find_map(|hop| hop.pointer("/sc/v/Sc"))?,
+    };
 
-    Some(
-        scope.filter(|scope| !scope.is_null()).or(of_hops)?["t"]
-            .as_str()?
-            .to_owned(),
-    )
+    scope["t"].as_str().map(str::to_owned)
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -95,8 +93,11 @@ impl SearchText {
     /// Trims the text. Returns `None` if it is blank or PostgreSQL cannot store it.
     pub fn new(text: &str) -> Option<Self> {
         let text = text.trim();
-        let usable = !text.is_empty() && !text.contains('\0');
-        usable.then(|| Self {
+        if text.is_empty() || text.contains('\0') {
+            return None;
+        }
+
+        Some(Self {
             text: text.to_owned(),
             lower: text.to_lowercase(),
         })
@@ -113,140 +114,160 @@ impl SearchText {
 
     /// The pattern for `~*`.
     pub fn pattern(&self) -> String {
-        self.whole(&self.text)
+        self.pattern_for(&self.text)
     }
 
     /// The pattern for `~*` on serialized JSON.
     pub fn pattern_in_json(&self) -> String {
         let written = Value::from(self.text.as_str()).to_string();
-        self.whole(&written[1..written.len() - 1])
+        self.pattern_for(&written[1..written.len() - 1])
     }
 
     /// The longest part that every match contains, in JSON or not, once its ASCII letters are in
     /// lower case. It may be empty.
     pub fn plain_part(&self) -> String {
-        let parts = self
-            .text
-            .split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'));
-        parts
+        self.text
+            .split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'))
             .max_by_key(|part| part.len())
             .unwrap_or_default()
             .to_ascii_lowercase()
     }
 
-    fn whole(&self, text: &str) -> String {
-        let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
-        let mut pattern = if digit(self.text.chars().next()) {
-            "(^|[^0-9])"
-        } else {
-            ""
+    /// Escapes a spelling of the text, and keeps a number at either end from matching within a
+    /// longer one.
+    fn pattern_for(&self, spelling: &str) -> String {
+        let mut pattern = String::new();
+        if starts_with_digit(&self.text) {
+            pattern.push_str("(^|[^0-9])");
         }
-        .to_owned();
-
-        for c in text.chars() {
+        for c in spelling.chars() {
             if c.is_ascii_punctuation() {
                 pattern.push('\\');
             }
             pattern.push(c);
         }
-
+        if ends_with_digit(&self.text) {
+            pattern.push_str("([^0-9]|$)");
+        }
         pattern
-            + if digit(self.text.chars().next_back()) {
-                "([^0-9]|$)"
-            } else {
-                ""
-            }
     }
 
     pub fn is_in(&self, text: &str) -> bool {
         let text = text.to_lowercase();
-        let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
-        text.match_indices(&self.lower).any(|(at, found)| {
-            let before = text[..at].chars().next_back();
-            let after = text[at + found.len()..].chars().next();
-            !(digit(found.chars().next()) && digit(before)
-                || digit(found.chars().next_back()) && digit(after))
+        text.match_indices(&self.lower).any(|(at, matched)| {
+            let before = &text[..at];
+            let after = &text[at + matched.len()..];
+            let is_inside_number = (starts_with_digit(matched) && ends_with_digit(before))
+                || (ends_with_digit(matched) && starts_with_digit(after));
+            !is_inside_number
         })
     }
 
     /// Finds the first match in a document, preferring values that match in full.
     pub fn place(&self, document: Document, value: &Value) -> Option<TextMatch> {
-        let mut found = Vec::new();
-        self.look(value, &mut Vec::new(), &mut found);
-        found
+        let mut leaves = Vec::new();
+        self.collect_matches(value, &mut Vec::new(), &mut leaves);
+
+        leaves
             .into_iter()
-            .filter_map(|(path, value)| {
-                // A dead letter's event is in the event store, which `--where` does not search.
-                let of_event =
-                    document == Document::Envelope && path.first().is_some_and(|key| key == EVENT);
-                let value = value.filter(|_| !of_event);
-                Some(TextMatch {
-                    path: path_text(&named(document, path)?),
-                    value,
-                })
-            })
-            .min_by_key(|found| found.value.is_none())
+            .filter_map(|leaf| leaf.into_match(document))
+            .min_by_key(|text_match| text_match.value.is_none())
     }
 
-    fn look(
+    /// Adds the matching strings and numbers within `value`, which is at `path`.
+    fn collect_matches(
         &self,
         value: &Value,
         path: &mut Vec<String>,
-        found: &mut Vec<(Vec<String>, Option<String>)>,
+        leaves: &mut Vec<MatchingLeaf>,
     ) {
-        let mut below = |key: String, value: &Value| {
-            path.push(key);
-            self.look(value, path, found);
-            path.pop();
-        };
-
         match value {
-            Value::Object(object) => object
-                .iter()
-                .for_each(|(key, value)| below(key.clone(), value)),
-            Value::Array(items) => {
-                items
-                    .iter()
-                    .enumerate()
-                    .for_each(|(index, value)| below(index.to_string(), value));
-            }
-            Value::Null | Value::Bool(_) => {}
-            leaf => {
-                let text = leaf
-                    .as_str()
-                    .map_or_else(|| leaf.to_string(), str::to_owned);
-                let alone = text.to_lowercase() == self.lower;
-
-                // Ignore chance matches of a short number inside an id or a time.
-                let by_chance = || Uuid::try_parse(&text).is_ok() || is_time(&text);
-                if alone || self.is_in(&text) && !by_chance() {
-                    found.push((path.clone(), alone.then_some(text)));
+            Value::Object(object) => {
+                for (key, child) in object {
+                    path.push(key.clone());
+                    self.collect_matches(child, path, leaves);
+                    path.pop();
                 }
             }
+            Value::Array(items) => {
+                for (index, child) in items.iter().enumerate() {
+                    path.push(index.to_string());
+                    self.collect_matches(child, path, leaves);
+                    path.pop();
+                }
+            }
+            Value::String(text) => leaves.extend(self.match_leaf(path, text)),
+            Value::Number(number) => leaves.extend(self.match_leaf(path, &number.to_string())),
+            Value::Null | Value::Bool(_) => {}
         }
+    }
+
+    fn match_leaf(&self, path: &[String], text: &str) -> Option<MatchingLeaf> {
+        let full_value = if text.to_lowercase() == self.lower {
+            Some(text.to_owned())
+        } else if self.is_in(text) && !is_id_or_time(text) {
+            // A short number may occur inside an id or a time by chance.
+            None
+        } else {
+            return None;
+        };
+
+        Some(MatchingLeaf {
+            path: path.to_vec(),
+            full_value,
+        })
     }
 }
 
-fn is_time(text: &str) -> bool {
-    text.len() >= "2026-12-22T22:00:00".len()
-        && text.parse::<crate::base::time_input::TypedTime>().is_ok()
+/// A string or number of a document that contains the search text.
+struct MatchingLeaf {
+    path: Vec<String>,
+    /// The value, if it matches in full.
+    full_value: Option<String>,
+}
+
+impl MatchingLeaf {
+    fn into_match(self, document: Document) -> Option<TextMatch> {
+        // A dead letter's event is in the event store, which `--where` does not search.
+        let is_in_event =
+            document == Document::Envelope && self.path.first().is_some_and(|key| key == EVENT);
+
+        Some(TextMatch {
+            path: path_text(&where_path(document, self.path)?),
+            value: if is_in_event { None } else { self.full_value },
+        })
+    }
+}
+
+fn starts_with_digit(text: &str) -> bool {
+    text.starts_with(|c: char| c.is_ascii_digit())
+}
+
+fn ends_with_digit(text: &str) -> bool {
+    text.ends_with(|c: char| c.is_ascii_digit())
+}
+
+fn is_id_or_time(text: &str) -> bool {
+    Uuid::try_parse(text).is_ok()
+        || (text.len() >= "2026-12-22T22:00:00".len() && text.parse::<TypedTime>().is_ok())
 }
 
 /// The path in `--where` syntax, or `None` if it only duplicates another place.
-fn named(document: Document, path: Vec<String>) -> Option<Vec<String>> {
-    let below = |name: &str, path: &[String]| [&[name.to_owned()], path].concat();
+fn where_path(document: Document, path: Vec<String>) -> Option<Vec<String>> {
     let keys: Vec<&str> = path.iter().map(String::as_str).collect();
-    Some(match (document, keys.as_slice()) {
-        (Document::Envelope, ["p", ..]) => below("payload", &path[1..]),
-        (Document::Envelope, ["h", _, "sc", "v", "Sc", ..]) => below("scope", &path[5..]),
+    let (root, rest) = match (document, keys.as_slice()) {
+        (Document::Envelope, ["p", ..]) => ("payload", &path[1..]),
+        (Document::Envelope, ["h", _, "sc", "v", "Sc", ..]) => ("scope", &path[5..]),
         // The message, stream and service ids are either columns already or not useful.
         (Document::Envelope, ["id" | "sid", ..]) => return None,
-        (Document::Envelope, [EVENT, ..]) => path,
-        (Document::Envelope, _) => below("body", &path),
-        (Document::Payload, _) => below("payload", &path),
-        (Document::Metadata, _) => below("metadata", &path),
-        (Document::Scope, _) => below("scope", &path),
-    })
+        (Document::Envelope, [EVENT, ..]) => return Some(path),
+        (Document::Envelope, _) => ("body", &path[..]),
+        (Document::Payload, _) => ("payload", &path[..]),
+        (Document::Metadata, _) => ("metadata", &path[..]),
+        (Document::Scope, _) => ("scope", &path[..]),
+    };
+
+    Some([&[root.to_owned()], rest].concat())
 }
 
 #[cfg(test)]
@@ -254,7 +275,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn sought(text: &str) -> SearchText {
+    fn search_text(text: &str) -> SearchText {
         SearchText::new(text).unwrap()
     }
 
@@ -270,7 +291,7 @@ mod tests {
             ("CARD DECL", "402 card declined", true),
             ("é", "É", true),
         ] {
-            assert_eq!(sought(text).is_in(inside), found, "{text} in {inside}");
+            assert_eq!(search_text(text).is_in(inside), found, "{text} in {inside}");
         }
     }
 
@@ -282,7 +303,7 @@ mod tests {
             "p": {"note": "for order 4711", "orderNumber": 4711, "items": [{"sku": "A-1"}]},
         });
         let place = |text: &str| {
-            let found = sought(text).place(Document::Envelope, &envelope)?;
+            let found = search_text(text).place(Document::Envelope, &envelope)?;
             Some((found.path, found.value))
         };
         let found =
@@ -294,7 +315,7 @@ mod tests {
         assert_eq!(place("7000"), None);
 
         let of_projection = json!({"event": {"orderNumber": 4711}});
-        let at = sought("4711")
+        let at = search_text("4711")
             .place(Document::Envelope, &of_projection)
             .unwrap();
         assert_eq!((at.path.as_str(), at.value), ("event.orderNumber", None));
@@ -302,9 +323,9 @@ mod tests {
 
     #[test]
     fn search_text_is_matched_literally() {
-        assert_eq!(sought("a.b*").pattern(), r"a\.b\*");
-        assert_eq!(sought("7\"").pattern_in_json(), "(^|[^0-9])7\\\\\\\"");
-        assert_eq!(sought("47").pattern(), "(^|[^0-9])47([^0-9]|$)");
+        assert_eq!(search_text("a.b*").pattern(), r"a\.b\*");
+        assert_eq!(search_text("7\"").pattern_in_json(), "(^|[^0-9])7\\\\\\\"");
+        assert_eq!(search_text("47").pattern(), "(^|[^0-9])47([^0-9]|$)");
         assert_eq!(SearchText::new(" \t"), None);
     }
 }

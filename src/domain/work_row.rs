@@ -136,7 +136,7 @@ pub enum WorkState {
     Done,
     /// Waits for the coalesce worker; nothing claims it (facts §1.1).
     Coalescing,
-    /// Held by an instance whose lease has not run out. A holder without an expiry holds
+    /// Held by an instance whose lease has not expired. A holder without an expiry holds
     /// indefinitely (facts §4).
     Leased,
     /// Waits indefinitely.

@@ -20,7 +20,9 @@ impl Acknowledged {
     pub fn holds(&self, now: Instant, state: State, measured: &[Measured]) -> bool {
         now < self.until
             && state <= self.state
-            && !measured.iter().any(|one| self.got_worse(now, one))
+            && !measured
+                .iter()
+                .any(|measurement| self.got_worse(now, measurement))
     }
 
     /// Whether a value is further out of range than when it was acknowledged.
@@ -32,18 +34,19 @@ impl Acknowledged {
         };
 
         let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
-        let then = self.numbers.get(&measured.label);
+        let baseline = self.numbers.get(&measured.label);
 
         // Ages are whole seconds, so allow one second for rounding.
-        if measured.unit == Unit::Age && then.is_some_and(|then| number <= then + elapsed + 1.0) {
+        if measured.unit == Unit::Age
+            && baseline.is_some_and(|baseline| number <= baseline + elapsed + 1.0)
+        {
             return false;
         }
 
         let ranges = [&measured.thresholds.warning, &measured.thresholds.critical];
-        ranges
-            .into_iter()
-            .flatten()
-            .any(|range| range.distance(number) > then.and_then(|then| range.distance(*then)))
+        ranges.into_iter().flatten().any(|range| {
+            range.distance(number) > baseline.and_then(|baseline| range.distance(*baseline))
+        })
     }
 }
 
@@ -68,18 +71,18 @@ mod tests {
         }]
     }
 
-    fn holds(unit: Unit, then: f64, now: f64, after: u64) -> bool {
+    fn holds(unit: Unit, before: f64, now: f64, elapsed_seconds: u64) -> bool {
         let state = |number| measured(unit, number)[0].state();
         let at = Instant::from_unix_micros(0);
         let until = at.saturating_add(Duration::from_secs(3600));
         let acknowledged = Acknowledged {
-            state: state(then),
-            numbers: numbers(&measured(unit, then)),
+            state: state(before),
+            numbers: numbers(&measured(unit, before)),
             at,
             until,
         };
 
-        let later = at.saturating_add(Duration::from_secs(after));
+        let later = at.saturating_add(Duration::from_secs(elapsed_seconds));
         acknowledged.holds(later, state(now), &measured(unit, now))
     }
 

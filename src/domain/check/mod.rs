@@ -112,22 +112,8 @@ impl Thresholds {
     ///
     /// A lower bound is UNKNOWN unless all greater values have the same state.
     pub fn judge(&self, value: &Value) -> State {
-        let warning = self.warning.as_ref();
-        let critical = self.critical.as_ref();
-        let (warns, alarms) = match *value {
-            Value::Known(number) => {
-                let alerts =
-                    |range: Option<&Range>| Some(range.is_some_and(|range| range.alerts(number)));
-                (alerts(warning), alerts(critical))
-            }
-            Value::AtLeast(_) | Value::Unknown => {
-                let least = value.number().unwrap_or(f64::NEG_INFINITY);
-                let alerts = |range: Option<&Range>| {
-                    range.map_or(Some(false), |range| range.alerts_from(least))
-                };
-                (alerts(warning), alerts(critical))
-            }
-        };
+        let warns = alerts(self.warning.as_ref(), value);
+        let alarms = alerts(self.critical.as_ref(), value);
 
         match (alarms, warns) {
             (Some(true), _) => State::Critical,
@@ -135,6 +121,19 @@ impl Thresholds {
             (Some(false), Some(false)) => State::Ok,
             (None, _) | (_, None) => State::Unknown,
         }
+    }
+}
+
+/// Whether `value` alerts, or `None` if too little is known about it. A missing range never alerts.
+fn alerts(range: Option<&Range>, value: &Value) -> Option<bool> {
+    let Some(range) = range else {
+        return Some(false);
+    };
+
+    match *value {
+        Value::Known(number) => Some(range.alerts(number)),
+        Value::AtLeast(lower_bound) => range.alerts_from(lower_bound),
+        Value::Unknown => range.alerts_from(f64::NEG_INFINITY),
     }
 }
 
@@ -158,7 +157,7 @@ impl Measured {
 pub fn numbers(measured: &[Measured]) -> BTreeMap<String, f64> {
     measured
         .iter()
-        .filter_map(|one| Some((one.label.clone(), one.value.number()?)))
+        .filter_map(|measurement| Some((measurement.label.clone(), measurement.value.number()?)))
         .collect()
 }
 
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn critical_is_over_unknown_over_warning_over_ok() {
+    fn critical_outranks_unknown_which_outranks_warning() {
         let worst = |states: &[State]| states.iter().copied().max().unwrap();
         assert_eq!(worst(&[State::Ok, State::Warning]), State::Warning);
         assert_eq!(worst(&[State::Unknown, State::Warning]), State::Unknown);
@@ -227,12 +226,12 @@ mod tests {
         assert_eq!(
             Thresholds::default().judge(&Value::Unknown),
             State::Ok,
-            "it is held against nothing"
+            "there is no range to violate"
         );
         assert_eq!(
             thresholds("~:", "").judge(&Value::Unknown),
             State::Ok,
-            "any number is good"
+            "every number is in range"
         );
     }
 }

@@ -1,35 +1,30 @@
 //! Performance data, `'label'=value[UOM];[warn];[crit];[min];[max]`, and the text before it.
 
-use std::fmt::Write;
-
 use super::{Measured, Range};
 use crate::base::text::escape_terminal;
 
 /// Formats measurements as performance data. An unknown value is `U`, and the minimum is always 0.
 pub fn perfdata(measured: &[Measured]) -> String {
-    let mut text = String::new();
-    for Measured {
-        label,
-        unit,
-        value,
-        thresholds,
-    } in measured
-    {
-        let range =
-            |range: &Option<Range>| range.as_ref().map(Range::to_string).unwrap_or_default();
-        let warning = range(&thresholds.warning);
-        let critical = range(&thresholds.critical);
-        let separator = if text.is_empty() { "" } else { " " };
-        let label = plain(label).replace('=', "-").replace('\'', "''");
+    let entries: Vec<String> = measured.iter().map(format_measurement).collect();
+    entries.join(" ")
+}
 
-        // No exponent and no thousands separator.
-        let value = match value.number() {
-            Some(number) => format!("{number}{}", unit.uom()),
-            None => "U".to_owned(),
-        };
-        let _ = write!(text, "{separator}'{label}'={value};{warning};{critical};0");
-    }
-    text
+fn format_measurement(measured: &Measured) -> String {
+    let label = plain(&measured.label).replace('=', "-").replace('\'', "''");
+
+    // No exponent and no thousands separator.
+    let value = match measured.value.number() {
+        Some(number) => format!("{number}{}", measured.unit.uom()),
+        None => "U".to_owned(),
+    };
+    let warning = format_range(measured.thresholds.warning.as_ref());
+    let critical = format_range(measured.thresholds.critical.as_ref());
+
+    format!("'{label}'={value};{warning};{critical};0")
+}
+
+fn format_range(range: Option<&Range>) -> String {
+    range.map(Range::to_string).unwrap_or_default()
 }
 
 /// Puts text on one line and replaces `|`, which would start the performance data.

@@ -9,7 +9,7 @@ pub struct Range {
     start: f64,
     end: f64,
     inside: bool,
-    written: String,
+    text_as_written: String,
 }
 
 impl Range {
@@ -30,11 +30,16 @@ impl Range {
 
     /// How far a value is past the threshold, or `None` if it does not alert.
     pub fn distance(&self, value: f64) -> Option<f64> {
-        self.alerts(value).then(|| match self.inside {
-            false => (self.start - value).max(value - self.end),
+        if !self.alerts(value) {
+            return None;
+        }
+
+        if self.inside {
             // Deeper inside is worse. The distance is measured from the nearest finite end.
-            true => (value - self.start).min(self.end - value),
-        })
+            Some((value - self.start).min(self.end - value))
+        } else {
+            Some((self.start - value).max(value - self.end))
+        }
     }
 }
 
@@ -42,18 +47,18 @@ impl FromStr for Range {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let written = text.trim();
-        let (inside, range) = match written.strip_prefix('@') {
+        let text_as_written = text.trim();
+        let (inside, range) = match text_as_written.strip_prefix('@') {
             Some(range) => (true, range),
-            None => (false, written),
+            None => (false, text_as_written),
         };
         let (start, end) = match range.split_once(':') {
             Some(("~", end)) => (f64::NEG_INFINITY, end),
-            Some((start, end)) => (number(start, 0.0)?, end),
+            Some((start, end)) => (parse_bound(start, 0.0)?, end),
             None if range.is_empty() => return Err(SYNTAX_HINT.to_owned()),
             None => (0.0, range),
         };
-        let end = number(end, f64::INFINITY)?;
+        let end = parse_bound(end, f64::INFINITY)?;
 
         if start > end {
             return Err(format!(
@@ -65,31 +70,31 @@ impl FromStr for Range {
             start,
             end,
             inside,
-            written: written.to_owned(),
+            text_as_written: text_as_written.to_owned(),
         })
     }
 }
 
 const SYNTAX_HINT: &str = "use a range such as 10, 10:, ~:10, 10:20 or @10:20";
 
-fn number(text: &str, empty: f64) -> Result<f64, String> {
+fn parse_bound(text: &str, default: f64) -> Result<f64, String> {
     if text.is_empty() {
-        return Ok(empty);
+        return Ok(default);
     }
 
-    let digits = text
+    let is_decimal = text
         .bytes()
         .all(|byte| byte.is_ascii_digit() || matches!(byte, b'.' | b'-' | b'+'));
     text.parse::<f64>()
         .ok()
-        .filter(|number| digits && number.is_finite())
+        .filter(|number| is_decimal && number.is_finite())
         .ok_or_else(|| format!("'{text}' is not a number; {SYNTAX_HINT}"))
 }
 
 /// Prints the original text.
 impl fmt::Display for Range {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.written)
+        f.write_str(&self.text_as_written)
     }
 }
 
@@ -103,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn the_examples_of_the_guidelines_alert_where_they_say() {
+    fn ranges_alert_as_in_the_examples_of_the_guidelines() {
         for (text, alerts, silent) in [
             ("10", &[-1.0, 10.1][..], &[0.0, 10.0][..]),
             ("10:", &[9.9, -3.0], &[10.0, 1e12]),
@@ -115,12 +120,12 @@ mod tests {
             (":10", &[11.0, -1.0], &[0.0]),
             ("@10", &[0.0, 10.0], &[-1.0, 11.0]),
         ] {
-            alerts
-                .iter()
-                .for_each(|value| assert!(range(text).alerts(*value), "{text} at {value}"));
-            silent
-                .iter()
-                .for_each(|value| assert!(!range(text).alerts(*value), "{text} at {value}"));
+            for value in alerts {
+                assert!(range(text).alerts(*value), "{text} at {value}");
+            }
+            for value in silent {
+                assert!(!range(text).alerts(*value), "{text} at {value}");
+            }
         }
     }
 
@@ -141,7 +146,7 @@ mod tests {
         assert!(range("@10:20").distance(11.0) < range("@10:20").distance(15.0));
         assert!(
             range("10").distance(10.0) < range("10").distance(10.5),
-            "no alert is nearer than any"
+            "a value in range is nearer than any that alerts"
         );
     }
 
@@ -152,9 +157,14 @@ mod tests {
         }
 
         #[test]
-        fn at_turns_a_range_inside_out(start in -9_i32..9, length in 0_i32..9, value in -20_i32..20) {
+        fn an_at_sign_inverts_a_range(
+            start in -9_i32..9,
+            length in 0_i32..9,
+            value in -20_i32..20,
+        ) {
             let text = format!("{start}:{}", start + length);
-            prop_assert_ne!(range(&text).alerts(value.into()), range(&format!("@{text}")).alerts(value.into()));
+            let inverted = range(&format!("@{text}"));
+            prop_assert_ne!(range(&text).alerts(value.into()), inverted.alerts(value.into()));
         }
     }
 }

@@ -203,7 +203,7 @@ impl Cause {
         }
     }
 
-    /// Whether somebody has to look at the row: it neither runs nor is simply next.
+    /// Whether the row needs attention: it is neither running nor simply next.
     pub fn needs_attention(&self) -> bool {
         !matches!(
             self,
@@ -232,56 +232,63 @@ impl Cause {
 }
 
 /// Why the row does not move, by the rules of its table (facts §4).
-pub fn cause(facts: &RowFacts, around: &Circumstances) -> Cause {
+pub fn cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
     let row = &facts.row;
-    let later = row.scheduled_for.filter(|time| *time > around.now());
+    let future_schedule = row.scheduled_for.filter(|time| *time > circumstances.now());
     if row.state_missing {
         return Cause::NeverClaimable(NeverClaimable::StateMissing);
     }
 
     if row.processed_at.is_some() {
-        return match later {
+        return match future_schedule {
             Some(at) if row.table == WorkTable::Perspective => Cause::FinishedButScheduled(at),
-            _ => leased(row, around).unwrap_or(Cause::NotBlocked),
+            _ => lease_cause(row, circumstances).unwrap_or(Cause::NotBlocked),
         };
     }
 
     if let Some(group) = &row.coalesce_group {
         return Cause::Coalescing(group.clone());
     }
-    if let Some(at) = later {
-        return scheduled(facts, at);
+    if let Some(at) = future_schedule {
+        return schedule_cause(facts, at);
     }
 
     // Stamping follows shortly after the event is stored. Until then the row is leased repeatedly.
-    if let Some(until) = facts.held_until.filter(|until| *until > around.now())
-        && waits_long(row, around.now())
+    if let Some(until) = facts
+        .held_until
+        .filter(|until| *until > circumstances.now())
+        && has_waited_too_long(row, circumstances.now())
     {
         return Cause::AwaitsSequence { until };
     }
 
-    projection(facts, around)
-        .map(Cause::NeverClaimable)
-        .or_else(|| leased(row, around).filter(|held| !lacks_instances(held, facts, around)))
-        .unwrap_or_else(|| unclaimed(facts, around))
+    if let Some(obstacle) = projection_obstacle(facts, circumstances) {
+        return Cause::NeverClaimable(obstacle);
+    }
+
+    match lease_cause(row, circumstances) {
+        Some(lease) if !is_only_a_symptom(&lease, facts, circumstances) => lease,
+        _ => unclaimed_cause(facts, circumstances),
+    }
 }
 
 /// Whether a dead lease is only a symptom: no instance is alive to take over, or the stream's
 /// ownership prevents it.
-fn lacks_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bool {
-    match held {
+fn is_only_a_symptom(lease: &Cause, facts: &RowFacts, circumstances: &Circumstances) -> bool {
+    match lease {
         Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-            !around.any_instance_alive() && *expires != Instant::Infinity
+            !circumstances.any_instance_alive() && *expires != Instant::Infinity
         }
         Cause::DeadLease(DeadLease::NotReclaimed { .. }) => {
             let owned = facts.owner.is_some() || facts.partition.is_some();
-            around.standstill().is_some() || owned && around.claimers(facts).is_empty()
+            circumstances.standstill().is_some()
+                || owned && circumstances.claimers(facts).is_empty()
         }
         _ => false,
     }
 }
 
-fn scheduled(facts: &RowFacts, at: Instant) -> Cause {
+fn schedule_cause(facts: &RowFacts, at: Instant) -> Cause {
     // The service parks an occurrence when it fails; one that an operator parked may never have
     // run.
     let failed = facts.row.status.is_failed() && facts.parked_by.is_none();
@@ -293,12 +300,15 @@ fn scheduled(facts: &RowFacts, at: Instant) -> Cause {
 }
 
 /// What keeps a projection item from being claimed or finished, whoever holds it.
-fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable> {
+fn projection_obstacle(facts: &RowFacts, circumstances: &Circumstances) -> Option<NeverClaimable> {
     let row = &facts.row;
     if row.table != WorkTable::Perspective {
         return None;
     }
-    if around.perspective_partitions && row.partition_number.is_none() && facts.owner.is_none() {
+    if circumstances.perspective_partitions
+        && row.partition_number.is_none()
+        && facts.owner.is_none()
+    {
         return Some(NeverClaimable::NoPartition);
     }
 
@@ -307,7 +317,7 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
             EventState::Missing => return Some(NeverClaimable::EventMissing),
             EventState::BodyMissing => return Some(NeverClaimable::EventBodyMissing),
             // The stamp takes a moment after the event is stored (facts §1.8).
-            EventState::Unstamped if waits_long(row, around.now()) => {
+            EventState::Unstamped if has_waited_too_long(row, circumstances.now()) => {
                 return Some(NeverClaimable::EventUnstamped);
             }
             EventState::None | EventState::Present | EventState::Unstamped => {}
@@ -315,18 +325,21 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
     }
 
     let cursor = facts.cursor.as_ref()?;
-    match cursor
-        .lock_expiry
-        .filter(|expiry| *expiry > around.now() && cursor.lock_instance_id.is_some())
+    if let Some(until) = cursor.lock_expiry
+        && until > circumstances.now()
+        && cursor.lock_instance_id.is_some()
     {
-        Some(until) => Some(NeverClaimable::CursorLocked { until }),
-        None if !cursor.rewinding => None,
-        None if cursor.rewind_is_overdue(around.now()) => Some(NeverClaimable::RewindOverdue),
-        None => Some(NeverClaimable::CursorRewinding),
+        Some(NeverClaimable::CursorLocked { until })
+    } else if !cursor.rewinding {
+        None
+    } else if cursor.rewind_is_overdue(circumstances.now()) {
+        Some(NeverClaimable::RewindOverdue)
+    } else {
+        Some(NeverClaimable::CursorRewinding)
     }
 }
 
-fn leased(row: &WorkRow, around: &Circumstances) -> Option<Cause> {
+fn lease_cause(row: &WorkRow, circumstances: &Circumstances) -> Option<Cause> {
     let instance_id = row.instance_id?;
     let Some(expiry) = row.lease_expiry else {
         return Some(Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd {
@@ -334,80 +347,79 @@ fn leased(row: &WorkRow, around: &Circumstances) -> Option<Cause> {
         }));
     };
 
-    Some(match (expiry >= around.now(), around.live(instance_id)) {
-        (true, true) if row.awaits_stream_head() => Cause::AwaitsStreamHead,
-        (true, true) => Cause::LiveLease {
+    let is_live = circumstances.live(instance_id);
+    if expiry < circumstances.now() {
+        let expired = expiry;
+        let lease = if is_live {
+            DeadLease::InstanceAlive {
+                instance_id,
+                expired,
+            }
+        } else {
+            DeadLease::NotReclaimed {
+                instance_id,
+                expired,
+            }
+        };
+        return Some(Cause::DeadLease(lease));
+    }
+
+    let expires = expiry;
+    if !is_live {
+        Some(Cause::DeadLease(DeadLease::InstanceGone {
             instance_id,
-            expires: expiry,
-        },
-        (true, false) => Cause::DeadLease(DeadLease::InstanceGone {
+            expires,
+        }))
+    } else if row.awaits_stream_head() {
+        Some(Cause::AwaitsStreamHead)
+    } else {
+        Some(Cause::LiveLease {
             instance_id,
-            expires: expiry,
-        }),
-        (false, true) => Cause::DeadLease(DeadLease::InstanceAlive {
-            instance_id,
-            expired: expiry,
-        }),
-        (false, false) => Cause::DeadLease(DeadLease::NotReclaimed {
-            instance_id,
-            expired: expiry,
-        }),
-    })
+            expires,
+        })
+    }
 }
 
 /// Why a row that is free and due is not taken.
-fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
-    if !around.any_instance_alive() {
+fn unclaimed_cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
+    if !circumstances.any_instance_alive() {
         return Cause::Unclaimed(Unclaimed::NoInstance);
     }
-    if around.claiming() == 0 {
+    if circumstances.claiming() == 0 {
         return Cause::Unclaimed(Unclaimed::AllIdle);
     }
-    if around.partition_map_valid == Some(false) {
+    if circumstances.partition_map_valid == Some(false) {
         return Cause::Unclaimed(Unclaimed::NoValidMap);
     }
 
-    let claimers = around.claimers(facts);
-    let owner = facts
-        .partition
-        .map_or(facts.owner.map(|owner| owner.instance_id), |owner| {
-            owner.instance_id
-        });
-    let idle_owner = owner.filter(|owner| around.live(*owner) && around.idle(*owner).is_some());
-    if let Some(instance_id) = idle_owner.filter(|_| claimers.is_empty()) {
+    let claimers = circumstances.claimers(facts);
+    let owner = match facts.partition {
+        Some(partition) => partition.instance_id,
+        None => facts.owner.map(|owner| owner.instance_id),
+    };
+    if let Some(instance_id) = owner
+        && claimers.is_empty()
+        && circumstances.live(instance_id)
+        && circumstances.idle(instance_id).is_some()
+    {
         return Cause::Unclaimed(Unclaimed::OwnerIdle { instance_id });
     }
 
+    if facts.partition.is_none() && claimers.is_empty() {
+        return cause_without_claimers(facts, circumstances);
+    }
+    if !has_waited_too_long(&facts.row, circumstances.now()) {
+        return Cause::NotBlocked;
+    }
     if let Some(partition) = facts.partition {
-        return if waits_long(&facts.row, around.now()) {
-            Cause::Unclaimed(unclaimed_by_partition_map(partition, claimers, around))
-        } else {
-            Cause::NotBlocked
-        };
+        return Cause::Unclaimed(unclaimed_by_partition_map(
+            partition,
+            claimers,
+            circumstances,
+        ));
     }
 
     match facts.owner {
-        None if claimers.is_empty()
-            && facts.row.table == WorkTable::Inbox
-            && facts.row.stream_id.is_none() =>
-        {
-            Cause::NeverClaimable(NeverClaimable::NoStream)
-        }
-        Some(owner) if claimers.is_empty() => {
-            let instance_id = owner.instance_id;
-            match around.freed_by(instance_id) {
-                Some(freed_by) => Cause::InstanceStopped {
-                    instance_id,
-                    freed_by,
-                },
-                None => Cause::Unclaimed(Unclaimed::Owned {
-                    instance_id,
-                    live: around.live(instance_id),
-                }),
-            }
-        }
-        _ if claimers.is_empty() => Cause::Unknown,
-        _ if !waits_long(&facts.row, around.now()) => Cause::NotBlocked,
         Some(owner) if claimers == [owner.instance_id] => Cause::Unclaimed(Unclaimed::Owned {
             instance_id: owner.instance_id,
             live: true,
@@ -416,34 +428,56 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
     }
 }
 
+/// Why no instance may claim a row, in a service without a partition map.
+fn cause_without_claimers(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
+    let Some(owner) = facts.owner else {
+        return if facts.row.table == WorkTable::Inbox && facts.row.stream_id.is_none() {
+            Cause::NeverClaimable(NeverClaimable::NoStream)
+        } else {
+            Cause::Unknown
+        };
+    };
+
+    let instance_id = owner.instance_id;
+    match circumstances.freed_by(instance_id) {
+        Some(freed_by) => Cause::InstanceStopped {
+            instance_id,
+            freed_by,
+        },
+        None => Cause::Unclaimed(Unclaimed::Owned {
+            instance_id,
+            live: circumstances.live(instance_id),
+        }),
+    }
+}
+
 /// Why a row is unclaimed when the partition map decides its owner.
 fn unclaimed_by_partition_map(
     partition: PartitionOwner,
     claimers: Vec<Uuid>,
-    around: &Circumstances,
+    circumstances: &Circumstances,
 ) -> Unclaimed {
     let instance_id = partition.instance_id;
-    match partition
-        .handover_deadline
-        .filter(|deadline| *deadline < around.now())
+    if let Some(deadline) = partition.handover_deadline
+        && deadline < circumstances.now()
     {
-        Some(deadline) => Unclaimed::HandoverOverdue {
+        Unclaimed::HandoverOverdue {
             instance_id,
             deadline,
-        },
-        None if claimers.is_empty() => {
-            let lately = instance_id.is_some_and(|owner| around.freed_by(owner).is_some());
-            Unclaimed::NoPartitionOwner {
-                instance_id,
-                lately,
-            }
         }
-        None => Unclaimed::NotTaken(claimers),
+    } else if claimers.is_empty() {
+        let lately = instance_id.is_some_and(|owner| circumstances.freed_by(owner).is_some());
+        Unclaimed::NoPartitionOwner {
+            instance_id,
+            lately,
+        }
+    } else {
+        Unclaimed::NotTaken(claimers)
     }
 }
 
 /// Whether the row has been due for longer than usual.
-fn waits_long(row: &WorkRow, now: Instant) -> bool {
+fn has_waited_too_long(row: &WorkRow, now: Instant) -> bool {
     let due = row
         .scheduled_for
         .map_or(row.created_at, |time| time.max(row.created_at));

@@ -11,13 +11,13 @@ use crate::domain::work_row::WorkRow;
 
 /// After this long without a heartbeat an instance counts as dead, even if it is connected. Twice
 /// its liveness window applies instead if that is longer (facts §1.7).
-const SILENCE: Duration = Duration::from_secs(300);
+const MAX_SILENCE: Duration = Duration::from_secs(300);
 /// The interval of the service's maintenance, which removes stopped instances (facts §6.11).
-const MAINTENANCE: Duration = Duration::from_secs(600);
+const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(600);
 
 /// A rewind that has been pending for this long won't finish by itself. The searches in SQL use the
 /// same value.
-const REWOUND_WITHIN: Duration = Duration::from_secs(3600);
+const REWIND_GRACE_PERIOD: Duration = Duration::from_secs(3600);
 
 /// A snapshot of the state that all rows of a service share.
 #[derive(Clone, Debug, Default)]
@@ -155,7 +155,7 @@ impl Cursor {
     pub(super) fn rewind_is_overdue(&self, now: Instant) -> bool {
         self.rewind_flagged_at
             .and_then(|at| now.since(at))
-            .is_some_and(|pending| pending > REWOUND_WITHIN)
+            .is_some_and(|pending| pending > REWIND_GRACE_PERIOD)
     }
 }
 
@@ -170,7 +170,7 @@ pub struct Occurrence {
     pub later_occurrences: Option<i64>,
 }
 
-/// The operation of ours that parked a row.
+/// The whizbang operation that parked a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParkedBy {
     pub operation_id: Uuid,
@@ -197,7 +197,7 @@ pub struct RowFacts {
     pub cursor: Option<Cursor>,
     /// Its schedule, for an at-most-once occurrence.
     pub occurrence: Option<Occurrence>,
-    /// Who parked it, if we did.
+    /// Who parked it, if whizbang did.
     pub parked_by: Option<ParkedBy>,
 }
 
@@ -241,14 +241,13 @@ impl Circumstances {
         let stopped = self.instance(id).filter(|instance| !instance.live)?;
         let others_since = self.living().map(|instance| instance.started_at).min()?;
         let window = u64::try_from(stopped.liveness_window_seconds).unwrap_or_default();
-        let silent = SILENCE.max(Duration::from_secs(window.saturating_mul(2)));
+        let silent = MAX_SILENCE.max(Duration::from_secs(window.saturating_mul(2)));
 
+        let counts_as_dead_at = stopped.last_heartbeat_at.saturating_add(silent);
         Some(
-            stopped
-                .last_heartbeat_at
-                .saturating_add(silent)
+            counts_as_dead_at
                 .max(others_since)
-                .saturating_add(MAINTENANCE),
+                .saturating_add(MAINTENANCE_INTERVAL),
         )
     }
 
@@ -261,13 +260,13 @@ impl Circumstances {
     /// free. If none is alive, all count, because the service frees their work once it runs again.
     pub fn instances_needing_no_operator(&self) -> Vec<Uuid> {
         let any_instance_alive = self.any_instance_alive();
-        let after = |one: &&InstanceFacts| {
-            one.live || !any_instance_alive || self.freed_by(one.instance_id).is_some()
-        };
-
         self.instances
             .iter()
-            .filter(after)
+            .filter(|instance| {
+                instance.live
+                    || !any_instance_alive
+                    || self.freed_by(instance.instance_id).is_some()
+            })
             .map(|instance| instance.instance_id)
             .collect()
     }
@@ -278,39 +277,32 @@ impl Circumstances {
     /// (facts §4).
     pub fn claimers(&self, facts: &RowFacts) -> Vec<Uuid> {
         if let Some(partition) = facts.partition {
-            return partition
-                .instance_id
-                .filter(|owner| self.may_claim(*owner))
-                .into_iter()
-                .collect();
+            return match partition.instance_id {
+                Some(owner) if self.may_claim(owner) => vec![owner],
+                _ => Vec::new(),
+            };
         }
 
-        let living = self.ranked();
-        let count = i32::try_from(living.len()).unwrap_or(i32::MAX).max(1);
-        let share = |rank: usize| match facts.row.partition_number {
-            None => facts.row.table != WorkTable::Perspective || !self.perspective_partitions,
-            Some(partition) => i32::try_from(rank).is_ok_and(|rank| partition % count == rank),
-        };
-        let owns = |instance: Uuid| {
-            facts
-                .owner
-                .is_some_and(|owner| owner.instance_id == instance)
-        };
-        let claims = |rank: usize, instance: Uuid| {
-            owns(instance) || (share(rank) && !self.kept_from(facts, instance))
-        };
+        let ranked = self.ranked_claimers();
+        let count = i32::try_from(ranked.len()).unwrap_or(i32::MAX).max(1);
+        let owner = facts.owner.map(|owner| owner.instance_id);
 
-        living
-            .iter()
-            .enumerate()
-            .filter(|(rank, id)| claims(*rank, **id))
-            .map(|(_, id)| *id)
-            .collect()
+        let mut claimers = Vec::new();
+        for (rank, instance) in ranked.into_iter().enumerate() {
+            let is_its_share = match facts.row.partition_number {
+                None => facts.row.table != WorkTable::Perspective || !self.perspective_partitions,
+                Some(partition) => i32::try_from(rank).is_ok_and(|rank| partition % count == rank),
+            };
+            if owner == Some(instance) || (is_its_share && !self.kept_from(facts, instance)) {
+                claimers.push(instance);
+            }
+        }
+        claimers
     }
 
     /// The number of instances that claim work.
     pub fn claiming(&self) -> i32 {
-        i32::try_from(self.ranked().len()).unwrap_or(i32::MAX)
+        i32::try_from(self.ranked_claimers().len()).unwrap_or(i32::MAX)
     }
 
     /// Returns `Some` if inbox rows without a stream cannot be claimed (facts §4, era D).
@@ -322,11 +314,12 @@ impl Circumstances {
             return None;
         }
 
-        let sole = self
-            .stream_holders
-            .first()
-            .filter(|_| self.stream_holders.len() == 1);
-        Some(sole.and_then(|holder| self.ranked().binary_search(holder).ok()))
+        if self.stream_holders.len() > 1 {
+            return Some(None);
+        }
+
+        let sole_holder = self.stream_holders.first()?;
+        Some(self.ranked_claimers().binary_search(sole_holder).ok())
     }
 
     pub(super) fn living(&self) -> impl Iterator<Item = &InstanceFacts> {
@@ -334,11 +327,14 @@ impl Circumstances {
     }
 
     /// The instances that claim work, by rank.
-    fn ranked(&self) -> Vec<Uuid> {
-        let mut living: Vec<Uuid> = self.living().map(|instance| instance.instance_id).collect();
-        living.retain(|id| self.may_claim(*id));
-        living.sort_unstable();
-        living
+    fn ranked_claimers(&self) -> Vec<Uuid> {
+        let mut claimers: Vec<Uuid> = self
+            .living()
+            .map(|instance| instance.instance_id)
+            .filter(|id| self.may_claim(*id))
+            .collect();
+        claimers.sort_unstable();
+        claimers
     }
 
     /// Whether another owner keeps `instance` from the row.

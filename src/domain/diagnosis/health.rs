@@ -11,10 +11,12 @@ use crate::base::instant::Instant;
 
 pub(super) const RESUME_INSTANCE: &str =
     "Resume an instance or start a new one. If one is stuck in startup, check its log";
-pub(super) const RESTORE_MAP: &str = "Check the log of the instance with the partition-assigner \
-                                      role, or restart an instance to elect a new one";
-pub(super) const FINISH_REWIND: &str = "Check the service's log for errors from this projection. \
-                                        You can only rebuild it from C#, with the Whizbang library";
+pub(super) const RESTORE_MAP: &str = "\
+    Check the log of the instance with the partition-assigner role, or restart an instance to \
+    elect a new one";
+pub(super) const FINISH_REWIND: &str = "\
+    Check the service's log for errors from this projection. You can only rebuild it from C#, with \
+    the Whizbang library";
 
 /// An aspect of the service's health. Each has its own check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,102 +104,113 @@ impl Topic {
     }
 
     /// The problem that the symptoms show, if any.
-    pub fn diagnose(self, symptoms: &Symptoms, around: &Circumstances) -> Option<Problem> {
+    pub fn diagnose(self, symptoms: &Symptoms, circumstances: &Circumstances) -> Option<Problem> {
         // A stopped service has no map, roles or maintenance. The `instances` check reports that.
         let needs_instance = matches!(self, Self::PartitionMap | Self::Roles | Self::Maintenance);
-        if symptoms.count == 0 || needs_instance && !around.any_instance_alive() {
+        if symptoms.count == 0 || needs_instance && !circumstances.any_instance_alive() {
             return None;
         }
 
-        let age = symptoms.since.and_then(|since| around.now().since(since));
-        let age = age.map_or_else(|| "an unknown time".to_owned(), coarse);
+        Some(Problem {
+            count: symptoms.count,
+            summary: self.summary(symptoms),
+            detail: self.detail(symptoms, circumstances.now()),
+            remedy: self.remedy().to_owned(),
+            command: self.first_command(symptoms),
+        })
+    }
+
+    fn summary(self, symptoms: &Symptoms) -> String {
+        match self {
+            Self::PartitionMap => "there is no valid partition map".to_owned(),
+            Self::Roles => symptoms.counted("required role is vacant", "required roles are vacant"),
+            Self::Schedules => symptoms.counted("schedule is overdue", "schedules are overdue"),
+            Self::EventBodies => symptoms.counted(
+                "projection item has no event body",
+                "projection items have no event body",
+            ),
+            Self::Rewinds => symptoms.counted("rewind is overdue", "rewinds are overdue"),
+            Self::Maintenance => "maintenance has stopped or is behind".to_owned(),
+        }
+    }
+
+    fn detail(self, symptoms: &Symptoms, now: Instant) -> String {
         let name = symptoms.name.as_deref().unwrap_or_default();
-        let show_stream = symptoms
-            .stream_id
-            .map_or_else(doctor, |id| format!("stream blocked {id}"));
-        let (summary, detail, remedy, command) = match self {
-            Self::PartitionMap => (
-                "there is no valid partition map".to_owned(),
-                "partition_ownership_mode is 'map', so no instance claims any work".to_owned(),
-                RESTORE_MAP,
-                doctor(),
-            ),
-            Self::Roles => (
-                symptoms.counted("required role is vacant", "required roles are vacant"),
-                format!(
-                    "{} (for {age})",
-                    name.split(',').map(vacancy).collect::<Vec<_>>().join("; ")
-                ),
-                "Check the service's log for election errors, or restart an instance to start a \
-                 new election",
-                doctor(),
-            ),
-            Self::Schedules => (
-                symptoms.counted("schedule is overdue", "schedules are overdue"),
-                format!("'{name}' has been due for {age}"),
-                "Check the service's log for scheduler errors. Older Whizbang libraries never fire \
-                 a schedule whose stream has no live owner, so an upgrade may be needed",
-                doctor(),
-            ),
+        let age = match symptoms.since.and_then(|since| now.since(since)) {
+            Some(age) => coarse(age),
+            None => "an unknown time".to_owned(),
+        };
+
+        match self {
+            Self::PartitionMap => {
+                "partition_ownership_mode is 'map', so no instance claims any work".to_owned()
+            }
+            Self::Roles => {
+                let vacancies: Vec<String> = name.split(',').map(describe_vacancy).collect();
+                format!("{} (for {age})", vacancies.join("; "))
+            }
+            Self::Schedules => format!("'{name}' has been due for {age}"),
             Self::EventBodies => {
                 let id = symptoms.message_id.unwrap_or_default();
                 let claims = symptoms.attempts.unwrap_or_default();
-                (
-                    symptoms.counted(
-                        "projection item has no event body",
-                        "projection items have no event body",
-                    ),
-                    format!("{id} in {name} was claimed {claims} times and can never run"),
-                    "A deleted body can't be restored, so give up on the item with `promote \
-                     --give-up`",
-                    format!("promote {id} --table perspective --give-up"),
-                )
+                format!("{id} in {name} was claimed {claims} times and can never run")
             }
-            Self::Rewinds => (
-                symptoms.counted("rewind is overdue", "rewinds are overdue"),
-                format!(
-                    "projection {name} has been out of date on stream {} for {age}",
-                    symptoms.stream_id.unwrap_or_default()
-                ),
-                FINISH_REWIND,
-                show_stream,
+            Self::Rewinds => format!(
+                "projection {name} has been out of date on stream {} for {age}",
+                symptoms.stream_id.unwrap_or_default()
             ),
-            Self::Maintenance => (
-                "maintenance has stopped or is behind".to_owned(),
-                format!("cleanup of {name} is overdue by {age}"),
-                "Check that maintenance is enabled in the service, and check its log for failed \
-                 maintenance tasks",
-                doctor(),
-            ),
-        };
+            Self::Maintenance => format!("cleanup of {name} is overdue by {age}"),
+        }
+    }
 
-        Some(Problem {
-            count: symptoms.count,
-            summary,
-            detail,
-            remedy: remedy.to_owned(),
-            command,
-        })
+    fn remedy(self) -> &'static str {
+        match self {
+            Self::PartitionMap => RESTORE_MAP,
+            Self::Roles => {
+                "Check the service's log for election errors, or restart an instance to start a \
+                 new election"
+            }
+            Self::Schedules => {
+                "Check the service's log for scheduler errors. Older Whizbang libraries never fire \
+                 a schedule whose stream has no live owner, so an upgrade may be needed"
+            }
+            Self::EventBodies => {
+                "A deleted body can't be restored, so give up on the item with `promote --give-up`"
+            }
+            Self::Rewinds => FINISH_REWIND,
+            Self::Maintenance => {
+                "Check that maintenance is enabled in the service, and check its log for failed \
+                 maintenance tasks"
+            }
+        }
+    }
+
+    fn first_command(self, symptoms: &Symptoms) -> String {
+        match (self, symptoms.stream_id) {
+            (Self::EventBodies, _) => {
+                let id = symptoms.message_id.unwrap_or_default();
+                format!("promote {id} --table perspective --give-up")
+            }
+            (Self::Rewinds, Some(id)) => format!("stream blocked {id}"),
+            _ => doctor_command(),
+        }
     }
 }
 
 impl Symptoms {
-    fn counted(&self, one: &str, many: &str) -> String {
+    fn counted(&self, singular: &str, plural: &str) -> String {
         let at_least = if self.partial { "at least " } else { "" };
-        format!(
-            "{at_least}{} {}",
-            self.count,
-            if self.count == 1 { one } else { many }
-        )
+        let phrase = if self.count == 1 { singular } else { plural };
+        format!("{at_least}{} {phrase}", self.count)
     }
 }
 
-fn doctor() -> String {
+fn doctor_command() -> String {
     "doctor".to_owned()
 }
 
 /// The consequence of a vacant role (facts §1.19).
-fn vacancy(role: &str) -> String {
+fn describe_vacancy(role: &str) -> String {
     let consequence = match role {
         "maintainer" => "maintenance doesn't run",
         "commit-stamper" => "projections don't see new events",
@@ -213,8 +226,10 @@ impl Circumstances {
             Some("no instance is running")
         } else if self.claiming() == 0 {
             Some("no instance is allowed to claim work")
+        } else if self.partition_map_valid == Some(false) {
+            Some("there is no valid partition map")
         } else {
-            (self.partition_map_valid == Some(false)).then_some("there is no valid partition map")
+            None
         }
     }
 
@@ -222,26 +237,32 @@ impl Circumstances {
     pub fn all_instances_idle(&self) -> Option<Problem> {
         let idle: Vec<String> = self
             .living()
-            .filter_map(|one| self.describe_idle(one.instance_id))
+            .filter_map(|instance| self.describe_idle(instance.instance_id))
             .collect();
+        if idle.is_empty() || self.claiming() != 0 {
+            return None;
+        }
 
-        (!idle.is_empty() && self.claiming() == 0).then(|| Problem {
+        Some(Problem {
             count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
             summary: "no live instance is allowed to claim work".to_owned(),
             detail: idle.join("; "),
             remedy: RESUME_INSTANCE.to_owned(),
-            command: doctor(),
+            command: doctor_command(),
         })
     }
 
     /// Names the phase and stage of an instance that may not claim work.
     pub(super) fn describe_idle(&self, id: Uuid) -> Option<String> {
         let IdleInstance { phase, stage, .. } = self.idle(id)?;
-        let state = [
-            phase.as_ref().map(|phase| format!("phase {phase}")),
-            stage.map(describe_stage),
-        ];
-        let state: Vec<String> = state.into_iter().flatten().collect();
+
+        let mut state = Vec::new();
+        if let Some(phase) = phase {
+            state.push(format!("phase {phase}"));
+        }
+        if let Some(stage) = stage {
+            state.push(describe_stage(*stage));
+        }
 
         Some(format!(
             "instance {id} at {} is in {}",

@@ -4,8 +4,9 @@ use uuid::Uuid;
 
 use super::cause::{Cause, cause};
 use super::circumstances::{Circumstances, RowFacts};
-use super::remedy::{Remedy, by_use, remedies};
-use super::wording;
+use super::notes::notes;
+use super::remedy::{Remedy, remedies, sort_by_usefulness};
+use super::{explanation, wording};
 use crate::base::instant::Instant;
 use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
@@ -101,7 +102,7 @@ impl Diagnosed {
     /// Moves the best remedy for the subject's cause and verdict to the front.
     pub fn advise(&mut self, verdict: Option<Verdict>) {
         if let Some((_, cause)) = &self.subject {
-            by_use(&mut self.remedies, cause, verdict);
+            sort_by_usefulness(&mut self.remedies, cause, verdict);
         }
     }
 }
@@ -112,75 +113,56 @@ impl Diagnosed {
 /// alone does not block, and in most eras neither does a row that waits to be grouped. A projection
 /// item blocks if it is leased or scheduled for later, even after it was processed. An inbox event
 /// blocks later events if it is not stored yet and can't be claimed.
-pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
-    let now = around.now();
-    let later = row.scheduled_for.is_some_and(|time| time > now);
+pub fn blocks(row: &WorkRow, circumstances: &Circumstances) -> bool {
+    let now = circumstances.now();
+    let is_scheduled_later = row.scheduled_for.is_some_and(|time| time > now);
     match row.table {
         WorkTable::Outbox => {
-            let in_line = row.coalesce_group.is_none() || around.grouped_rows_block;
-            row.stream_id.is_some() && row.processed_at.is_none() && in_line && later
+            let in_line = row.coalesce_group.is_none() || circumstances.grouped_rows_block;
+            row.stream_id.is_some() && row.processed_at.is_none() && in_line && is_scheduled_later
         }
         WorkTable::Inbox => {
             let is_leased_indefinitely = row.instance_id.is_some() && row.lease_expiry.is_none();
-            row.is_unstored && row.processed_at.is_none() && (later || is_leased_indefinitely)
+            row.is_unstored
+                && row.processed_at.is_none()
+                && (is_scheduled_later || is_leased_indefinitely)
         }
         WorkTable::Perspective => {
-            later
+            is_scheduled_later
                 || row.instance_id.is_some() && row.lease_expiry.is_some_and(|expiry| expiry > now)
         }
     }
 }
 
 /// Explains a lane. Suggested commands name `service` if the read covers several.
-pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>) -> Diagnosed {
+pub fn diagnose(
+    facts: LaneFacts,
+    circumstances: &Circumstances,
+    service: Option<&str>,
+) -> Diagnosed {
     let LaneFacts {
         lane,
-        mut rows,
+        rows,
         mut counts,
         asked,
     } = facts;
-    rows.sort_by_key(|facts| order(&facts.row));
-    rows.dedup_by_key(|facts| facts.row.message_id);
 
-    let mut explained: Vec<(RowFacts, Cause)> = rows
-        .into_iter()
-        .map(|facts| {
-            let cause = cause(&facts, around);
-            (facts, cause)
-        })
-        .collect();
-
-    let now = around.now();
-    let blocks_followers = |(facts, cause): &(RowFacts, Cause)| {
-        blocks(&facts.row, around) || facts.row.stream_id.is_some() && holds_back(cause)
-    };
-    let head = explained.iter().position(blocks_followers);
-    if let Some(head) = head.filter(|head| holds_back(&explained[*head].1)) {
-        // The counts do not cover this head. It is among the earliest rows, so its index is its
-        // position in the stream.
-        let ahead = i64::try_from(head).unwrap_or(i64::MAX);
-        counts.followers = counts.waiting.map(|waiting| (waiting - ahead - 1).max(0));
-        counts.freed = counts.followers.filter(|_| counts.blockers == 0);
-        counts.oldest_follower_at = explained
-            .get(head + 1)
-            .map(|(facts, _)| facts.row.created_at);
-        counts.ahead = Some(ahead);
-        counts.blockers += 1;
+    let mut explained = explain_in_claim_order(rows, circumstances);
+    let head = explained
+        .iter()
+        .position(|(facts, cause)| blocks_followers(facts, cause, circumstances));
+    if let Some(head) = head {
+        count_head(&mut counts, &explained, head);
     }
 
-    counts.blockers = counts.blockers.max(i64::from(head.is_some()));
-    let asked = asked.and_then(|id| {
-        let place = explained
-            .iter()
-            .position(|(facts, _)| facts.row.message_id == id)?;
-        Some((place, explained[place].clone()))
-    });
+    let requested = asked.and_then(|id| RequestedRow::find(id, &explained, head));
+    let mut further = match head {
+        Some(head) => explained.split_off(head + 1),
+        None => Vec::new(),
+    };
+    further.retain(|(facts, cause)| blocks_followers(facts, cause, circumstances));
+    let notes = notes(&explained, head, &further, &counts, circumstances);
 
-    let further = head.map_or_else(Vec::new, |head| {
-        let behind = explained.split_off(head + 1);
-        behind.into_iter().filter(blocks_followers).collect()
-    });
-    let notes = wording::notes(&explained, head, &further, &counts, around);
     let subject = head
         .or_else(|| subject_without_head(&explained))
         .map(|index| explained.swap_remove(index));
@@ -191,6 +173,15 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         None if counts.waiting.is_none() => Standing::Unknown,
         _ => Standing::Moving,
     };
+    let why = subject
+        .as_ref()
+        .map(|(facts, cause)| explanation::why(facts, cause, circumstances));
+    let asked = match (requested, &subject) {
+        (Some(requested), Some((subject, _))) => {
+            requested.describe(&subject.row, circumstances.now())
+        }
+        _ => None,
+    };
 
     let mut diagnosed = Diagnosed {
         lane,
@@ -200,37 +191,103 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         further,
         counts,
         verdict: String::new(),
-        why: None,
-        asked: None,
+        why,
+        asked,
         notes,
         remedies: Vec::new(),
     };
-
-    diagnosed.why = diagnosed
-        .subject
-        .as_ref()
-        .map(|(facts, cause)| wording::why(facts, cause, around));
-
-    diagnosed.asked = asked.and_then(|(place, (facts, cause))| {
-        let (subject, _) = diagnosed.subject.as_ref()?;
-        // Rows that were stored at the same moment do not wait for each other.
-        let later = match facts.row.table {
-            WorkTable::Outbox => facts.row.created_at > subject.row.created_at,
-            WorkTable::Inbox => facts.row.is_unstored,
-            WorkTable::Perspective => true,
-        };
-        let first = head
-            .filter(|head| place > *head && later)
-            .map(|_| subject.row.message_id);
-
-        (subject.row.message_id != facts.row.message_id)
-            .then(|| wording::asked(&facts, &cause, first, now))
-    });
-
-    diagnosed.verdict = wording::verdict(&diagnosed, around);
-    diagnosed.remedies = remedies(&diagnosed, around, service);
+    diagnosed.verdict = wording::verdict(&diagnosed, circumstances);
+    diagnosed.remedies = remedies(&diagnosed, circumstances, service);
     diagnosed.advise(None);
     diagnosed
+}
+
+/// Sorts the rows as claims do, drops duplicates, and pairs each row with its cause.
+fn explain_in_claim_order(
+    mut rows: Vec<RowFacts>,
+    circumstances: &Circumstances,
+) -> Vec<(RowFacts, Cause)> {
+    rows.sort_by_key(|facts| claim_order(&facts.row));
+    rows.dedup_by_key(|facts| facts.row.message_id);
+
+    rows.into_iter()
+        .map(|facts| {
+            let cause = cause(&facts, circumstances);
+            (facts, cause)
+        })
+        .collect()
+}
+
+fn blocks_followers(facts: &RowFacts, cause: &Cause, circumstances: &Circumstances) -> bool {
+    blocks(&facts.row, circumstances) || (facts.row.stream_id.is_some() && holds_back(cause))
+}
+
+/// Makes sure that the counts include the head, which is `explained[head]`.
+fn count_head(counts: &mut Counts, explained: &[(RowFacts, Cause)], head: usize) {
+    let (_, cause) = &explained[head];
+    if holds_back(cause) {
+        // The counts do not cover this head. It is among the earliest rows, so its index is its
+        // position in the stream.
+        let ahead = i64::try_from(head).unwrap_or(i64::MAX);
+        counts.followers = counts.waiting.map(|waiting| (waiting - ahead - 1).max(0));
+        counts.freed = if counts.blockers == 0 {
+            counts.followers
+        } else {
+            None
+        };
+        counts.oldest_follower_at = explained
+            .get(head + 1)
+            .map(|(facts, _)| facts.row.created_at);
+        counts.ahead = Some(ahead);
+        counts.blockers += 1;
+    }
+
+    counts.blockers = counts.blockers.max(1);
+}
+
+/// The row that the operator asked about.
+struct RequestedRow {
+    facts: RowFacts,
+    cause: Cause,
+    is_behind_head: bool,
+}
+
+impl RequestedRow {
+    fn find(id: Uuid, explained: &[(RowFacts, Cause)], head: Option<usize>) -> Option<Self> {
+        let index = explained
+            .iter()
+            .position(|(facts, _)| facts.row.message_id == id)?;
+        let (facts, cause) = explained[index].clone();
+
+        Some(Self {
+            facts,
+            cause,
+            is_behind_head: head.is_some_and(|head| index > head),
+        })
+    }
+
+    /// Describes the row's state, unless it is the lane's subject.
+    fn describe(&self, subject: &WorkRow, now: Instant) -> Option<String> {
+        let row = &self.facts.row;
+        if row.message_id == subject.message_id {
+            return None;
+        }
+
+        // Rows that were stored at the same moment do not wait for each other.
+        let waits_in_line = match row.table {
+            WorkTable::Outbox => row.created_at > subject.created_at,
+            WorkTable::Inbox => row.is_unstored,
+            WorkTable::Perspective => true,
+        };
+        let blocker = (self.is_behind_head && waits_in_line).then_some(subject.message_id);
+
+        Some(wording::requested_row(
+            &self.facts,
+            &self.cause,
+            blocker,
+            now,
+        ))
+    }
 }
 
 /// Whether this cause keeps followers from being published, even though they can be claimed.
@@ -241,19 +298,19 @@ fn holds_back(cause: &Cause) -> bool {
 /// Picks the subject of a lane without a head: the first stalled row, else the first that needs
 /// attention, else the first row.
 fn subject_without_head(explained: &[(RowFacts, Cause)]) -> Option<usize> {
-    explained
-        .iter()
-        .position(|(_, cause)| cause.stalls())
-        .or_else(|| {
-            explained
-                .iter()
-                .position(|(_, cause)| cause.needs_attention())
-        })
-        .or_else(|| (!explained.is_empty()).then_some(0))
+    if explained.is_empty() {
+        return None;
+    }
+
+    let first_where =
+        |test: fn(&Cause) -> bool| explained.iter().position(|(_, cause)| test(cause));
+    first_where(Cause::stalls)
+        .or_else(|| first_where(Cause::needs_attention))
+        .or(Some(0))
 }
 
 /// The sort key for claims (facts §4): time and then id, or the event id for projections.
-fn order(row: &WorkRow) -> (Option<Instant>, Uuid) {
+fn claim_order(row: &WorkRow) -> (Option<Instant>, Uuid) {
     match row.event_id {
         Some(event) if row.table == WorkTable::Perspective => (None, event),
         _ => (Some(row.created_at), row.message_id),

@@ -6,8 +6,10 @@
 
 pub mod cause;
 mod circumstances;
+mod explanation;
 mod health;
 mod lane;
+mod notes;
 mod remedy;
 mod service;
 mod survey;

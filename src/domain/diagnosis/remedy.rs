@@ -6,7 +6,7 @@ use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
 use super::circumstances::{Circumstances, Promotion, RowFacts};
 use super::health::{FINISH_REWIND, RESTORE_MAP, RESUME_INSTANCE};
 use super::lane::Diagnosed;
-use super::wording::{messages, runs_out};
+use super::wording::{count_messages, describe_expiry};
 use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
@@ -44,7 +44,7 @@ impl Remedy {
 /// nothing is wrong.
 pub(super) fn remedies(
     lane: &Diagnosed,
-    around: &Circumstances,
+    circumstances: &Circumstances,
     service: Option<&str>,
 ) -> Vec<Remedy> {
     let Some((facts, cause)) = &lane.subject else {
@@ -58,7 +58,7 @@ pub(super) fn remedies(
         lane,
         facts,
         cause,
-        around,
+        circumstances,
         service,
     };
     if facts.row.processed_at.is_some() || inputs.only_service_at_fault() {
@@ -75,7 +75,7 @@ pub(super) fn remedies(
 }
 
 /// Sorts the best remedy first, and those without effect last.
-pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Verdict>) {
+pub(super) fn sort_by_usefulness(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Verdict>) {
     let best = best_remedy(cause, verdict);
     let rank = |remedy: &Remedy| {
         let helps = remedy.command.is_some() || remedy.name == "wait";
@@ -102,13 +102,13 @@ fn best_remedy(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
             | NeverClaimable::NoStream,
         ) => "promote",
         Cause::Parked | Cause::AtMostOnce(_) | Cause::RetryScheduled(_) | Cause::Unknown => {
-            match (verdict, cause.stalls()) {
+            match verdict {
                 // The message would fail again, or nobody knows whether it took effect.
-                (Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe), _) => "promote",
-                (_, false) => "wait",
-                (Some(Verdict::Page), true) => "promote",
-                (_, true) if matches!(cause, Cause::AtMostOnce(_)) => "promote",
-                (_, true) => "retry",
+                Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe) => "promote",
+                _ if !cause.stalls() => "wait",
+                Some(Verdict::Page) => "promote",
+                _ if matches!(cause, Cause::AtMostOnce(_)) => "promote",
+                _ => "retry",
             }
         }
         _ => "wait",
@@ -120,7 +120,7 @@ struct RemedyInputs<'a> {
     lane: &'a Diagnosed,
     facts: &'a RowFacts,
     cause: &'a Cause,
-    around: &'a Circumstances,
+    circumstances: &'a Circumstances,
     service: Option<&'a str>,
 }
 
@@ -145,7 +145,7 @@ impl RemedyInputs<'_> {
                 | Unclaimed::HandoverOverdue { .. },
             ) => true,
             Cause::DeadLease(DeadLease::InstanceGone { instance_id, .. }) => {
-                self.around.freed_by(*instance_id).is_some()
+                self.circumstances.freed_by(*instance_id).is_some()
             }
             _ => false,
         };
@@ -154,7 +154,7 @@ impl RemedyInputs<'_> {
     }
 
     /// Blocking rows that stay when the head is gone.
-    fn remaining(&self) -> i64 {
+    fn remaining_blockers(&self) -> i64 {
         if self.lane.blocks {
             (self.lane.counts.blockers - 1).max(0)
         } else {
@@ -171,8 +171,13 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Describes the effect on followers: `3 messages behind it can run; the others still wait for
-    /// 2 more`.
+    /// Like [`freed`](Self::freed), if the head becomes claimable too.
+    fn freed_with_head(&self) -> Option<i64> {
+        self.freed().map(|followers| followers + 1)
+    }
+
+    /// Describes the effect on followers: `3 messages behind it can run, but 2 more are still
+    /// blocking`.
     fn followers(&self) -> String {
         if !self.lane.blocks {
             return "it isn't blocking other messages".to_owned();
@@ -184,12 +189,12 @@ impl RemedyInputs<'_> {
                 return "nothing is waiting behind it".to_owned();
             }
             Some(0) => "the messages behind it still can't run".to_owned(),
-            Some(count) => format!("{} behind it can run", messages(count)),
+            Some(count) => format!("{} behind it can run", count_messages(count)),
         };
 
-        match self.remaining() {
+        match self.remaining_blockers() {
             0 => freed,
-            more => format!("{freed}, but {} still blocking", are(more)),
+            more => format!("{freed}, but {} still blocking", more_with_verb(more)),
         }
     }
 
@@ -220,11 +225,11 @@ impl RemedyInputs<'_> {
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
     fn out_of_attempts(&self) -> bool {
         let row = &self.facts.row;
-        self.around.promotion != Promotion::Impossible && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
+        self.circumstances.promotion != Promotion::Impossible && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
     }
 
     /// What the service does next with a message that has no attempts left.
-    fn last_claim(&self) -> String {
+    fn describe_last_claim(&self) -> String {
         format!(
             "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts \
              by default); {}",
@@ -244,25 +249,23 @@ impl RemedyInputs<'_> {
     }
 
     /// Whether a live instance holds the row. Every verb then needs `--steal`, whatever the cause.
-    fn worked_on(&self) -> bool {
+    fn is_leased_to_live_instance(&self) -> bool {
         let row = &self.facts.row;
-        row.leased(self.around.now())
+        row.leased(self.circumstances.now())
             && row
                 .instance_id
-                .is_some_and(|holder| self.around.live(holder))
+                .is_some_and(|holder| self.circumstances.live(holder))
     }
 
-    fn command(&self, verb: &str, more: &[&str]) -> String {
+    fn command(&self, verb: &str, flags: &[&str]) -> String {
         let mut command = format!("{verb} {}", self.facts.row.message_id);
-        for flag in more {
+        for flag in flags {
             command.push(' ');
             command.push_str(flag);
         }
-
-        if self.worked_on() {
+        if self.is_leased_to_live_instance() {
             command.push_str(" --steal");
         }
-
         if self.facts.in_several_tables {
             command.push_str(" --table ");
             command.push_str(self.facts.row.table.name());
@@ -271,8 +274,9 @@ impl RemedyInputs<'_> {
         Command::new(command).of(self.service).line()
     }
 
-    fn nothing(&self, name: &'static str, effect: impl Into<String>) -> Remedy {
-        let still = if self.lane.blocks {
+    /// A remedy that makes no row claimable.
+    fn ineffective(&self, name: &'static str, effect: impl Into<String>) -> Remedy {
+        let still_blocked_by = if self.lane.blocks {
             self.lane.counts.blockers
         } else {
             0
@@ -282,149 +286,157 @@ impl RemedyInputs<'_> {
             name,
             effect: effect.into(),
             claimable: Some(0),
-            still_blocked_by: still,
+            still_blocked_by,
             command: None,
         }
     }
 
     fn wait(&self) -> Remedy {
-        let now = self.around.now();
-        // A row that is finished or out of attempts never becomes claimable for another run.
-        let runs = self.facts.row.processed_at.is_none() && !self.out_of_attempts();
-        let later = |effect: String| Remedy {
-            name: "wait",
-            effect,
-            claimable: self.freed().map(|freed| freed + i64::from(runs)),
-            still_blocked_by: self.remaining(),
-            command: None,
+        let Some(effect) = self.effect_of_waiting() else {
+            return self.ineffective("wait", self.why_waiting_frees_nothing());
         };
 
-        match self.cause {
+        // A row that is finished or out of attempts never becomes claimable for another run.
+        let runs_again = self.facts.row.processed_at.is_none() && !self.out_of_attempts();
+        let claimable = match self.cause {
+            Cause::InstanceStopped { .. } => self.lane.counts.waiting,
+            _ if runs_again => self.freed_with_head(),
+            _ => self.freed(),
+        };
+
+        Remedy {
+            name: "wait",
+            effect,
+            claimable,
+            still_blocked_by: self.remaining_blockers(),
+            command: None,
+        }
+    }
+
+    /// Describes how the row gets out of the way by itself, or returns `None` if it doesn't.
+    fn effect_of_waiting(&self) -> Option<String> {
+        let now = self.circumstances.now();
+        let followers = self.followers();
+
+        let effect = match self.cause {
             Cause::RetryScheduled(at) if self.out_of_attempts() => {
-                later(format!("{} {}", at.relative_to(now), self.last_claim()))
+                format!("{} {}", at.relative_to(now), self.describe_last_claim())
             }
-            Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => later(format!(
-                "it runs {}; then {}",
-                at.relative_to(now),
-                self.followers()
-            )),
-            Cause::RetryScheduled(at) => later(format!(
-                "it is retried {}; then {}, unless it fails again",
-                at.relative_to(now),
-                self.followers()
-            )),
-            Cause::FinishedButScheduled(at) if *at == Instant::Infinity => self.nothing(
-                "wait",
-                "it has finished and can't be changed; service maintenance deletes it within 10 \
-                 minutes unless debug_mode is on",
+            Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
+                format!("it runs {}; then {followers}", at.relative_to(now))
+            }
+            Cause::RetryScheduled(at) => format!(
+                "it is retried {}; then {followers}, unless it fails again",
+                at.relative_to(now)
             ),
-            Cause::FinishedButScheduled(at) => later(format!(
-                "it stops blocking {}, or when the service's maintenance deletes it; then {}",
-                at.relative_to(now),
-                self.followers()
-            )),
-            Cause::LiveLease { expires, .. } => later(format!(
-                "the instance finishes it, or its lease {}; then {}",
-                runs_out(*expires, now),
-                self.followers()
-            )),
+            Cause::FinishedButScheduled(Instant::Infinity) => return None,
+            Cause::FinishedButScheduled(at) => format!(
+                "it stops blocking {}, or when the service's maintenance deletes it; then \
+                 {followers}",
+                at.relative_to(now)
+            ),
+            Cause::LiveLease { expires, .. } => format!(
+                "the instance finishes it, or its lease {}; then {followers}",
+                describe_expiry(*expires, now)
+            ),
             Cause::DeadLease(DeadLease::InstanceGone {
                 expires: Instant::Infinity,
                 ..
-            }) => self.nothing("wait", "no effect: its lease never expires"),
+            }) => return None,
             Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.out_of_attempts() => {
-                later(format!(
+                format!(
                     "its lease {}; then {}",
-                    runs_out(*expires, now),
-                    self.last_claim()
-                ))
+                    describe_expiry(*expires, now),
+                    self.describe_last_claim()
+                )
             }
-            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => later(format!(
-                "its lease {}, and another instance can run it; then {}",
-                runs_out(*expires, now),
-                self.followers()
-            )),
-            Cause::AwaitsStreamHead => later("it runs once the earlier event is stored".to_owned()),
-            Cause::AwaitsSequence { until } => later(format!(
-                "it is published when its event is stamped, {} at the latest; then {}. Check the \
-                 service's log to see why the commit stamper is late",
-                until.relative_to(now),
-                self.followers()
-            )),
-            Cause::Coalescing(_) => later(format!(
-                "the service groups it with other messages and sends them; then {}",
-                self.followers()
-            )),
-            Cause::NeverClaimable(NeverClaimable::CursorLocked { until }) => self.nothing(
-                "wait",
-                format!("the lock on the cursor {}", runs_out(*until, now)),
+            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => format!(
+                "its lease {}, and another instance can run it; then {followers}",
+                describe_expiry(*expires, now)
             ),
+            Cause::AwaitsStreamHead => "it runs once the earlier event is stored".to_owned(),
+            Cause::AwaitsSequence { until } => format!(
+                "it is published when its event is stamped, {} at the latest; then {followers}. \
+                 Check the service's log to see why the commit stamper is late",
+                until.relative_to(now)
+            ),
+            Cause::Coalescing(_) => format!(
+                "the service groups it with other messages and sends them; then {followers}"
+            ),
+            Cause::InstanceStopped { freed_by, .. } => format!(
+                "another instance takes over the stream {} at the latest",
+                freed_by.relative_to(now)
+            ),
+            cause if cause.is_claimable() && self.out_of_attempts() => self.describe_last_claim(),
+            _ => return None,
+        };
+        Some(effect)
+    }
+
+    /// What to expect or do where [`effect_of_waiting`](Self::effect_of_waiting) has no answer.
+    fn why_waiting_frees_nothing(&self) -> String {
+        let reason = match self.cause {
+            Cause::FinishedButScheduled(_) => {
+                "it has finished and can't be changed; service maintenance deletes it within 10 \
+                 minutes unless debug_mode is on"
+            }
+            Cause::DeadLease(DeadLease::InstanceGone { .. }) => {
+                "no effect: its lease never expires"
+            }
+            Cause::NeverClaimable(NeverClaimable::CursorLocked { until }) => {
+                let expiry = describe_expiry(*until, self.circumstances.now());
+                return format!("the lock on the cursor {expiry}");
+            }
             Cause::NeverClaimable(NeverClaimable::CursorRewinding) => {
-                self.nothing("wait", "the projection replays the stream, then continues")
+                "the projection replays the stream, then continues"
             }
-            Cause::NeverClaimable(NeverClaimable::RewindOverdue) => {
-                self.nothing("wait", FINISH_REWIND)
+            Cause::NeverClaimable(NeverClaimable::RewindOverdue) => FINISH_REWIND,
+            Cause::Unclaimed(Unclaimed::AllIdle) => RESUME_INSTANCE,
+            Cause::Unclaimed(Unclaimed::OwnerIdle { .. }) => {
+                "if no other instance takes over, resume or stop the owner"
             }
-            Cause::Unclaimed(Unclaimed::AllIdle) => self.nothing("wait", RESUME_INSTANCE),
-            Cause::Unclaimed(Unclaimed::OwnerIdle { .. }) => self.nothing(
-                "wait",
-                "if no other instance takes over, resume or stop the owner",
-            ),
-            Cause::Unclaimed(Unclaimed::NoValidMap) => self.nothing("wait", RESTORE_MAP),
-            Cause::Unclaimed(Unclaimed::NoInstance) => self.nothing(
-                "wait",
-                "no effect until you start an instance of the service",
-            ),
-            Cause::InstanceStopped { freed_by, .. } => Remedy {
-                claimable: self.lane.counts.waiting,
-                ..later(format!(
-                    "another instance takes over the stream {} at the latest",
-                    freed_by.relative_to(now)
-                ))
-            },
-            Cause::Unclaimed(Unclaimed::Owned { live: false, .. }) => self.nothing(
-                "wait",
+            Cause::Unclaimed(Unclaimed::NoValidMap) => RESTORE_MAP,
+            Cause::Unclaimed(Unclaimed::NoInstance) => {
+                "no effect until you start an instance of the service"
+            }
+            Cause::Unclaimed(Unclaimed::Owned { live: false, .. }) => {
                 "no effect: stop the owner's process, or check the other instances' logs to see \
-                 why they haven't removed it",
-            ),
-            Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => self.nothing(
-                "wait",
+                 why they haven't removed it"
+            }
+            Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => {
                 "another instance must take over the partition; if none does, check the service's \
-                 logs and restart an instance",
-            ),
-            Cause::Unclaimed(Unclaimed::HandoverOverdue { .. }) => self.nothing(
-                "wait",
+                 logs and restart an instance"
+            }
+            Cause::Unclaimed(Unclaimed::HandoverOverdue { .. }) => {
                 "the partition must be handed over; check the current owner's log, and restart it \
-                 if it is hung",
-            ),
-            cause if cause.is_claimable() && self.out_of_attempts() => later(self.last_claim()),
-            Cause::Unclaimed(_) | Cause::DeadLease(_) => self.nothing(
-                "wait",
-                "it is ready to run, and an instance may still claim it",
-            ),
-            _ => self.nothing("wait", "no effect: waiting won't help"),
-        }
+                 if it is hung"
+            }
+            Cause::Unclaimed(_) | Cause::DeadLease(_) => {
+                "it is ready to run, and an instance may still claim it"
+            }
+            _ => "no effect: waiting won't help",
+        };
+        reason.to_owned()
     }
 
     fn retry(&self) -> Remedy {
         if self.held_up_by_something_else() {
-            return self.nothing(
+            return self.ineffective(
                 "retry",
                 "no effect: it isn't blocked by its schedule or its lease",
             );
         }
-
         if self.claimable_already() && !self.out_of_attempts() {
-            return self.nothing("retry", "no effect: it is already ready to run");
+            return self.ineffective("retry", "no effect: it is already ready to run");
         }
 
         let row = &self.facts.row;
-        let mut more = Vec::new();
+        let mut flags = Vec::new();
         if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
-            more.push("--reset-attempts");
+            flags.push("--reset-attempts");
         }
         if row.at_most_once.is_some() {
-            more.push("--break-at-most-once");
+            flags.push("--break-at-most-once");
         }
 
         let runs = match (self.cause, &row.at_most_once) {
@@ -437,10 +449,9 @@ impl RemedyInputs<'_> {
             (_, Some(_)) => "it runs now, which may break its at-most-once guarantee",
             (_, None) => "it runs now",
         };
-
-        let runs = match self.around.standstill() {
+        let runs = match self.circumstances.standstill() {
             None => runs.to_owned(),
-            Some(_) if self.around.any_instance_alive() => {
+            Some(_) if self.circumstances.any_instance_alive() => {
                 runs.replace(" now", " once the service claims work")
             }
             Some(_) => runs.replace(" now", " once an instance is running"),
@@ -449,90 +460,87 @@ impl RemedyInputs<'_> {
         Remedy {
             name: "retry",
             effect: format!("{runs}; {}", self.followers()),
-            claimable: self.freed().map(|freed| freed + 1),
-            still_blocked_by: self.remaining(),
-            command: Some(self.command("retry", &more)),
+            claimable: self.freed_with_head(),
+            still_blocked_by: self.remaining_blockers(),
+            command: Some(self.command("retry", &flags)),
         }
     }
 
     fn release(&self) -> Remedy {
         let row = &self.facts.row;
         if row.instance_id.is_none() {
-            return self.nothing("release", "no effect: it has no lease");
+            return self.ineffective("release", "no effect: it has no lease");
         }
-        if self.worked_on() && row.lease_expiry.is_some() {
-            return self.nothing("release", "refused: it is leased to a live instance");
+        if self.is_leased_to_live_instance() && row.lease_expiry.is_some() {
+            return self.ineffective("release", "refused: it is leased to a live instance");
         }
 
-        if row
+        let is_scheduled_later = row
             .scheduled_for
-            .is_some_and(|time| time > self.around.now())
-            || self.held_up_by_something_else()
-        {
-            return self.nothing(
+            .is_some_and(|time| time > self.circumstances.now());
+        if is_scheduled_later || self.held_up_by_something_else() {
+            return self.ineffective(
                 "release",
                 "its lease would be cleared, but that isn't what blocks it",
             );
         }
 
         if self.claimable_already() {
-            return self.nothing(
+            return self.ineffective(
                 "release",
                 "no effect: its lease has expired, so it is already ready to run",
             );
         }
 
-        let then = if self.out_of_attempts() {
-            self.last_claim()
+        let (next, claimable) = if self.out_of_attempts() {
+            (self.describe_last_claim(), self.freed())
         } else {
-            format!("it can run now; {}", self.followers())
+            (
+                format!("it can run now; {}", self.followers()),
+                self.freed_with_head(),
+            )
         };
 
         Remedy {
             name: "release",
-            effect: format!("its lease is cleared and {then}"),
-            claimable: self
-                .freed()
-                .map(|freed| freed + i64::from(!self.out_of_attempts())),
-            still_blocked_by: self.remaining(),
+            effect: format!("its lease is cleared and {next}"),
+            claimable,
+            still_blocked_by: self.remaining_blockers(),
             command: Some(self.command("release-lease", &[])),
         }
     }
 
     fn park(&self) -> Remedy {
-        let parked = self.facts.row.parked();
+        let row = &self.facts.row;
         if matches!(self.cause, Cause::Coalescing(_)) {
-            return self.nothing("park", "refused: it is scheduled as part of a group");
+            return self.ineffective("park", "refused: it is scheduled as part of a group");
+        }
+        if row.parked() {
+            return self.ineffective("park", "no effect: it is already parked");
         }
 
-        let effect = match self.facts.row.table {
-            _ if parked => "no effect: it is already parked".to_owned(),
-            WorkTable::Inbox if !self.facts.row.is_unstored => {
-                "it waits until you unpark it, and other messages bypass it; the service deletes \
-                 inbox messages after several days"
-                    .to_owned()
-            }
+        let effect = if row.table == WorkTable::Inbox && !row.is_unstored {
+            "it waits until you unpark it, and other messages bypass it; the service deletes inbox \
+             messages after several days"
+                .to_owned()
+        } else if row.stream_id.is_none() {
             // A row without a stream has no followers.
-            _ if self.facts.row.stream_id.is_none() => {
-                "it waits until you unpark it; it blocks no other messages".to_owned()
-            }
-            _ => {
-                format!(
-                    "it waits until you unpark it, and blocks {}",
-                    match self.lane.followers() {
-                        (0, true) => "all later messages in the stream".to_owned(),
-                        (count, true) =>
-                            format!("{} behind it and any that arrive later", messages(count)),
-                        (_, false) => "the messages behind it and any that arrive later".to_owned(),
-                    }
-                )
-            }
+            "it waits until you unpark it; it blocks no other messages".to_owned()
+        } else {
+            let blocked = match self.lane.followers() {
+                (0, true) => "all later messages in the stream".to_owned(),
+                (count, true) => format!(
+                    "{} behind it and any that arrive later",
+                    count_messages(count)
+                ),
+                (_, false) => "the messages behind it and any that arrive later".to_owned(),
+            };
+            format!("it waits until you unpark it, and blocks {blocked}")
         };
 
-        let command = (!parked).then(|| self.command("park", &[]));
         Remedy {
-            command,
-            ..self.nothing("park", effect)
+            command: Some(self.command("park", &[])),
+            ..self.ineffective("park", effect)
         }
     }
 
@@ -541,15 +549,15 @@ impl RemedyInputs<'_> {
             self.cause,
             Cause::NeverClaimable(NeverClaimable::StateMissing)
         ) {
-            return self.nothing(
+            return self.ineffective(
                 "promote",
                 "refused: the service's dead-letter function would destroy it; retry it first",
             );
         }
 
-        let mut more = match self.around.promotion {
+        let mut flags = match self.circumstances.promotion {
             Promotion::Impossible => {
-                return self.nothing(
+                return self.ineffective(
                     "promote",
                     "not available: the service doesn't store dead letters",
                 );
@@ -562,7 +570,9 @@ impl RemedyInputs<'_> {
             self.cause,
             Cause::NeverClaimable(NeverClaimable::EventBodyMissing)
         );
-        more.extend(can_never_run.then_some("--give-up"));
+        if can_never_run {
+            flags.push("--give-up");
+        }
 
         let fate = if can_never_run { "given up" } else { "held" };
         Remedy {
@@ -572,14 +582,14 @@ impl RemedyInputs<'_> {
                 self.followers()
             ),
             claimable: self.freed(),
-            still_blocked_by: self.remaining(),
-            command: Some(self.command("promote", &more)),
+            still_blocked_by: self.remaining_blockers(),
+            command: Some(self.command("promote", &flags)),
         }
     }
 }
 
 /// `1 more is`, `3 more are`.
-fn are(count: i64) -> String {
+fn more_with_verb(count: i64) -> String {
     if count == 1 {
         "1 more is".to_owned()
     } else {

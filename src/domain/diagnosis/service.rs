@@ -6,8 +6,9 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::cause::{Cause, Unclaimed, cause};
-use super::circumstances::{Circumstances, HeldBack, InstanceFacts, RowFacts};
-use super::wording::{phrase, takeover, why};
+use super::circumstances::{Circumstances, HeldBack, Partitions, RowFacts};
+use super::explanation::{takeover, why};
+use super::wording::phrase;
 use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::command;
@@ -18,27 +19,28 @@ pub(super) const LATE_GROUPING: &str =
 
 /// The grace period for grouping a due message, which is the service's longest pause between two
 /// tries. The search for blocked streams uses the same value.
-const GROUPED_WITHIN: Duration = Duration::from_secs(300);
+const GROUPING_GRACE_PERIOD: Duration = Duration::from_secs(300);
 
 /// Whether the service should have grouped the message by now. An unscheduled message is due once
 /// it is stored.
 pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
     let ready = row.scheduled_for.unwrap_or(row.created_at);
-    row.coalesce_group.is_some() && now.since(ready).is_some_and(|late| late > GROUPED_WITHIN)
+    row.coalesce_group.is_some()
+        && now
+            .since(ready)
+            .is_some_and(|late| late > GROUPING_GRACE_PERIOD)
 }
 
 impl Circumstances {
     /// Describes the stopped instances whose work will be taken over automatically.
     pub fn stopped(&self) -> Vec<String> {
-        let describe = |one: &InstanceFacts| {
-            Some(takeover(
-                one.instance_id,
-                self.freed_by(one.instance_id)?,
-                self,
-            ))
-        };
-
-        self.instances.iter().filter_map(describe).collect()
+        self.instances
+            .iter()
+            .filter_map(|instance| {
+                let freed_by = self.freed_by(instance.instance_id)?;
+                Some(takeover(instance.instance_id, freed_by, self))
+            })
+            .collect()
     }
 
     /// All notes about the service as a whole.
@@ -52,39 +54,44 @@ impl Circumstances {
     /// Problems that need an operator although no stream shows them. Commands name `service` if the
     /// read covers several.
     pub fn hindrances(&self, service: Option<&str>) -> Vec<String> {
-        let each = [
+        let problems = [
             self.starved(service),
             self.unstamped(),
             self.without_owner(),
             self.grouped(),
         ];
-        each.into_iter().flatten().chain(self.overdue()).collect()
+        problems
+            .into_iter()
+            .flatten()
+            .chain(self.overdue())
+            .collect()
     }
 
     /// Explains a wait whose cause is not visible in the message's own row.
     pub fn held_up(&self, facts: &RowFacts) -> Option<String> {
         let cause = cause(facts, self);
-        let hidden = matches!(
+        let is_hidden = matches!(
             cause,
             Cause::AwaitsSequence { .. }
                 | Cause::Coalescing(_)
                 | Cause::Unclaimed(
-                    Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. } | Unclaimed::NoValidMap
-                )
-                | Cause::Unclaimed(
-                    Unclaimed::NoPartitionOwner { .. } | Unclaimed::HandoverOverdue { .. }
+                    Unclaimed::AllIdle
+                        | Unclaimed::OwnerIdle { .. }
+                        | Unclaimed::NoValidMap
+                        | Unclaimed::NoPartitionOwner { .. }
+                        | Unclaimed::HandoverOverdue { .. }
                 )
         );
+        if !is_hidden {
+            return None;
+        }
 
-        let id = facts.row.message_id;
-        let now = self.now();
-        hidden.then(|| {
-            format!(
-                "{id} {}: {}",
-                phrase(facts, &cause, now),
-                why(facts, &cause, self)
-            )
-        })
+        Some(format!(
+            "{} {}: {}",
+            facts.row.message_id,
+            phrase(facts, &cause, self.now()),
+            why(facts, &cause, self)
+        ))
     }
 
     /// Reports a message that keeps the inbox from being claimed.
@@ -100,13 +107,8 @@ impl Circumstances {
 
     /// Reports messages that wait for their events' commit sequence.
     pub fn unstamped(&self) -> Option<String> {
-        let HeldBack {
-            count,
-            first: Some(first),
-        } = self.unstamped
-        else {
-            return None;
-        };
+        let HeldBack { count, first } = self.unstamped;
+        let first = first?;
 
         let messages = match count {
             1 => format!("outbox message {first} is waiting for its event to get"),
@@ -126,13 +128,8 @@ impl Circumstances {
 
     /// Reports messages that should have been grouped by now.
     pub fn grouped(&self) -> Option<String> {
-        let HeldBack {
-            count,
-            first: Some(first),
-        } = self.grouped
-        else {
-            return None;
-        };
+        let HeldBack { count, first } = self.grouped;
+        let first = first?;
 
         let (messages, they) = match count {
             1 => (format!("outbox message {first}"), "the message is"),
@@ -150,17 +147,19 @@ impl Circumstances {
     /// Reports partitions whose messages nobody claims.
     pub fn without_owner(&self) -> Option<String> {
         // If no instance is alive, that is the problem to report.
-        let left = |owner: Uuid| !self.live(owner) && self.freed_by(owner).is_none();
-        let orphans = self
+        if !self.any_instance_alive() {
+            return None;
+        }
+
+        let is_gone = |owner: Uuid| !self.live(owner) && self.freed_by(owner).is_none();
+        let orphans: Vec<&Partitions> = self
             .partitions
             .iter()
-            .filter(|owned| owned.instance_id.is_none_or(left));
-        let first = orphans
-            .clone()
-            .map(|owned| owned.first)
-            .min()
-            .filter(|_| self.any_instance_alive())?;
-        let partitions = match orphans.map(|owned| owned.count).sum::<i64>() {
+            .filter(|owned| owned.instance_id.is_none_or(is_gone))
+            .collect();
+        let first = orphans.iter().map(|owned| owned.first).min()?;
+
+        let partitions = match orphans.iter().map(|owned| owned.count).sum::<i64>() {
             1 => {
                 format!("partition {first} has no live owner, so its messages aren't being claimed")
             }
@@ -178,32 +177,30 @@ impl Circumstances {
         ))
     }
 
-    /// The instances that should have handed partitions over by now.
+    /// Reports the partitions that should have been handed over by now.
     pub fn overdue(&self) -> impl Iterator<Item = String> {
         self.partitions
             .iter()
             .filter(|owned| owned.overdue > 0)
-            .map(|owned| {
-                let partitions = if owned.overdue == 1 {
-                    "1 partition".to_owned()
-                } else {
-                    format!("{} partitions", owned.overdue)
-                };
+            .map(describe_overdue_handover)
+    }
+}
 
-                match owned.instance_id {
-                    Some(owner) => {
-                        format!(
-                            "instance {owner} is late handing over {partitions}, which may delay \
-                             messages; check its log, and restart it if it is hung"
-                        )
-                    }
-                    None => {
-                        format!(
-                            "{partitions} without an owner should have been taken over by now; \
-                             check the service's logs"
-                        )
-                    }
-                }
-            })
+fn describe_overdue_handover(owned: &Partitions) -> String {
+    let partitions = if owned.overdue == 1 {
+        "1 partition".to_owned()
+    } else {
+        format!("{} partitions", owned.overdue)
+    };
+
+    match owned.instance_id {
+        Some(owner) => format!(
+            "instance {owner} is late handing over {partitions}, which may delay messages; check \
+             its log, and restart it if it is hung"
+        ),
+        None => format!(
+            "{partitions} without an owner should have been taken over by now; check the service's \
+             logs"
+        ),
     }
 }

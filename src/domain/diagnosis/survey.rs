@@ -54,37 +54,40 @@ impl Survey {
 
     /// `1 stream is stuck and needs attention, 8 will resume automatically`. `standstill` says why
     /// nothing is claimed.
-    pub fn sentence(&self, standstill: Option<&str>, asked: SurveyScope) -> String {
-        let by_themselves = match (self.streams.by_themselves(), standstill) {
-            (0, _) => None,
-            (1, None) => Some("1 will resume automatically".to_owned()),
-            (count, None) => Some(format!("{count} will resume automatically")),
-            (1, Some(why)) => Some(format!("1 would resume automatically, but {why}")),
-            (count, Some(why)) => Some(format!("{count} would resume automatically, but {why}")),
+    pub fn sentence(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
+        let mut clauses = vec![self.describe_stuck(scope)];
+
+        let resuming = self.streams.by_themselves();
+        if resuming != 0 {
+            clauses.push(match standstill {
+                None => format!("{resuming} will resume automatically"),
+                Some(why) => format!("{resuming} would resume automatically, but {why}"),
+            });
+        }
+        if self.partial {
+            clauses.push("not all streams could be checked".to_owned());
+        }
+
+        clauses.join(", ")
+    }
+
+    fn describe_stuck(&self, scope: SurveyScope) -> String {
+        let is_filtered = scope == SurveyScope::Some;
+        let at_least = if self.partial || self.streams.more {
+            "at least "
+        } else {
+            ""
         };
 
-        let stuck = match (self.streams.stuck, self.partial || self.streams.more) {
-            (0, _) if self.partial => "no stuck streams were found".to_owned(),
-            (0, _) if self.lanes == 0 && asked == SurveyScope::Some => {
-                "no stuck or waiting streams match".to_owned()
-            }
-            (0, _) if self.lanes == 0 => "no streams are stuck or waiting".to_owned(),
-            (0, _) if asked == SurveyScope::Some => "no matching streams are stuck".to_owned(),
-            (0, _) => "no streams are stuck".to_owned(),
-            (1, false) => "1 stream is stuck and needs attention".to_owned(),
-            (1, true) => "at least 1 stream is stuck and needs attention".to_owned(),
-            (count, false) => format!("{count} streams are stuck and need attention"),
-            (count, true) => format!("at least {count} streams are stuck and need attention"),
-        };
-
-        let partial = self
-            .partial
-            .then(|| "not all streams could be checked".to_owned());
-        [Some(stuck), by_themselves, partial]
-            .into_iter()
-            .flatten()
-            .collect::<Vec<_>>()
-            .join(", ")
+        match self.streams.stuck {
+            0 if self.partial => "no stuck streams were found".to_owned(),
+            0 if self.lanes == 0 && is_filtered => "no stuck or waiting streams match".to_owned(),
+            0 if self.lanes == 0 => "no streams are stuck or waiting".to_owned(),
+            0 if is_filtered => "no matching streams are stuck".to_owned(),
+            0 => "no streams are stuck".to_owned(),
+            1 => format!("{at_least}1 stream is stuck and needs attention"),
+            count => format!("{at_least}{count} streams are stuck and need attention"),
+        }
     }
 }
 
@@ -108,15 +111,18 @@ impl Sum for Survey {
 mod tests {
     use super::*;
 
-    fn said(streams: i64, stuck: i64, partial: bool, any_instance_alive: bool) -> String {
-        let survey = of(streams, stuck);
-        Survey { partial, ..survey }.sentence(
-            (!any_instance_alive).then_some("no instance is running"),
-            SurveyScope::All,
-        )
+    fn sentence(survey: Survey) -> String {
+        survey.sentence(None, SurveyScope::All)
     }
 
-    fn of(all: i64, stuck: i64) -> Survey {
+    fn partial_survey(all: i64, stuck: i64) -> Survey {
+        Survey {
+            partial: true,
+            ..survey(all, stuck)
+        }
+    }
+
+    fn survey(all: i64, stuck: i64) -> Survey {
         // Each stream has a lane in two tables.
         let streams = Streams {
             all,
@@ -133,26 +139,26 @@ mod tests {
     }
 
     #[test]
-    fn the_sentence_tells_who_has_to_act() {
+    fn the_sentence_separates_stuck_streams_from_those_that_resume() {
         assert_eq!(
-            said(9, 1, false, true),
+            sentence(survey(9, 1)),
             "1 stream is stuck and needs attention, 8 will resume automatically"
         );
         assert_eq!(
-            said(2, 2, false, true),
+            sentence(survey(2, 2)),
             "2 streams are stuck and need attention"
         );
         assert_eq!(
-            said(1, 0, false, true),
+            sentence(survey(1, 0)),
             "no streams are stuck, 1 will resume automatically"
         );
-        assert_eq!(said(0, 0, false, true), "no streams are stuck or waiting");
+        assert_eq!(sentence(survey(0, 0)), "no streams are stuck or waiting");
     }
 
     #[test]
-    fn under_a_filter_nothing_is_said_of_the_other_streams() {
+    fn a_filtered_survey_only_describes_matching_streams() {
         let sentence = Survey::default().sentence(None, SurveyScope::Some);
-        let moving = of(1, 0).sentence(None, SurveyScope::Some);
+        let moving = survey(1, 0).sentence(None, SurveyScope::Some);
         assert_eq!(
             moving,
             "no matching streams are stuck, 1 will resume automatically"
@@ -161,17 +167,17 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_known_is_not_promised() {
+    fn a_partial_search_or_a_standstill_qualifies_the_sentence() {
         assert_eq!(
-            said(0, 0, true, true),
+            sentence(partial_survey(0, 0)),
             "no stuck streams were found, not all streams could be checked"
         );
         assert_eq!(
-            said(3, 3, true, true),
+            sentence(partial_survey(3, 3)),
             "at least 3 streams are stuck and need attention, not all streams could be checked"
         );
 
-        let idle = said(3, 1, false, false);
+        let idle = survey(3, 1).sentence(Some("no instance is running"), SurveyScope::All);
         assert_eq!(
             idle,
             "1 stream is stuck and needs attention, 2 would resume automatically, but no instance \

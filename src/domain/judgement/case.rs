@@ -59,8 +59,8 @@ impl<'a> Case<'a> {
             .iter()
             .zip(&*messages)
             .find_map(|((kind, _), message)| status::status(*kind, message));
-        let mut exceptions = Vec::new();
 
+        let mut exceptions = Vec::new();
         for kind in chain.into_iter().filter_map(|(kind, _)| kind) {
             if !exceptions.contains(&kind) {
                 exceptions.push(kind);
@@ -85,13 +85,21 @@ impl<'a> Case<'a> {
         }
     }
 
+    /// This case as if the message had failed `more` more times with the same error.
+    pub(super) fn with_more_repeats(&self, more: i64) -> Self {
+        Self {
+            before: self.before + more,
+            ..self.clone()
+        }
+    }
+
     /// How often the message failed with this error, across incarnations. `None` if the error has
     /// no signature.
     ///
     /// A row keeps only its last error, so all its attempts count.
     pub fn seen(&self) -> Option<i64> {
-        self.signature
-            .map(|_| i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
+        self.signature?;
+        Some(i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
     }
 
     /// Whether there is anything to judge: a dead letter, a reported failure, or many claims
@@ -110,18 +118,20 @@ impl<'a> Case<'a> {
         self.attempts >= Some(limits.attempts)
     }
 
-    /// Finds one of `words` in the exception messages, ignoring case.
-    pub(super) fn says(&self, words: &[&'static str]) -> Option<&'static str> {
-        words
+    /// Finds one of the lower-case `phrases` in the exception messages, ignoring case.
+    pub(super) fn says(&self, phrases: &[&'static str]) -> Option<&'static str> {
+        phrases
             .iter()
             .copied()
-            .find(|words| self.messages.iter().any(|message| message.contains(words)))
+            .find(|phrase| self.messages.iter().any(|message| message.contains(phrase)))
     }
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.
     pub(super) fn threw(&self, names: &[&str]) -> Option<&'a str> {
-        let is = |kind: &str| names.contains(&kind) || names.contains(&simple(kind));
-        self.exceptions.iter().copied().find(|kind| is(kind))
+        self.exceptions
+            .iter()
+            .copied()
+            .find(|kind| names.contains(kind) || names.contains(&simple(kind)))
     }
 }
 

@@ -40,18 +40,11 @@ impl FromStr for StatusCondition {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let wrong = || "invalid status; expected 400 to 599, 4xx or 5xx".to_owned();
-        match text {
-            "4xx" => Ok(Self::Class(4)),
-            "5xx" => Ok(Self::Class(5)),
-            _ => {
-                let number = text.parse().map_err(|_| wrong())?;
-                if (400..600).contains(&number) {
-                    Ok(Self::One(number))
-                } else {
-                    Err(wrong())
-                }
-            }
+        match (text, text.parse()) {
+            ("4xx", _) => Ok(Self::Class(4)),
+            ("5xx", _) => Ok(Self::Class(5)),
+            (_, Ok(status @ 400..600)) => Ok(Self::One(status)),
+            _ => Err("invalid status; expected 400 to 599, 4xx or 5xx".to_owned()),
         }
     }
 }
@@ -59,7 +52,7 @@ impl FromStr for StatusCondition {
 impl StatusCondition {
     fn admits(self, status: u16) -> bool {
         match self {
-            Self::One(one) => one == status,
+            Self::One(expected) => expected == status,
             Self::Class(class) => status / 100 == class,
         }
     }
@@ -101,10 +94,9 @@ impl FromStr for Pattern {
             ));
         }
 
-        let compiled = regex_lite::RegexBuilder::new(text)
+        regex_lite::RegexBuilder::new(text)
             .size_limit(MAX_COMPILED_BYTES)
-            .build();
-        compiled
+            .build()
             .map(Self)
             .map_err(|error| format!("invalid regular expression: {error}"))
     }
@@ -128,29 +120,33 @@ impl Rule {
     }
 
     pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
-        let different = self.different(case);
-        let judgement = different.is_none().then(|| {
-            let why = "all of its conditions match".to_owned();
-            // A configured retry ends at the deadline, like any other.
-            let (verdict, why) = match self.verdict {
-                Verdict::Retry => limit_retry(case, limits, why),
-                verdict => (verdict, why),
-            };
+        let (judgement, about) = match self.first_mismatch(case) {
+            Some(condition) => (None, format!("different {condition}")),
+            None => (Some(self.judgement(case, limits)), String::new()),
+        };
 
-            Judgement {
-                verdict,
-                rule: self.name.clone(),
-                why,
-                attempts_used_up: case.used_up(limits),
-            }
-        });
-
-        let about = different.map_or_else(String::new, |what| format!("different {what}"));
         TriedRule {
             rule: self.name.clone(),
             configured: true,
             judgement,
             about,
+        }
+    }
+
+    /// The judgement on a case that matches all conditions.
+    fn judgement(&self, case: &Case<'_>, limits: Limits) -> Judgement {
+        let why = "all of its conditions match".to_owned();
+        // A configured retry ends at the deadline, like any other.
+        let (verdict, why) = match self.verdict {
+            Verdict::Retry => limit_retry(case, limits, why),
+            verdict => (verdict, why),
+        };
+
+        Judgement {
+            verdict,
+            rule: self.name.clone(),
+            why,
+            attempts_used_up: case.used_up(limits),
         }
     }
 
@@ -167,42 +163,45 @@ impl Rule {
     }
 
     /// The key of the first condition that does not match.
-    fn different(&self, case: &Case<'_>) -> Option<&'static str> {
-        let conditions: [(&'static str, bool, bool); 7] = [
-            ("message_type", self.message_types.is_empty(), {
-                case.message_type
-                    .is_some_and(|name| self.message_types.iter().any(|glob| glob.matches(name)))
-            }),
-            (
-                "reason",
-                self.reasons.is_empty(),
-                case.reason
-                    .is_some_and(|reason| self.reasons.contains(&reason)),
-            ),
-            ("status", self.statuses.is_empty(), {
-                case.status
-                    .is_some_and(|status| self.statuses.iter().any(|one| one.admits(status)))
-            }),
-            ("exception", self.exceptions.is_empty(), {
-                case.exceptions
-                    .iter()
-                    .any(|kind| self.exceptions.iter().any(|name| name.admits(kind)))
-            }),
-            ("error_contains", self.error_contains.is_empty(), {
-                case.error.is_some_and(|error| self.is_contained_in(error))
-            }),
-            ("error_matches", self.error_matches.is_empty(), {
-                case.error.is_some_and(|error| self.is_matched_by(error))
-            }),
-            ("signature", self.signatures.is_empty(), {
-                case.signature
-                    .is_some_and(|signature| self.signatures.contains(&signature))
-            }),
-        ];
-
-        conditions
-            .into_iter()
-            .find(|(_, absent, holds)| !absent && !holds)
-            .map(|(key, ..)| key)
+    fn first_mismatch(&self, case: &Case<'_>) -> Option<&'static str> {
+        if none_matches(&self.message_types, |glob| {
+            case.message_type.is_some_and(|name| glob.matches(name))
+        }) {
+            return Some("message_type");
+        }
+        if none_matches(&self.reasons, |reason| case.reason == Some(*reason)) {
+            return Some("reason");
+        }
+        if none_matches(&self.statuses, |condition| {
+            case.status.is_some_and(|status| condition.admits(status))
+        }) {
+            return Some("status");
+        }
+        if none_matches(&self.exceptions, |name| {
+            case.exceptions.iter().any(|kind| name.admits(kind))
+        }) {
+            return Some("exception");
+        }
+        if !self.error_contains.is_empty()
+            && !case.error.is_some_and(|error| self.is_contained_in(error))
+        {
+            return Some("error_contains");
+        }
+        if !self.error_matches.is_empty()
+            && !case.error.is_some_and(|error| self.is_matched_by(error))
+        {
+            return Some("error_matches");
+        }
+        if none_matches(&self.signatures, |signature| {
+            case.signature == Some(*signature)
+        }) {
+            return Some("signature");
+        }
+        None
     }
+}
+
+/// Whether a condition fails: it has values, and none of them matches.
+fn none_matches<T>(values: &[T], matches: impl Fn(&T) -> bool) -> bool {
+    !values.is_empty() && !values.iter().any(matches)
 }

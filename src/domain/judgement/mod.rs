@@ -142,51 +142,58 @@ pub struct Judge {
 
 impl Judge {
     pub fn limits_for(&self, message_type: Option<&str>) -> Limits {
-        let matching = || {
-            let matches =
-                |one: &&Override| message_type.is_some_and(|name| one.message_type.matches(name));
-            self.overrides.iter().filter(matches)
-        };
-
-        Limits {
-            attempts: matching()
-                .find_map(|one| one.attempts)
-                .unwrap_or(self.limits.attempts),
-            same_error: matching()
-                .find_map(|one| one.same_error)
-                .unwrap_or(self.limits.same_error),
-            after_retries: matching()
-                .find_map(|one| one.after_retries)
-                .unwrap_or(self.limits.after_retries),
+        let mut limits = self.limits;
+        // In reverse, so that the first matching override wins.
+        for entry in self.overrides.iter().rev() {
+            if message_type.is_some_and(|name| entry.message_type.matches(name)) {
+                limits.attempts = entry.attempts.unwrap_or(limits.attempts);
+                limits.same_error = entry.same_error.unwrap_or(limits.same_error);
+                limits.after_retries = entry.after_retries.unwrap_or(limits.after_retries);
+            }
         }
+        limits
     }
 
     /// The lowest [`Limits::same_error`] of any message type.
     pub fn least_same_error(&self) -> i32 {
-        let others = self.overrides.iter().filter_map(|one| one.same_error);
-        others.fold(self.limits.same_error, i32::min)
+        self.overrides
+            .iter()
+            .filter_map(|entry| entry.same_error)
+            .fold(self.limits.same_error, i32::min)
     }
 
     /// Judges a case, or returns `None` if no failure is known.
     pub fn judge(&self, case: &Case<'_>) -> Option<Judgement> {
-        self.try_rules(case).find_map(|tried| tried.judgement)
+        self.try_rules(case)?.find_map(|tried| tried.judgement)
     }
 
     /// The rules evaluated, up to the deciding one. Empty if there is nothing to judge.
     pub fn tried(&self, case: &Case<'_>) -> Vec<TriedRule> {
-        let mut decided = false;
-        self.try_rules(case)
-            .take_while(|tried| !std::mem::replace(&mut decided, tried.judgement.is_some()))
-            .collect()
+        let Some(rules) = self.try_rules(case) else {
+            return Vec::new();
+        };
+
+        let mut tried = Vec::new();
+        for rule in rules {
+            let decides = rule.judgement.is_some();
+            tried.push(rule);
+            if decides {
+                break;
+            }
+        }
+        tried
     }
 
-    fn try_rules<'t>(&'t self, case: &'t Case<'_>) -> impl Iterator<Item = TriedRule> + 't {
+    /// Evaluates the rules lazily and in order, or returns `None` if there is nothing to judge.
+    fn try_rules<'t>(&'t self, case: &'t Case<'_>) -> Option<impl Iterator<Item = TriedRule> + 't> {
         let limits = self.limits_for(case.message_type);
+        if !case.failed(limits) {
+            return None;
+        }
+
         let configured = self.rules.iter().map(move |rule| rule.tried(case, limits));
         let built_in = RULES.iter().map(move |rule| rule.tried(case, limits));
-        configured
-            .chain(built_in)
-            .take(if case.failed(limits) { usize::MAX } else { 0 })
+        Some(configured.chain(built_in))
     }
 
     /// How many more repeats of the error would change the verdict. If `None`, callers need not
@@ -197,17 +204,16 @@ impl Judge {
             return None;
         }
 
-        let often = Case {
-            before: case.before + more,
-            ..case.clone()
+        let decision = |case: &Case<'_>| {
+            self.judge(case)
+                .map(|judgement| (judgement.verdict, judgement.rule))
         };
-        let decided = |case: &Case<'_>| self.judge(case).map(|found| (found.verdict, found.rule));
-        (decided(case) != decided(&often)).then_some(more)
+        (decision(case) != decision(&case.with_more_repeats(more))).then_some(more)
     }
 
     /// Whether the error has repeated often enough to count as poison.
     pub fn repeats(&self, case: &Case<'_>) -> bool {
-        case.seen()
-            .is_some_and(|seen| seen >= i64::from(self.limits_for(case.message_type).same_error))
+        let threshold = i64::from(self.limits_for(case.message_type).same_error);
+        case.seen().is_some_and(|seen| seen >= threshold)
     }
 }

@@ -1,7 +1,7 @@
 //! Lower-case message fragments that classify an error when neither its status nor its exception
 //! type does.
 
-/// The business said no.
+/// The other side declined the request for a business reason.
 pub(super) const DECLINED: &[&str] = &[
     "card declined",
     "card was declined",
@@ -35,7 +35,7 @@ pub(super) const BROKEN: &[&str] = &[
 ];
 
 /// Transient errors.
-pub(super) const PASSING: &[&str] = &[
+pub(super) const TRANSIENT: &[&str] = &[
     "timeout expired",
     "timed out",
     "connection refused",

@@ -1,4 +1,4 @@
-//! What counts and filters need to know of a case that stands for many rows.
+//! What counts and filters need to know about a case that represents many rows.
 
 use super::{Case, Judge, Verdict};
 use crate::domain::signature::ErrorSignature;
@@ -17,24 +17,18 @@ pub struct Prospects {
 impl Judge {
     pub fn prospects(&self, case: &Case<'_>) -> Prospects {
         let verdict = |case: &Case<'_>| self.judge(case).map(|judgement| judgement.verdict);
-        let repeated = |more| {
-            (
-                more,
-                verdict(&Case {
-                    before: case.before + more,
-                    ..case.clone()
-                }),
-            )
+        let at_most_once = Case {
+            once: true,
+            ..case.clone()
         };
 
         Prospects {
             signature: case.signature,
             verdict: verdict(case),
-            if_once: verdict(&Case {
-                once: true,
-                ..case.clone()
-            }),
-            if_repeated: self.turns_at(case).map(repeated),
+            if_once: verdict(&at_most_once),
+            if_repeated: self
+                .turns_at(case)
+                .map(|more| (more, verdict(&case.with_more_repeats(more)))),
         }
     }
 

@@ -1,7 +1,6 @@
 //! The built-in rules. The first match decides.
 
 use super::{Breaker, Case, Judgement, Limits, TriedRule, Verdict, phrases};
-use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason as Reason;
 
 pub struct BuiltIn {
@@ -9,87 +8,87 @@ pub struct BuiltIn {
     pub name: &'static str,
     /// A one-sentence description without a full stop.
     pub doc: &'static str,
-    holds: fn(&Case<'_>, Limits) -> Option<(Verdict, String)>,
+    evaluate: fn(&Case<'_>, Limits) -> Option<(Verdict, String)>,
 }
 
 pub static RULES: &[BuiltIn] = &[
     BuiltIn {
         name: "duplicate",
         doc: "a duplicate isn't poison, because the data may already be stored",
-        holds: duplicate,
+        evaluate: duplicate,
     },
     BuiltIn {
         name: "event-body-missing",
         doc: "a projection item can never run once its event body is deleted",
-        holds: event_body_missing,
+        evaluate: event_body_missing,
     },
     BuiltIn {
         name: "unreadable",
         doc: "an unreadable or invalid message will fail on every retry",
-        holds: unreadable,
+        evaluate: unreadable,
     },
     BuiltIn {
         name: "declined",
         doc: "a decline (status 402 or a decline message) is final, regardless of retries",
-        holds: declined,
+        evaluate: declined,
     },
     BuiltIn {
         name: "needs-repair",
         doc: "a missing dependency or permission keeps failing until someone fixes it",
-        holds: needs_repair,
+        evaluate: needs_repair,
     },
     BuiltIn {
         name: "at-most-once",
         doc: "an at-most-once message isn't retried, because it may have taken effect",
-        holds: at_most_once,
+        evaluate: at_most_once,
     },
     BuiltIn {
         name: "past-deadline",
         doc: "a transient error after the deadline",
-        holds: past_deadline,
+        evaluate: past_deadline,
     },
     BuiltIn {
         name: "breaker-open",
         doc: "a transient error while the circuit breaker is half-open or won't allow calls before \
               the deadline",
-        holds: breaker,
+        evaluate: breaker,
     },
     BuiltIn {
         name: "out-of-attempts",
         doc: "a transient error stays transient when no attempts are left",
-        holds: out_of_attempts,
+        evaluate: out_of_attempts,
     },
     BuiltIn {
         name: "transient",
         doc: "timeouts, 408, 429, 5xx and broker errors are transient",
-        holds: transient,
+        evaluate: transient,
     },
     BuiltIn {
         name: "no-outcome",
         doc: "no outcome was reported, so it may have taken effect",
-        holds: no_outcome,
+        evaluate: no_outcome,
     },
     BuiltIn {
         name: "repeated",
         doc: "a message that keeps failing with the same error is poison",
-        holds: repeated,
+        evaluate: repeated,
     },
     BuiltIn {
         name: "rejected",
         doc: "any other 4xx is a business rejection",
-        holds: rejected,
+        evaluate: rejected,
     },
     BuiltIn {
         name: "unknown",
         doc: "no other rule matches",
-        holds: unknown,
+        evaluate: unknown,
     },
 ];
 
 impl BuiltIn {
     pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
         let rule = self.name.to_owned();
-        let judgement = (self.holds)(case, limits).map(|(verdict, why)| Judgement {
+        let judgement = (self.evaluate)(case, limits).map(|(verdict, why)| Judgement {
             verdict,
             rule: rule.clone(),
             why,
@@ -116,7 +115,7 @@ const UNREADABLE_REASONS: [Reason; 8] = [
     Reason::COMPOSITE_EXPANSION_FAILURE,
     Reason::POISON_REDELIVERY_LOOP,
 ];
-const UNREADABLE: [&str; 11] = [
+const UNREADABLE_EXCEPTIONS: [&str; 11] = [
     "JsonException",
     "JsonReaderException",
     "JsonSerializationException",
@@ -134,7 +133,7 @@ const TRANSIENT_REASONS: [Reason; 3] = [
     Reason::TRANSPORT_EXCEPTION,
     Reason::THROTTLED,
 ];
-const TRANSIENT: [&str; 21] = [
+const TRANSIENT_EXCEPTIONS: [&str; 21] = [
     "TimeoutException",
     "TimeoutRejectedException",
     "TaskCanceledException",
@@ -157,71 +156,69 @@ const TRANSIENT: [&str; 21] = [
     "BrokenCircuitException",
     "IsolatedCircuitException",
 ];
-const DUPLICATE: [&str; 4] = [
+const DUPLICATE_EXCEPTIONS: [&str; 4] = [
     "DuplicateMessageException",
     "DuplicateKeyException",
     "DuplicateRequestException",
     "UniqueConstraintException",
 ];
-/// SQLSTATEs or their classes, as they appear at the start of PostgreSQL's messages. In order: a
-/// duplicate key; invalid data; trouble with connections, load, concurrency, a restart or a
-/// failover; a missing login, privilege or table.
+
+// SQLSTATEs or their classes, as they appear at the start of PostgreSQL's messages.
+
+/// A duplicate key.
 const UNIQUE_VIOLATION: &str = "23505";
+/// Invalid data.
 const UNREADABLE_STATES: [&str; 3] = ["22", "23502", "23514"];
+/// Trouble with connections, load, concurrency, a restart or a failover.
 const TRANSIENT_STATES: [&str; 8] = [
     "08", "25006", "40001", "40P01", "53", "55P03", "57014", "57P0",
 ];
+/// A missing login, privilege or table.
 const MISSING_STATES: [&str; 4] = ["28", "3D", "3F", "42"];
 
 fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let what = case
-        .threw(&DUPLICATE)
+    let evidence = case
+        .threw(&DUPLICATE_EXCEPTIONS)
         .or_else(|| sqlstate(case, &[UNIQUE_VIOLATION]))?;
     Some((
         Verdict::Probe,
-        format!("{what}: the data may already be stored"),
+        format!("{evidence}: the data may already be stored"),
     ))
 }
 
 /// The number of this failure reason is not known (facts §2), so only the error text decides.
 fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let missing =
-        case.error?.contains("EventBodyMissing") || case.says(phrases::BODY_MISSING).is_some();
-    missing.then(|| {
-        (
-            Verdict::Quarantine,
-            "it can never run because the event body is missing; give it up".to_owned(),
-        )
-    })
+    if !case.error?.contains("EventBodyMissing") && case.says(phrases::BODY_MISSING).is_none() {
+        return None;
+    }
+
+    let why = "it can never run because the event body is missing; give it up";
+    Some((Verdict::Quarantine, why.to_owned()))
 }
 
 fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let reason = case
-        .reason
-        .filter(|reason| UNREADABLE_REASONS.contains(reason));
-    let what = reason.map(|reason| reason.to_string());
-    let thrown = || {
-        case.threw(&UNREADABLE)
+    let evidence = match case.reason {
+        Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
+        _ => case
+            .threw(&UNREADABLE_EXCEPTIONS)
             .or_else(|| sqlstate(case, &UNREADABLE_STATES))
+            .or_else(|| case.says(phrases::TOO_LARGE))?
+            .to_owned(),
     };
-    let what = what.or_else(|| {
-        thrown()
-            .or_else(|| case.says(phrases::TOO_LARGE))
-            .map(str::to_owned)
-    })?;
 
     Some((
         Verdict::Quarantine,
-        format!("{what}: a retry would read the same message"),
+        format!("{evidence}: a retry would read the same message"),
     ))
 }
 
 fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let status = (case.status == Some(402)).then(|| "status 402".to_owned());
-    let why = status.or_else(|| {
-        case.says(phrases::DECLINED)
-            .map(|words| format!("the error contains `{words}`"))
-    })?;
+    let why = if case.status == Some(402) {
+        "status 402".to_owned()
+    } else {
+        let phrase = case.says(phrases::DECLINED)?;
+        format!("the error contains `{phrase}`")
+    };
     Some((Verdict::Compensate, why))
 }
 
@@ -232,66 +229,76 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
         return Some((Verdict::Page, format!("{reason}: {why}")));
     }
 
-    let status = case
-        .status
-        .filter(|status| matches!(status, 401 | 403 | 407));
-    let why = status.map(|status| format!("status {status}"));
-    let from_error_text = || {
-        case.says(phrases::BROKEN)
-            .or_else(|| sqlstate(case, &MISSING_STATES))
+    let evidence = match case.status {
+        Some(status @ (401 | 403 | 407)) => format!("status {status}"),
+        _ => case
+            .says(phrases::BROKEN)
+            .or_else(|| sqlstate(case, &MISSING_STATES))?
+            .to_owned(),
     };
-    let why = why.or_else(|| from_error_text().map(str::to_owned))?;
 
     Some((
         Verdict::Page,
-        format!("{why}: retrying won't help until someone fixes the cause"),
+        format!("{evidence}: retrying won't help until someone fixes the cause"),
     ))
 }
 
 fn at_most_once(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let what = case.once.then(|| transient_evidence(case))??;
+    if !case.once {
+        return None;
+    }
+
+    let evidence = transient_evidence(case)?;
     Some((
         Verdict::Probe,
-        format!("{what}, but it is an at-most-once message"),
+        format!("{evidence}, but it is an at-most-once message"),
     ))
 }
 
 fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    case.deadline.filter(|deadline| *deadline <= case.now)?;
-    let what = transient_evidence(case)?;
+    if !is_past_deadline(case) {
+        return None;
+    }
+
+    let evidence = transient_evidence(case)?;
     Some((
         limits.after_retries,
-        format!("{what}, and the deadline has passed"),
+        format!("{evidence}, and the deadline has passed"),
     ))
 }
 
 fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     let breaker = case.breaker?;
-    let what = transient_evidence(case)?;
+    let evidence = transient_evidence(case)?;
     match (breaker, case.deadline) {
         (Breaker::HalfOpen, _) => Some((
             Verdict::Probe,
-            format!("{what}, and the circuit breaker is half-open"),
+            format!("{evidence}, and the circuit breaker is half-open"),
         )),
         (Breaker::Open(Some(until)), Some(deadline)) if until >= deadline => Some((
             limits.after_retries,
-            format!("{what}, and the circuit breaker won't allow calls before the deadline"),
+            format!("{evidence}, and the circuit breaker won't allow calls before the deadline"),
         )),
         _ => None,
     }
 }
 
 fn out_of_attempts(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = case.used_up(limits).then(|| transient_evidence(case))??;
-    Some((Verdict::Retry, format!("{what}{}", tried(case, limits))))
+    if !case.used_up(limits) {
+        return None;
+    }
+    transient(case, limits)
 }
 
 fn transient(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = transient_evidence(case)?;
-    Some((Verdict::Retry, format!("{what}{}", tried(case, limits))))
+    let evidence = transient_evidence(case)?;
+    Some((
+        Verdict::Retry,
+        format!("{evidence}{}", describe_attempts(case, limits)),
+    ))
 }
 
-fn tried(case: &Case<'_>, limits: Limits) -> String {
+fn describe_attempts(case: &Case<'_>, limits: Limits) -> String {
     match case.attempts {
         Some(attempts) if case.used_up(limits) => {
             format!(
@@ -306,20 +313,18 @@ fn tried(case: &Case<'_>, limits: Limits) -> String {
 
 fn repeated(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     // These statuses describe the receiver's state, so repeats do not make the message poison.
-    let seen = case
-        .seen()
-        .filter(|_| !matches!(case.status, Some(404 | 409 | 410)))?;
-    let often = seen >= i64::from(limits.same_error);
+    if matches!(case.status, Some(404 | 409 | 410)) {
+        return None;
+    }
 
-    often.then(|| {
-        (
-            Verdict::Quarantine,
-            format!(
-                "attempts with this error: {seen} (poison threshold: {})",
-                limits.same_error
-            ),
-        )
-    })
+    let seen = case.seen()?;
+    let threshold = limits.same_error;
+    if seen < i64::from(threshold) {
+        return None;
+    }
+
+    let why = format!("attempts with this error: {seen} (poison threshold: {threshold})");
+    Some((Verdict::Quarantine, why))
 }
 
 fn rejected(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
@@ -328,88 +333,78 @@ fn rejected(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 fn no_outcome(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let expired = case.reason == Some(Reason::LEASE_EXPIRED);
-    let silent = case.error.is_none()
+    let reported_nothing = case.error.is_none()
         && case.reason.is_none_or(|reason| reason == Reason::UNKNOWN)
         && !case.dead;
-    let why = match (expired, silent) {
-        (true, _) => "its lease expired before an outcome was reported",
-        (_, true) => "it was claimed repeatedly without reporting a failure",
-        _ => return None,
+    let why = if case.reason == Some(Reason::LEASE_EXPIRED) {
+        "its lease expired before an outcome was reported"
+    } else if reported_nothing {
+        "it was claimed repeatedly without reporting a failure"
+    } else {
+        return None;
     };
 
     Some((Verdict::Probe, why.to_owned()))
 }
 
 fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let what = match (case.error, case.exceptions.first()) {
+    let evidence = match (case.error, case.exceptions.first()) {
         (None, _) => "there is no error text",
         (_, Some(kind)) => kind,
         _ => "the error text contains no known exception or status",
     };
-    Some((Verdict::Page, what.to_owned()))
+    Some((Verdict::Page, evidence.to_owned()))
 }
 
 /// Limits a retry verdict: it ends at the deadline, and never applies to an at-most-once message.
 pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verdict, String) {
     if case.once {
-        return (
-            Verdict::Probe,
-            format!("{why}, but it is an at-most-once message"),
-        );
+        let why = format!("{why}, but it is an at-most-once message");
+        (Verdict::Probe, why)
+    } else if is_past_deadline(case) {
+        let why = format!("{why}, and the deadline has passed");
+        (limits.after_retries, why)
+    } else if case.used_up(limits) {
+        (Verdict::Retry, why + &describe_attempts(case, limits))
+    } else {
+        (Verdict::Retry, why)
     }
+}
 
-    let late = |deadline: Instant| deadline <= case.now;
-    if case.deadline.is_some_and(late) {
-        return (
-            limits.after_retries,
-            format!("{why}, and the deadline has passed"),
-        );
-    }
-
-    (
-        Verdict::Retry,
-        if case.used_up(limits) {
-            why + &tried(case, limits)
-        } else {
-            why
-        },
-    )
+fn is_past_deadline(case: &Case<'_>) -> bool {
+    case.deadline.is_some_and(|deadline| deadline <= case.now)
 }
 
 /// Finds evidence that the error is transient. The status outranks the exception, and both outrank
 /// the reason.
 fn transient_evidence(case: &Case<'_>) -> Option<String> {
     match case.status {
-        Some(408 | 429 | 500..) => return case.status.map(|status| format!("status {status}")),
+        Some(status @ (408 | 429 | 500..)) => return Some(format!("status {status}")),
         Some(_) => return None,
         None => {}
     }
 
-    let thrown = case
-        .threw(&TRANSIENT)
-        .or_else(|| sqlstate(case, &TRANSIENT_STATES));
-    let reason = || {
-        case.reason
-            .filter(|reason| TRANSIENT_REASONS.contains(reason))
-            .map(|reason| reason.to_string())
-    };
+    let from_error_text = case
+        .threw(&TRANSIENT_EXCEPTIONS)
+        .or_else(|| sqlstate(case, &TRANSIENT_STATES))
+        .or_else(|| case.says(phrases::TRANSIENT));
+    if let Some(evidence) = from_error_text {
+        return Some(evidence.to_owned());
+    }
 
-    thrown
-        .or_else(|| case.says(phrases::PASSING))
-        .map(str::to_owned)
-        .or_else(reason)
+    case.reason
+        .filter(|reason| TRANSIENT_REASONS.contains(reason))
+        .map(|reason| reason.to_string())
 }
 
 /// The SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
-fn sqlstate<'c>(case: &Case<'c>, states: &[&str]) -> Option<&'c str> {
-    let error = case
-        .error
-        .filter(|_| case.threw(&["PostgresException"]).is_some())?;
-    let at = error.rfind("PostgresException")?;
-    let (_, message) = error[at..].split_once(": ")?;
+fn sqlstate<'c>(case: &Case<'c>, prefixes: &[&str]) -> Option<&'c str> {
+    case.threw(&["PostgresException"])?;
 
+    let error = case.error?;
+    let start = error.rfind("PostgresException")?;
+    let (_, message) = error[start..].split_once(": ")?;
     message
         .get(..5)
-        .filter(|state| states.iter().any(|one| state.starts_with(one)))
+        .filter(|state| prefixes.iter().any(|prefix| state.starts_with(prefix)))
 }

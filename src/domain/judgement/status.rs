@@ -3,7 +3,7 @@
 use super::case::simple;
 
 /// Reason phrases that mark the preceding number as a status.
-const PHRASES: [&str; 23] = [
+const REASON_PHRASES: [&str; 23] = [
     "bad request",
     "unauthorized",
     "payment required",
@@ -51,7 +51,7 @@ const RESOURCE_KEYS: [&str; 2] = [
 ];
 
 /// gRPC codes and their HTTP equivalents.
-const GRPC: [(&str, u16); 13] = [
+const GRPC_CODES: [(&str, u16); 13] = [
     ("unavailable", 503),
     ("deadlineexceeded", 504),
     ("resourceexhausted", 429),
@@ -68,58 +68,57 @@ const GRPC: [(&str, u16); 13] = [
 ];
 
 /// How many characters before a number are examined.
-const BEFORE: usize = 40;
+const LOOKBEHIND: usize = 40;
 
 /// Finds a status from 400 to 599 in the lower-case message of an exception of this type.
 ///
 /// A number only counts after words such as `status code`, before its reason phrase, or where .NET
 /// puts it.
 pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
-    let bytes = lower.as_bytes();
-    let word = |at: usize| {
-        bytes
-            .get(at)
-            .is_some_and(|byte| byte.is_ascii_alphanumeric() || *byte == b'_')
-    };
-    let number = |at: usize| {
-        let standing = !word(at.wrapping_sub(1)) && !word(at + 3);
-        let digits = lower
-            .get(at..at + 3)
-            .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
-        let status = digits
-            .parse()
-            .ok()
-            .filter(|status| (400..600).contains(status) && standing)?;
-
-        // A decimal point or a separator makes it a part of another number.
-        let part = |byte: Option<&u8>, next: Option<&u8>| {
-            matches!(byte, Some(b'.' | b',')) && next.is_some_and(u8::is_ascii_digit)
-        };
-        let before = at.checked_sub(1).and_then(|at| bytes.get(at));
-        let farther = at.checked_sub(2).and_then(|at| bytes.get(at));
-        if part(bytes.get(at + 3), bytes.get(at + 4)) || part(before, farther) {
-            return None;
-        }
-
-        let before = &lower[..at];
-        let after = &lower[at + 3..];
-        (introduced(lower, at) || followed(after) || placed_by_dotnet(kind, before, status, after))
-            .then_some(status)
-    };
-
-    let of_http = bytes
-        .iter()
+    lower
+        .bytes()
         .enumerate()
-        .filter(|(_, byte)| matches!(byte, b'4' | b'5'));
-
-    of_http
-        .map(|(at, _)| at)
-        .find_map(number)
-        .or_else(|| of_grpc(lower))
+        .filter(|(_, byte)| matches!(byte, b'4' | b'5'))
+        .find_map(|(at, _)| http_status_at(kind, lower, at))
+        .or_else(|| grpc_status(lower))
 }
 
-fn introduced(lower: &str, at: usize) -> bool {
-    let from = (at.saturating_sub(BEFORE)..at)
+/// The status that starts at byte `at`, if there is one.
+fn http_status_at(kind: Option<&str>, lower: &str, at: usize) -> Option<u16> {
+    let digits = lower.get(at..at + 3)?;
+    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+
+    let status = digits
+        .parse()
+        .ok()
+        .filter(|status| (400..600).contains(status))?;
+    let before = &lower[..at];
+    let after = &lower[at + 3..];
+    if extends_number(before.bytes().rev()) || extends_number(after.bytes()) {
+        return None;
+    }
+
+    let is_status = is_introduced(lower, at)
+        || starts_with_reason_phrase(after)
+        || placed_by_dotnet(kind, before, status, after);
+    is_status.then_some(status)
+}
+
+/// Whether the bytes next to some digits, nearest first, make them part of a word or of another
+/// number.
+fn extends_number(mut neighbours: impl Iterator<Item = u8>) -> bool {
+    match neighbours.next() {
+        // A decimal point or a thousands separator, if a digit is on its other side.
+        Some(b'.' | b',') => neighbours.next().is_some_and(|byte| byte.is_ascii_digit()),
+        Some(byte) => byte.is_ascii_alphanumeric() || byte == b'_',
+        None => false,
+    }
+}
+
+fn is_introduced(lower: &str, at: usize) -> bool {
+    let from = (at.saturating_sub(LOOKBEHIND)..at)
         .find(|from| lower.is_char_boundary(*from))
         .unwrap_or(at);
     let before = lower[from..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
@@ -149,28 +148,34 @@ fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) 
     // This leaves out port 443, and FTP's 4xx replies, which are transient and also come as a
     // `WebException`.
     let is_http = matches!(status, 400..=418 | 422..=424 | 428 | 429 | 431 | 500..=511);
-    is_http
-        && match kind.map(simple) {
-            Some("WebException") => before.ends_with(['(', '（']) && after.starts_with([')', '）']),
-            Some("HttpRequestException") => {
-                let ends_there =
-                    after.trim_start().starts_with(['(', '（']) || matches!(after, "." | "。");
-                before.trim_end().ends_with([':', '：']) && ends_there
-            }
-            _ => false,
+    if !is_http {
+        return false;
+    }
+
+    match kind.map(simple) {
+        Some("WebException") => before.ends_with(['(', '（']) && after.starts_with([')', '）']),
+        Some("HttpRequestException") => {
+            let ends_there =
+                after.trim_start().starts_with(['(', '（']) || matches!(after, "." | "。");
+            before.trim_end().ends_with([':', '：']) && ends_there
         }
+        _ => false,
+    }
 }
 
-fn followed(after: &str) -> bool {
+fn starts_with_reason_phrase(after: &str) -> bool {
     let after = after.trim_start_matches([' ', ':', '(', '-', ')']);
-    PHRASES.iter().any(|phrase| after.starts_with(phrase))
+    REASON_PHRASES
+        .iter()
+        .any(|phrase| after.starts_with(phrase))
 }
 
 /// Maps a gRPC code such as `StatusCode="Unavailable"` to its HTTP status.
-fn of_grpc(lower: &str) -> Option<u16> {
+fn grpc_status(lower: &str) -> Option<u16> {
     let (_, after) = lower.split_once("statuscode=\"")?;
     let name = after.split('"').next()?;
-    GRPC.iter()
+    GRPC_CODES
+        .iter()
         .find(|(code, _)| *code == name)
         .map(|(_, status)| *status)
 }
@@ -191,8 +196,8 @@ mod tests {
             "System.Net.Http.HttpRequestException: Le code d'état n'indique pas la réussite\u{a0}: \
              400 (Incorrect).",
             "System.Net.Http.HttpRequestException: 响应状态代码不指示成功：400（错误的请求）。",
-            "A.PayException: x ---> System.Net.Http.HttpRequestException: 応答の状態コードは成功を示していません: 400 \
-             (不正)",
+            "A.PayException: x ---> System.Net.Http.HttpRequestException: \
+             応答の状態コードは成功を示していません: 400 (不正)",
             "System.Net.Http.HttpRequestException: net_http_message_not_success_statuscode_reason, \
              400, Bad Request",
             "net_http_message_not_success_statuscode, 400",

@@ -27,7 +27,16 @@ pub struct Candidate {
 impl Candidate {
     /// Whether replaying it takes an override.
     fn is_out_of_play(&self) -> bool {
-        self.superseded || given_up(&self.letter)
+        self.superseded || is_given_up(&self.letter)
+    }
+
+    /// Whether this is another dead letter of the same message that would return to the same table,
+    /// and that is not known to belong to another service.
+    fn is_another_of(&self, letter: &DeadLetter) -> bool {
+        self.letter.source_id == letter.source_id
+            && self.letter.dead_letter_id != letter.dead_letter_id
+            && self.owner != Owner::Foreign
+            && replay_table(&self.letter) == replay_table(letter)
     }
 }
 
@@ -60,7 +69,7 @@ pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
     SourceTable::from_wh_name(&letter.source_table).map(SourceTable::replay_table)
 }
 
-/// Whether only the service can put the message back (facts §3.1, era E).
+/// Whether only the service can requeue the message (facts §3.1, era E).
 pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
     rules.follows_message && replay_table(letter) == Some(WorkTable::Inbox)
 }
@@ -74,13 +83,10 @@ pub enum Rivalry {
     RecoveredSince,
 }
 
-/// Checks whether the message can also run from `other`, or has done so since `letter` died.
+/// Checks whether the message can also run from `other`, or has done so since `letter` failed.
 pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
     let rival = &other.letter;
-    let same_work =
-        rival.source_id == letter.source_id && replay_table(rival) == replay_table(letter);
-    if !same_work || rival.dead_letter_id == letter.dead_letter_id || other.owner == Owner::Foreign
-    {
+    if !other.is_another_of(letter) {
         return None;
     }
 
@@ -88,15 +94,15 @@ pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
         return (!other.is_out_of_play()).then_some(Rivalry::Unrecovered);
     }
 
-    let since = rival.chronological_key() > letter.chronological_key()
+    let is_newer = rival.chronological_key() > letter.chronological_key()
         || rival
             .recovered_at
             .is_some_and(|at| at > letter.dead_lettered_at);
-    since.then_some(Rivalry::RecoveredSince)
+    is_newer.then_some(Rivalry::RecoveredSince)
 }
 
 /// Whether an operator or the service gave it up. Replaying it then takes an override.
-fn given_up(letter: &DeadLetter) -> bool {
+fn is_given_up(letter: &DeadLetter) -> bool {
     letter.recovery_status == RecoveryStatus::GIVEN_UP
         || letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
 }
@@ -104,52 +110,45 @@ fn given_up(letter: &DeadLetter) -> bool {
 /// Resolves a dead letter id or message id to the newest unrecovered dead letter, else the newest.
 ///
 /// This service's dead letters take precedence over those of other services.
-pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) -> Option<Choice> {
-    let of_table = |candidate: &&Candidate| {
+pub fn choose(id: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) -> Option<Choice> {
+    let in_table = candidates.iter().filter(|candidate| {
         table.is_none_or(|table| candidate.letter.source_table == table.wh_name())
-    };
-    let exact = candidates
-        .iter()
-        .filter(of_table)
-        .find(|candidate| candidate.letter.dead_letter_id == named);
-    let mut ambiguous = Vec::new();
-    let chosen = match exact {
-        Some(exact) => exact,
-        None => {
-            let of_message: Vec<&Candidate> = candidates
-                .iter()
-                .filter(of_table)
-                .filter(|candidate| candidate.letter.source_id == named)
-                .collect();
-            let newest = |keep: &dyn Fn(&Candidate) -> bool| {
-                of_message
-                    .iter()
-                    .copied()
-                    .filter(|candidate| keep(candidate))
-                    .max_by_key(|found| found.letter.chronological_key())
-            };
+    });
+    if let Some(exact) = in_table
+        .clone()
+        .find(|candidate| candidate.letter.dead_letter_id == id)
+    {
+        return Some(choice_with_rivals(exact, candidates, Vec::new()));
+    }
 
-            let ours = |candidate: &Candidate| candidate.owner != Owner::Foreign;
-            let open: Vec<&Candidate> = of_message
-                .iter()
-                .copied()
-                .filter(|candidate| unrecovered(&candidate.letter) && ours(candidate))
-                .collect();
-            let tables: BTreeSet<&str> = open
-                .iter()
-                .map(|found| found.letter.source_table.as_str())
-                .collect();
-            if tables.len() > 1 {
-                ambiguous = open.iter().map(|found| found.letter.clone()).collect();
-            }
+    let of_message = in_table.filter(|candidate| candidate.letter.source_id == id);
+    let open = of_message
+        .clone()
+        .filter(|candidate| unrecovered(&candidate.letter));
+    let open_here = open
+        .clone()
+        .filter(|candidate| candidate.owner != Owner::Foreign);
+    let chosen = newest(open_here.clone())
+        .or_else(|| newest(open))
+        .or_else(|| newest(of_message))?;
 
-            newest(&|candidate| unrecovered(&candidate.letter) && ours(candidate))
-                .or_else(|| newest(&|candidate| unrecovered(&candidate.letter)))
-                .or_else(|| newest(&|_| true))?
-        }
+    let tables: BTreeSet<&str> = open_here
+        .clone()
+        .map(|candidate| candidate.letter.source_table.as_str())
+        .collect();
+    let ambiguous = if tables.len() > 1 {
+        open_here
+            .map(|candidate| candidate.letter.clone())
+            .collect()
+    } else {
+        Vec::new()
     };
 
     Some(choice_with_rivals(chosen, candidates, ambiguous))
+}
+
+fn newest<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> Option<&'a Candidate> {
+    candidates.max_by_key(|candidate| candidate.letter.chronological_key())
 }
 
 fn choice_with_rivals(
@@ -158,28 +157,16 @@ fn choice_with_rivals(
     ambiguous: Vec<Rc<DeadLetter>>,
 ) -> Choice {
     let letter = &chosen.letter;
-    let rivals = candidates.iter().filter(|other| {
-        other.letter.source_id == letter.source_id
-            && other.letter.dead_letter_id != letter.dead_letter_id
-            && unrecovered(&other.letter)
-            && other.owner != Owner::Foreign
-            && replay_table(&other.letter) == replay_table(letter)
-    });
-
-    let recovered_since = candidates
+    let is_newer =
+        |other: &Candidate| other.letter.chronological_key() > letter.chronological_key();
+    let (rivals, recovered): (Vec<&Candidate>, Vec<&Candidate>) = candidates
         .iter()
-        .map(|other| (other, other.letter.chronological_key()))
-        .filter(|(other, at)| {
-            other.letter.source_id == letter.source_id
-                && !unrecovered(&other.letter)
-                && other.owner != Owner::Foreign
-                && replay_table(&other.letter) == replay_table(letter)
-                && *at > chosen.letter.chronological_key()
-        });
+        .filter(|other| other.is_another_of(letter))
+        .partition(|other| unrecovered(&other.letter));
 
-    let recovered_since = recovered_since
-        .max_by_key(|(_, at)| *at)
-        .map(|(other, _)| other.letter.dead_letter_id);
+    let recovered_since = newest(recovered.into_iter().filter(|other| is_newer(other)))
+        .map(|other| other.letter.dead_letter_id);
+
     let mut others = Vec::new();
     let mut out_of_play = Vec::new();
     let mut newer = None;
@@ -187,7 +174,7 @@ fn choice_with_rivals(
         // A broker import that was requeued fails again as an inbox message.
         let may_follow = rival.letter.source_table == letter.source_table
             || SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
-        if may_follow && rival.letter.chronological_key() > chosen.letter.chronological_key() {
+        if may_follow && is_newer(rival) {
             newer = Some(rival.letter.dead_letter_id);
         } else if rival.is_out_of_play() {
             out_of_play.push(rival.letter.clone());

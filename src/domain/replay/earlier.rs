@@ -44,21 +44,26 @@ pub struct StreamLetter {
 }
 
 impl StreamLetter {
-    /// Commands in the inbox neither block nor wait.
-    fn has_a_place(&self) -> bool {
+    /// Commands in the inbox neither block nor wait, so they have no order.
+    fn is_ordered(&self) -> bool {
         self.queue.table != WorkTable::Inbox || self.is_event == Some(true)
+    }
+
+    /// The service that sent a received message.
+    fn sender(&self) -> Option<&str> {
+        self.origin.as_ref().map(|(service, _)| service.as_str())
     }
 
     /// Whether this message has to run before `later` can be requeued.
     fn holds_back(&self, later: &Self, requeue: Requeue) -> bool {
         let is_on_its_way =
-            self.is_being_recovered && requeue != Requeue::Now && self.died_before(later);
+            self.is_being_recovered && requeue != Requeue::Now && self.failed_before(later);
         self.is_open && self.message_id != later.message_id && !is_on_its_way
     }
 
     /// The service recovers the oldest dead letter first. Those of one transaction have the same
     /// time, and no order.
-    fn died_before(&self, other: &Self) -> bool {
+    fn failed_before(&self, other: &Self) -> bool {
         self.dead_lettered_at < other.dead_lettered_at
     }
 }
@@ -82,14 +87,14 @@ pub type Batch = BTreeMap<Uuid, Requeue>;
 pub struct DeadLetterQueues {
     queues: Vec<Vec<StreamLetter>>,
     /// The queue of each dead letter, and its index there.
-    places: BTreeMap<Uuid, (usize, usize)>,
+    locations: BTreeMap<Uuid, (usize, usize)>,
 }
 
 impl DeadLetterQueues {
     /// `items_by_version` says that projections follow event versions rather than ids (facts §1.5).
     pub fn new(letters: Vec<StreamLetter>, items_by_version: bool) -> Self {
         let mut by_queue: BTreeMap<LetterQueue, Vec<StreamLetter>> = BTreeMap::new();
-        for letter in letters.into_iter().filter(StreamLetter::has_a_place) {
+        for letter in letters.into_iter().filter(StreamLetter::is_ordered) {
             by_queue
                 .entry(letter.queue.clone())
                 .or_default()
@@ -99,13 +104,14 @@ impl DeadLetterQueues {
         let mut sorted = Self::default();
         for (queue, mut letters) in by_queue {
             let follows_versions = queue.table != WorkTable::Perspective || items_by_version;
-            sort(&mut letters, follows_versions);
+            sort_queue(&mut letters, follows_versions);
+
+            let queue_index = sorted.queues.len();
             for (index, letter) in letters.iter().enumerate() {
                 sorted
-                    .places
-                    .insert(letter.dead_letter_id, (sorted.queues.len(), index));
+                    .locations
+                    .insert(letter.dead_letter_id, (queue_index, index));
             }
-
             sorted.queues.push(letters);
         }
 
@@ -114,7 +120,7 @@ impl DeadLetterQueues {
 
     /// Whether the dead letter shares its queue with another.
     pub fn has_neighbours(&self, dead_letter: Uuid) -> bool {
-        self.places
+        self.locations
             .get(&dead_letter)
             .is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
     }
@@ -126,72 +132,65 @@ impl DeadLetterQueues {
     /// operator has to decide about that one.
     pub fn objection(&self, dead_letter: Uuid, batch: &Batch) -> Option<Objection> {
         let requeue = *batch.get(&dead_letter)?;
-        let &(queue, index) = self.places.get(&dead_letter)?;
+        let &(queue, index) = self.locations.get(&dead_letter)?;
         let letter = &self.queues[queue][index];
         let mut earlier = self.queues[queue][..index]
             .iter()
             .filter(|other| other.holds_back(letter, requeue));
         let nearest = earlier.clone().next_back()?;
 
-        let objection = |earlier: &StreamLetter, advice: &str| {
-            let message = format!(
-                "it could run before an earlier message of its stream, which is still dead letter \
-                 {}; {advice}",
-                earlier.dead_letter_id
-            );
-            Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
-        };
-
         let returns_first = match batch.get(&nearest.dead_letter_id) {
             None | Some(Requeue::Now) => true,
-            Some(Requeue::AtNextScan) => requeue != Requeue::Now && nearest.died_before(letter),
+            Some(Requeue::AtNextScan) => requeue != Requeue::Now && nearest.failed_before(letter),
             Some(Requeue::AtRandom) => false,
         };
-
         if !returns_first {
-            let replay = command!("replay --stream {}", letter.queue.stream_id);
-            let is_staggered = requeue == Requeue::AtRandom && nearest.died_before(letter);
+            let is_staggered = requeue == Requeue::AtRandom && nearest.failed_before(letter);
             let remedy = if is_staggered {
                 "pass `--stagger 0s`".to_owned()
             } else {
+                let replay = command!("replay --stream {}", letter.queue.stream_id);
                 format!("use {replay}")
             };
             let advice =
                 format!("the service can't be relied on to requeue that one first; {remedy}");
-
-            return Some(objection(nearest, &advice));
+            return Some(would_overtake(nearest, &advice));
         }
 
-        let named = earlier
+        let first_missing = earlier
             .find(|other| !batch.contains_key(&other.dead_letter_id))
             .unwrap_or(nearest);
-        Some(
-            objection(named, "requeue that one too, or give it up")
-                .lapsing_with(nearest.dead_letter_id),
-        )
+        let objection = would_overtake(first_missing, "requeue that one too, or give it up");
+        Some(objection.lapsing_with(nearest.dead_letter_id))
     }
+}
+
+fn would_overtake(earlier: &StreamLetter, advice: &str) -> Objection {
+    let message = format!(
+        "it could run before an earlier message of its stream, which is still dead letter {}; \
+         {advice}",
+        earlier.dead_letter_id
+    );
+    Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
 }
 
 /// Sorts a queue by the best evidence that all of its messages have, and drops those whose place is
 /// unknown.
-fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
-    let sender = |letter: &StreamLetter| letter.origin.as_ref().map(|(service, _)| service.clone());
+fn sort_queue(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
     let has_one_origin = letters
         .iter()
-        .all(|letter| letter.origin.is_some() && sender(letter) == sender(&letters[0]));
+        .all(|letter| letter.origin.is_some() && letter.sender() == letters[0].sender());
     let is_stored = |letter: &StreamLetter| letter.version.is_some();
+    let versions_are_best =
+        letters.iter().all(is_stored) || (!has_one_origin && ids_mislead(letters));
 
-    if follows_versions
-        && (letters.iter().all(is_stored) || !has_one_origin && ids_mislead(letters))
-    {
+    if follows_versions && versions_are_best {
         letters.retain(is_stored);
         letters.sort_by_key(|letter| letter.version);
     } else if has_one_origin {
         letters.sort_by_key(|letter| {
-            (
-                letter.origin.as_ref().map(|&(_, sequence)| sequence),
-                letter.ordering_id,
-            )
+            let commit_sequence = letter.origin.as_ref().map(|&(_, sequence)| sequence);
+            (commit_sequence, letter.ordering_id)
         });
     } else {
         // Projections follow any id. Elsewhere an id stands for the time, which only a UUIDv7 has.
@@ -205,10 +204,11 @@ fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
 
 /// Whether the ids of the stored events would lose or contradict the order of their versions.
 fn ids_mislead(letters: &[StreamLetter]) -> bool {
-    let stored = letters
+    let by_version: BTreeMap<i32, Uuid> = letters
         .iter()
-        .filter_map(|letter| Some((letter.version?, letter.ordering_id)));
-    let ids: Vec<Uuid> = stored.collect::<BTreeMap<_, _>>().into_values().collect();
+        .filter_map(|letter| Some((letter.version?, letter.ordering_id)))
+        .collect();
+    let ids: Vec<Uuid> = by_version.into_values().collect();
     ids.len() > 1 && !(ids.is_sorted() && ids.iter().all(|id| id.get_version_num() == 7))
 }
 
@@ -257,12 +257,8 @@ mod tests {
         requeue: Requeue,
     ) -> Option<Uuid> {
         let queues = DeadLetterQueues::new(letters.to_vec(), true);
-        queues
-            .objection(
-                letter_id(number),
-                &Batch::from([(letter_id(number), requeue)]),
-            )?
-            .lapses_with
+        let batch = Batch::from([(letter_id(number), requeue)]);
+        queues.objection(letter_id(number), &batch)?.lapses_with
     }
 
     #[test]
@@ -367,7 +363,7 @@ mod tests {
         assert!(may_follow(oldest(), [Requeue::AtNextScan; 2]));
         assert!(
             !may_follow(letter(1), [Requeue::AtNextScan; 2]),
-            "they died at the same time"
+            "they were dead-lettered at the same time"
         );
         assert!(!may_follow(oldest(), [Requeue::AtNextScan, Requeue::Now]));
         assert!(!may_follow(oldest(), [Requeue::AtRandom; 2]));

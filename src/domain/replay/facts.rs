@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::choice::Choice;
 use super::holder::Holder;
-use super::order::LaterRan;
+use super::order::{Cursor, LaterRan};
 use super::placement::{FormerPlace, Place};
 use crate::base::instant::Instant;
 use crate::domain::rerun::Evidence;
@@ -31,7 +31,7 @@ pub struct Facts {
     pub place: Place,
     /// Its stored position, if the schema has positions and the row does not go last.
     pub position: Option<i64>,
-    /// How often it died with the same signature in the same generation.
+    /// How often it was dead-lettered with the same signature in the same generation.
     pub deaths: usize,
     /// Another item of this operation that is the same message.
     pub twice: Option<Uuid>,
@@ -68,8 +68,8 @@ pub struct Details {
     pub refused_row_remains: bool,
     /// The projection item that has the same stream, perspective and event.
     pub unique_holder: Option<Uuid>,
-    /// The work row as it was when one of our operations promoted it, unless the service had made
-    /// up its columns.
+    /// The work row as it was when whizbang promoted it, unless the service had made up its
+    /// columns.
     pub before: Option<BeforeImage>,
     /// Its schedule before it was dead-lettered, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
@@ -87,12 +87,12 @@ pub struct Details {
     /// The number of redeliveries, if the schema counts them (facts §1.12).
     pub observations: Option<i32>,
     /// The position of the projection's cursor relative to the event.
-    pub cursor: super::order::Cursor,
+    pub cursor: Cursor,
     /// A message that waited behind it when it was promoted has run since.
     pub follower_ran: bool,
 }
 
-/// Our copy of a row from before it was changed.
+/// The audit log's copy of a row from before it was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BeforeImage {
     /// The operation that took it.

@@ -1,11 +1,9 @@
 //! Reads who holds a dead letter from its notes. Each decision by an operator adds a line to them.
 
-/// The markers between actor and reason in a note that holds a message, each with its wording in
-/// reports.
-const KEPT: [(&str, &str); 2] = [
-    (": hold: ", "has held it since"),
-    (": promote: ", "promoted it at"),
-];
+// The markers between the actor and the reason in a note.
+const HOLD: &str = ": hold: ";
+const PROMOTE: &str = ": promote: ";
+const IMPORT: &str = ": import: ";
 /// Marks a hold for a planned operation, which releases it automatically.
 const RESERVED: &str = ": reserved for operation ";
 
@@ -23,44 +21,51 @@ pub struct Holder {
 /// Reads the holder from the notes. A reservation by an operation does not count, because it ends
 /// by itself.
 pub fn held(notes: &str) -> Option<Holder> {
-    let kept = |line: &str| KEPT.into_iter().find(|(mark, _)| line.contains(mark));
-    let known = notes
-        .lines()
-        .rev()
-        .find(|line| kept(line).is_some() || line.contains(RESERVED));
-    let Some(last) = known else {
-        let note = notes
-            .lines()
-            .next_back()
-            .filter(|line| !line.trim().is_empty());
-        let sentence = note.map_or_else(
-            || "it is held by an operator".to_owned(),
-            |note| format!("it is held by an operator: {note}"),
-        );
+    for line in notes.lines().rev() {
+        if line.contains(HOLD) || line.contains(PROMOTE) {
+            return holder_from_decision(line);
+        }
+        if line.contains(RESERVED) {
+            return None;
+        }
+    }
 
-        return Some(Holder {
-            sentence,
-            promoted: false,
-            imported: note.is_some_and(|note| note.contains(": import: ")),
-        });
+    let last_note = notes
+        .lines()
+        .next_back()
+        .filter(|line| !line.trim().is_empty());
+    let sentence = match last_note {
+        Some(note) => format!("it is held by an operator: {note}"),
+        None => "it is held by an operator".to_owned(),
+    };
+    Some(Holder {
+        sentence,
+        promoted: false,
+        imported: last_note.is_some_and(|note| note.contains(IMPORT)),
+    })
+}
+
+fn holder_from_decision(line: &str) -> Option<Holder> {
+    let (time, actor, reason) = decision(line)?;
+    let promoted = !line.contains(HOLD);
+    let action = if promoted {
+        "promoted it at"
+    } else {
+        "has held it since"
     };
 
-    let (mark, what) = kept(last)?;
-    let (since, who, why) = decision(last)?;
     Some(Holder {
-        sentence: format!("{who} {what} {since}: {why}"),
-        promoted: mark == KEPT[1].0,
+        sentence: format!("{actor} {action} {time}: {reason}"),
+        promoted,
         imported: false,
     })
 }
 
 /// Splits a line that holds a dead letter into its time, actor and reason.
 pub fn decision(line: &str) -> Option<(&str, &str, &str)> {
-    let (who, why) = KEPT
-        .into_iter()
-        .find_map(|(mark, _)| line.split_once(mark))?;
-    let (since, who) = who.split_once(' ')?;
-    Some((since, who, why))
+    let (prefix, reason) = line.split_once(HOLD).or_else(|| line.split_once(PROMOTE))?;
+    let (time, actor) = prefix.split_once(' ')?;
+    Some((time, actor, reason))
 }
 
 #[cfg(test)]
@@ -68,8 +73,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_hold_tells_who_why_and_since_when() {
-        let notes = "2026-12-01T08:00:00Z bob: hold: old\n2026-12-02T08:00:00Z ann@ops: hold: wait: the fix is not out [INC-7]\n\
+    fn the_last_hold_gives_the_actor_time_and_reason() {
+        let notes = "2026-12-01T08:00:00Z bob: hold: old\n\
+                     2026-12-02T08:00:00Z ann@ops: hold: wait: the fix is not out [INC-7]\n\
                      2026-12-03T08:00:00Z bob: seen";
         let sentence =
             "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";

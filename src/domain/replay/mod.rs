@@ -1,5 +1,6 @@
 //! The rules of replay: which dead letter an id means, who owns it, where it goes in its stream,
-//! what is lost, and the objections. [`crate::store::service::dead_letters::replay_facts`] supplies the facts.
+//! what is lost, and the objections. [`crate::store::service::dead_letters::replay_facts`] supplies
+//! the facts.
 
 pub mod choice;
 pub mod earlier;
@@ -10,3 +11,4 @@ pub mod order;
 pub mod ownership;
 pub mod placement;
 pub mod restore;
+mod warnings;

@@ -1,13 +1,14 @@
-//! Objections to a replay, and warnings about it.
+//! Objections to a replay.
 
 use uuid::Uuid;
 
 use super::choice::{Candidate, unrecovered};
-use super::facts::{Body, Details, Facts};
-use super::order::{Cursor, LaterEvents};
+use super::facts::{Body, Facts};
+use super::order::LaterEvents;
 use super::ownership::Owner;
 use super::placement::{Place, Tail};
 use super::restore::{EVENT_FLAGS, Restoration};
+pub use super::warnings::warnings;
 use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
@@ -20,22 +21,22 @@ use crate::invocation::suggest::command;
 
 /// Allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";
-/// The number of redeliveries at which the service's poison detector may act (facts §1.12).
-const MANY_OBSERVATIONS: i32 = 3;
+/// Allows a dead letter that is held or was given up.
+const OVERRIDE_DISPOSITION: &str = "--override-disposition";
 
 /// What the judgement depends on besides the facts.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
     /// The database has several services, so that an unknown owner may be another one.
     pub several_services: bool,
-    /// This many deaths with one signature in one generation make `--again` necessary.
+    /// This many dead letters with one signature in one generation make `--again` necessary.
     pub max_incarnations: usize,
     pub reset_observations: bool,
     /// The server's time.
     pub now: Instant,
     /// Era D: an inbox row without a stream may wait indefinitely (facts §4).
     pub split_inbox: bool,
-    /// The service's own recovery puts messages back, and stays linked to them (facts §3.1, era E).
+    /// The service's own recovery requeues messages, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
     /// The dead letter was selected by a filter that did not ask for held ones.
     pub skip_held: bool,
@@ -47,35 +48,32 @@ pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec
         return vec![rerun::purged(purge)];
     }
 
-    let mut found = identity(facts);
-    found.extend(state(facts, rules));
-    if unrecovered(&facts.choice.chosen.letter) {
-        found.extend(rerun::objections(&facts.evidence, Route::Replay));
+    let is_open = unrecovered(&facts.choice.chosen.letter);
+    let mut objections = identity_objections(facts);
+    objections.extend(state_objection(facts, rules));
+    if is_open {
+        objections.extend(rerun::objections(&facts.evidence, Route::Replay));
     }
-
-    found.extend(destination(facts, restoration, rules));
-    if rules.follows_message && unrecovered(&facts.choice.chosen.letter) && was_requeued(facts) {
-        found.push(has_run(facts.table));
+    objections.extend(destination_objections(facts, restoration, rules));
+    if rules.follows_message && is_open && was_requeued(facts) {
+        objections.push(has_run(facts.table));
     }
+    objections.extend(owner_objection(facts, rules));
+    objections.extend(guarantee_objections(facts, restoration, rules));
 
-    found.extend(owner(facts, rules));
-    found.extend(guarantees(facts, restoration, rules));
-    found.extend(rerun::out_of_order(
-        facts.ran.0,
-        &facts.ran.1,
-        Route::Replay,
-    ));
-
-    found
+    let (later_ran, evidence) = &facts.ran;
+    objections.extend(rerun::out_of_order(*later_ran, evidence, Route::Replay));
+    objections
 }
 
 /// Objections about which dead letter is meant.
-fn identity(facts: &Facts) -> Vec<Objection> {
+fn identity_objections(facts: &Facts) -> Vec<Objection> {
     let choice = &facts.choice;
     let letter = &choice.chosen.letter;
-    let mut found = Vec::new();
+    let mut objections = Vec::new();
+
     if let Some(other) = facts.twice {
-        found.push(Objection::new(
+        objections.push(Objection::new(
             "twice",
             format!("{other} was also selected and is the same message"),
         ));
@@ -86,14 +84,14 @@ fn identity(facts: &Facts) -> Vec<Objection> {
     {
         let message =
             format!("the message failed again later; replay its newer dead letter, {newer}");
-        found.push(Objection::new("newer-incarnation", message));
+        objections.push(Objection::new("newer-incarnation", message));
     }
 
     if !choice.others.is_empty() && unrecovered(letter) {
         let others: Vec<String> = choice
             .others
             .iter()
-            .map(|other| named(&other.letter))
+            .map(|other| describe_letter(&other.letter))
             .collect();
         let message = format!(
             "the message has other open dead letters, from which the service could run it again: \
@@ -101,101 +99,86 @@ fn identity(facts: &Facts) -> Vec<Objection> {
             others.join(", ")
         );
 
-        found.push(Objection::unless(
+        objections.push(Objection::unless(
             "--supersede-older",
             "older-incarnations",
             message,
         ));
     }
 
-    found
+    objections
 }
 
 /// `ID (outbox, held)`.
-fn named(letter: &DeadLetter) -> String {
-    let known = SourceTable::from_wh_name(&letter.source_table);
-    let table = known.map_or(letter.source_table.as_str(), |table| table.name());
+pub(super) fn describe_letter(letter: &DeadLetter) -> String {
+    let table = match SourceTable::from_wh_name(&letter.source_table) {
+        Some(table) => table.name(),
+        None => &letter.source_table,
+    };
     format!(
         "{} ({table}, {})",
         letter.dead_letter_id, letter.recovery_status
     )
 }
 
-/// Objections from the dead letter's own state.
-fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
+/// The objection from the dead letter's own state.
+fn state_objection(facts: &Facts, rules: Rules) -> Option<Objection> {
     let letter = &facts.choice.chosen.letter;
-    let where_to = facts.table.map_or("work table", WorkTable::name);
     if !unrecovered(letter) {
-        let when = letter
-            .recovered_at
-            .map_or_else(|| "before".to_owned(), |at| format!("at {}", at.rfc3339()));
-        let became = if facts.details.refused_row_remains {
-            "its stream then refused the event, which never ran".to_owned()
-        } else if facts.details.present {
-            format!("the message is now in the {where_to}")
-        } else {
-            format!("the message is no longer in the {where_to}, so it was processed or deleted")
-        };
-
-        return vec![Objection::new(
-            "recovered",
-            format!("it was recovered {when}; {became}"),
-        )];
+        return Some(already_recovered(facts));
     }
 
     if let Some(newer) = recovered_instead(facts, rules) {
-        return vec![Objection::new(
-            "recovered",
-            format!("the message was recovered from a newer dead letter, {newer}"),
-        )];
+        let message = format!("the message was recovered from a newer dead letter, {newer}");
+        return Some(Objection::new("recovered", message));
     }
 
     if rules.skip_held
-        && let Some(keeper) = facts
-            .details
-            .held
-            .as_ref()
-            .filter(|keeper| !keeper.promoted)
+        && let Some(holder) = &facts.details.held
+        && !holder.promoted
     {
-        return vec![Objection::unless(
-            "--override-disposition",
-            "held",
-            keeper.sentence.clone(),
-        )];
+        let message = holder.sentence.clone();
+        return Some(Objection::unless(OVERRIDE_DISPOSITION, "held", message));
     }
 
+    let given_up = |message: &str| Objection::unless(OVERRIDE_DISPOSITION, "given-up", message);
     match (letter.recovery_status, letter.disposition) {
-        (RecoveryStatus::GIVEN_UP, _) => {
-            vec![Objection::unless(
-                "--override-disposition",
-                "given-up",
-                "it was given up",
-            )]
-        }
+        (RecoveryStatus::GIVEN_UP, _) => Some(given_up("it was given up")),
         (_, Disposition::MARK_PERMANENTLY_FAILED) => {
-            vec![Objection::unless(
-                "--override-disposition",
-                "given-up",
-                "it was given up by an operator",
-            )]
+            Some(given_up("it was given up by an operator"))
         }
         // A message that still waits, or has run, gets a separate objection.
-        (RecoveryStatus::RECOVERING, _) if rules.follows_message => Vec::new(),
-        (RecoveryStatus::RECOVERING, _) => vec![Objection::new(
-            "recovering",
-            format!(
+        (RecoveryStatus::RECOVERING, _) if rules.follows_message => None,
+        (RecoveryStatus::RECOVERING, _) => {
+            let message = format!(
                 "the service started to requeue it but did not finish; hold it first with {}",
                 command!("dlq hold {}", letter.dead_letter_id)
-            ),
-        )],
-        (RecoveryStatus::PENDING | RecoveryStatus::HELD, _) => Vec::new(),
+            );
+            Some(Objection::new("recovering", message))
+        }
+        (RecoveryStatus::PENDING | RecoveryStatus::HELD, _) => None,
         (status, _) => {
-            vec![Objection::new(
-                "unknown-status",
-                format!("unknown recovery status {status}"),
-            )]
+            let message = format!("unknown recovery status {status}");
+            Some(Objection::new("unknown-status", message))
         }
     }
+}
+
+fn already_recovered(facts: &Facts) -> Objection {
+    let table = facts.table.map_or("work table", WorkTable::name);
+    let when = match facts.choice.chosen.letter.recovered_at {
+        Some(at) => format!("at {}", at.rfc3339()),
+        None => "before".to_owned(),
+    };
+    let outcome = if facts.details.refused_row_remains {
+        "its stream then refused the event, which never ran".to_owned()
+    } else if facts.details.present {
+        format!("the message is now in the {table}")
+    } else {
+        format!("the message is no longer in the {table}, so it was processed or deleted")
+    };
+
+    Objection::new("recovered", format!("it was recovered {when}; {outcome}"))
 }
 
 /// The newer dead letter that took over from this one and was recovered (facts §6.32).
@@ -203,8 +186,11 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
 /// Before era E, both would be marked as recovered. Giving the older one up later does not change
 /// what happened.
 fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
-    let superseded = facts.choice.chosen.superseded || rules.follows_message && facts.details.tried;
-    facts.choice.recovered_since.filter(|_| superseded)
+    if facts.choice.chosen.superseded || (rules.follows_message && facts.details.tried) {
+        facts.choice.recovered_since
+    } else {
+        None
+    }
 }
 
 /// The objection to a message that was replayed before and left its table without a sign of
@@ -244,8 +230,13 @@ const NEVER_STORED: [FailureReason; 4] = [
     FailureReason::STREAM_SEALED,
     FailureReason::STREAM_ARCHIVED,
 ];
+
 /// Objections from the target table.
-fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
+fn destination_objections(
+    facts: &Facts,
+    restoration: &Restoration,
+    rules: Rules,
+) -> Vec<Objection> {
     let letter = &facts.choice.chosen.letter;
     let details = &facts.details;
     let Some(table) = facts.table else {
@@ -256,12 +247,12 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         return vec![Objection::new("unknown-table", message)];
     };
 
-    let mut found = Vec::new();
+    let mut objections = Vec::new();
     if details.refused_row_remains && unrecovered(letter) {
-        found.push(rerun::refused_row_remains());
+        objections.push(rerun::refused_row_remains());
     } else if details.present && unrecovered(letter) {
         let message = format!("the message is already in the {table} and would run twice");
-        found.push(Objection::new("already-back", message));
+        objections.push(Objection::new("already-back", message));
     }
 
     let reason = letter.failure_reason;
@@ -270,77 +261,83 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         && !facts.handed_over
         && restoration.lost.contains(&"is_event")
     {
-        let (why, remedy) = match policy(reason).max_attempts {
-            0 => (
-                format!("the service never retries {reason} failures"),
-                "replay it",
-            ),
-            _ => (
-                "no instance of the service is running".to_owned(),
-                "start an instance, or replay it",
-            ),
-        };
-
-        let message = format!(
-            "can't tell whether the message is an event, and {why}; {remedy} when the inbox \
-             contains another message of this type"
-        );
-        found.push(Objection::new("service-only", message));
+        objections.push(needs_the_service(reason));
     } else if !rules.follows_message && NEVER_STORED.contains(&reason) && details.event.is_none() {
         let message =
             "its event is not in the event store, and this version of the service would not add it";
-        found.push(Objection::new("never-stored", message));
+        objections.push(Objection::new("never-stored", message));
     }
 
     if let Some(column) = &details.too_long {
-        found.push(Objection::new(
-            "too-long",
-            format!("its {column} is too long for the {table}"),
-        ));
+        let message = format!("its {column} is too long for the {table}");
+        objections.push(Objection::new("too-long", message));
     }
 
     if table == WorkTable::Perspective {
-        if facts.stream_id.is_none() {
-            found.push(Objection::new(
-                "no-stream",
-                "it has no stream, and a projection needs one",
-            ));
-        }
-
-        if let Some(holder) = details.unique_holder {
-            let message = format!("its projection already has this event as work row {holder}");
-            found.push(Objection::new("unique-conflict", message));
-        }
-
-        match details.event_id {
-            None => found.push(Objection::new("event-missing", "it has no event id")),
-            Some(event) if details.event.is_none() => {
-                let message = format!(
-                    "event {event} is not in the event store, so the projection could never apply \
-                     it"
-                );
-                found.push(Objection::new("event-missing", message));
-            }
-            Some(_) => {}
-        }
+        objections.extend(projection_objections(facts));
     } else if details.body == Body::Missing {
-        found.push(Objection::new(
-            "body-missing",
-            "its body (event_data) is missing, and there is no other copy",
-        ));
+        let message = "its body (event_data) is missing, and there is no other copy";
+        objections.push(Objection::new("body-missing", message));
     }
 
-    found
+    objections
+}
+
+/// The objection to an inbox message that only the service could restore, when it won't.
+fn needs_the_service(reason: FailureReason) -> Objection {
+    let (why, remedy) = if policy(reason).max_attempts == 0 {
+        (
+            format!("the service never retries {reason} failures"),
+            "replay it",
+        )
+    } else {
+        (
+            "no instance of the service is running".to_owned(),
+            "start an instance, or replay it",
+        )
+    };
+
+    let message = format!(
+        "can't tell whether the message is an event, and {why}; {remedy} when the inbox contains \
+         another message of this type"
+    );
+    Objection::new("service-only", message)
+}
+
+fn projection_objections(facts: &Facts) -> Vec<Objection> {
+    let details = &facts.details;
+    let mut objections = Vec::new();
+
+    if facts.stream_id.is_none() {
+        let message = "it has no stream, and a projection needs one";
+        objections.push(Objection::new("no-stream", message));
+    }
+
+    if let Some(holder) = details.unique_holder {
+        let message = format!("its projection already has this event as work row {holder}");
+        objections.push(Objection::new("unique-conflict", message));
+    }
+
+    match details.event_id {
+        None => objections.push(Objection::new("event-missing", "it has no event id")),
+        Some(event) if details.event.is_none() => {
+            let message = format!(
+                "event {event} is not in the event store, so the projection could never apply it"
+            );
+            objections.push(Objection::new("event-missing", message));
+        }
+        Some(_) => {}
+    }
+
+    objections
 }
 
 /// Objects if the chosen dead letter, or another that the replay would give up, may belong to
 /// another service.
-fn owner(facts: &Facts, rules: Rules) -> Vec<Objection> {
-    let candidates = std::iter::once(&facts.choice.chosen).chain(&facts.choice.others);
-    candidates
-        .filter_map(|candidate| not_ours(candidate, rules.several_services))
-        .take(1)
-        .collect()
+fn owner_objection(facts: &Facts, rules: Rules) -> Option<Objection> {
+    std::iter::once(&facts.choice.chosen)
+        .chain(&facts.choice.others)
+        .find_map(|candidate| not_ours(candidate, rules.several_services))
 }
 
 /// Objects to running or settling a dead letter that belongs to another service, or may if there
@@ -352,24 +349,25 @@ pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objecti
             "foreign",
             format!("it belongs to another service: {}", candidate.evidence),
         )),
-        Owner::Unknown => several_services.then(|| {
+        Owner::Unknown if several_services => {
             let id = candidate.letter.dead_letter_id;
             let message = format!(
                 "dead letter {id} may belong to another service: {}",
                 candidate.evidence
             );
-            Objection::unless(ASSUME_OWN, "owner-unknown", message)
-        }),
+            Some(Objection::unless(ASSUME_OWN, "owner-unknown", message))
+        }
+        Owner::Unknown => None,
     }
 }
 
 /// Objections about guarantees that another run may break.
-fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
-    let mut found = Vec::new();
+fn guarantee_objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
+    let mut objections = Vec::new();
     if let Some(schedule) = &facts.details.at_most_once {
         let message =
             format!("it is a scheduled message that must run only once (schedule {schedule})");
-        found.push(Objection::unless(
+        objections.push(Objection::unless(
             "--break-at-most-once",
             "at-most-once",
             message,
@@ -386,61 +384,62 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
             "its newer dead letter {newer} was requeued and the message is no longer in the \
              {table}, so it has run or been deleted"
         );
-        found.push(Objection::unless(AGAIN, "ran-since", message));
+        objections.push(Objection::unless(AGAIN, "ran-since", message));
     }
 
     if facts.deaths >= rules.max_incarnations {
-        let generation = &facts.choice.chosen.letter.generation;
+        let generation = &letter.generation;
         let message = format!(
             "it failed {} times with the same error in generation {generation}, and will probably \
              fail again",
             facts.deaths
         );
-        found.push(Objection::unless(AGAIN, "died-again", message));
+        objections.push(Objection::unless(AGAIN, "died-again", message));
     }
 
-    for name in restoration.truly_lost() {
-        let (code, message) = match name {
-            "scope" => (
-                "scope-lost",
-                "its tenant scope is lost, so it would run without a tenant",
-            ),
-            "is_event" => (
-                "kind-lost",
-                "can't tell whether it is an event, so it would be handled as a command",
-            ),
-            EVENT_FLAGS => (
-                "flags-lost",
-                "can't tell whether the event is ephemeral or collective, so it would be stored \
-                 permanently as an ordinary event",
-            ),
-            _ => (
-                "lossy",
-                "one of its original column values can't be restored",
-            ),
-        };
+    objections.extend(restoration.truly_lost().map(lost_column));
+    objections
+}
 
-        found.push(Objection::unless("--allow-lossy", code, message));
-    }
-
-    found
+/// The objection to a replay that can't restore `column`.
+fn lost_column(column: &str) -> Objection {
+    let (code, message) = match column {
+        "scope" => (
+            "scope-lost",
+            "its tenant scope is lost, so it would run without a tenant",
+        ),
+        "is_event" => (
+            "kind-lost",
+            "can't tell whether it is an event, so it would be handled as a command",
+        ),
+        EVENT_FLAGS => (
+            "flags-lost",
+            "can't tell whether the event is ephemeral or collective, so it would be stored \
+             permanently as an ordinary event",
+        ),
+        _ => (
+            "lossy",
+            "one of its original column values can't be restored",
+        ),
+    };
+    Objection::unless("--allow-lossy", code, message)
 }
 
 /// Objects if the message can only go behind later messages that are still waiting.
 pub fn overtaken(place: Place) -> Option<Objection> {
+    if !matches!(place, Place::Tail(_, Tail::NoGap)) {
+        return None;
+    }
+
     let message = format!(
         "newer messages are waiting, and it would be placed {}",
         place.phrase()
     );
-
-    match place {
-        Place::Tail(_, Tail::NoGap) => Some(Objection::unless(
-            ALLOW_OUT_OF_ORDER,
-            "out-of-order",
-            message,
-        )),
-        _ => None,
-    }
+    Some(Objection::unless(
+        ALLOW_OUT_OF_ORDER,
+        "out-of-order",
+        message,
+    ))
 }
 
 /// Objects if a received event would be stored after later ones that wait in the inbox.
@@ -448,146 +447,16 @@ pub fn overtaken(place: Place) -> Option<Objection> {
 /// It gets a new arrival time, so only the sender's commit sequence can put it first. That doesn't
 /// help if the service requeues it, because the others will have run by its next scan.
 pub fn overtaken_in_inbox(later: LaterEvents, handed_over: bool) -> Option<Objection> {
-    let is_overtaken = later.waits_unsequenced || later.waits && handed_over;
+    let is_overtaken = later.waits_unsequenced || (later.waits && handed_over);
+    if !is_overtaken {
+        return None;
+    }
+
     let message =
         "newer events of its stream are waiting in the inbox, and it would be stored after them";
-    is_overtaken.then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message))
-}
-
-/// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
-fn former_delay(details: &Details, rules: Rules) -> Option<String> {
-    let what = match details.scheduled_for {
-        _ if details.coalescing => "it was waiting to be grouped".to_owned(),
-        Some(Instant::Infinity) => "it was parked".to_owned(),
-        Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
-        _ => return None,
-    };
-
-    Some(format!(
-        "{what} before it failed; after a replay it can run immediately"
+    Some(Objection::unless(
+        ALLOW_OUT_OF_ORDER,
+        "out-of-order",
+        message,
     ))
-}
-
-/// Warnings to show before the replay.
-pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
-    let details = &facts.details;
-    let deliberate_hold = details.held.iter().filter(|keeper| !keeper.imported);
-    let mut sentences: Vec<String> = deliberate_hold
-        .map(|keeper| keeper.sentence.clone())
-        .collect();
-    let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
-    if is_kind_assumed {
-        let kind = if facts.habits.is_event == Some(true) {
-            "an event"
-        } else {
-            "a command"
-        };
-
-        sentences.push(format!(
-            "assuming that it is {kind}, like other messages of its type"
-        ));
-    }
-
-    if !facts.choice.given_up.is_empty() {
-        let others: Vec<String> = facts
-            .choice
-            .given_up
-            .iter()
-            .map(|letter| named(letter))
-            .collect();
-
-        sentences.push(format!(
-            "the message's other dead letters are closed and will stay closed: {}",
-            others.join(", ")
-        ));
-    }
-
-    if let Place::Tail(..) | Place::Among(_) = facts.place
-        && facts.table == Some(WorkTable::Outbox)
-    {
-        sentences.push(format!("it will be placed {}", facts.place.phrase()));
-    }
-
-    sentences.extend(former_delay(details, rules));
-    if facts.table == Some(WorkTable::Outbox)
-        && facts.choice.chosen.letter.source_id.get_version_num() != 7
-    {
-        let edit = command!("dlq edit {}", facts.choice.chosen.letter.dead_letter_id);
-        sentences.push(format!(
-            "the service publishes only UUIDv7 message ids; {edit} sends a copy with a new id"
-        ));
-    }
-
-    match facts.table {
-        Some(WorkTable::Inbox)
-            if facts.stream_id.is_none()
-                && rules.split_inbox
-                && (facts.handed_over || !rules.follows_message) =>
-        {
-            sentences.push(
-                "it has no stream, so it won't be claimed while another instance owns any stream; \
-                 if that continues, it will be deleted"
-                    .to_owned(),
-            )
-        }
-        Some(WorkTable::Perspective) => {
-            match details.cursor {
-                Cursor::Past => sentences.push(
-                    "its projection is already past this event and will rewind to it".to_owned(),
-                ),
-                Cursor::On => {
-                    sentences.push("its projection's cursor is already at this event".to_owned())
-                }
-                Cursor::Before | Cursor::Missing => {}
-            }
-
-            if details.event.is_some_and(|event| !event.stamped) {
-                sentences.push(
-                    "the projection can't apply its event until the event is stamped".to_owned(),
-                );
-            }
-        }
-        _ => {}
-    }
-
-    if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
-        sentences
-            .push("its dead letter has no body, so the body comes from the event store".to_owned());
-    }
-
-    if let Some(count) = details
-        .observations
-        .filter(|&count| count >= MANY_OBSERVATIONS)
-        && !rules.reset_observations
-    {
-        sentences.push(format!(
-            "it was seen {count} times, so the service may treat it as poison; \
-             `--reset-observations` resets the count"
-        ));
-    }
-
-    if !facts.choice.chosen.copies.is_empty() {
-        sentences.push(format!(
-            "an unrecovered copy of this dead letter exists in {}, so a service that reads it may \
-             also run the message",
-            facts.choice.chosen.copies.join(", ")
-        ));
-    }
-
-    if rules.follows_message
-        && details.saved_is_event == Some(true)
-        && details.event.is_none()
-        && facts.stream_id.is_some()
-    {
-        sentences.push(
-            "the service will add its event to the event store, which can't be undone".to_owned(),
-        );
-    }
-
-    if restoration.inferred.contains(&"flags") && !is_kind_assumed {
-        sentences
-            .push("assuming that it has the same flags as other events of its type".to_owned());
-    }
-
-    sentences
 }

@@ -1,5 +1,5 @@
-//! Whether later messages of the stream ran while this one was dead. Claims nothing that is not
-//! proven.
+//! Whether later messages of the stream ran while this one was dead-lettered. The answer is only
+//! yes or no if the evidence proves it.
 
 use crate::domain::tables::WorkTable;
 
@@ -74,175 +74,148 @@ pub enum Cursor {
 
 /// Whether later messages ran, and by what evidence.
 pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
-    let (ran, evidence) = match (table, later.version) {
-        (WorkTable::Inbox, _) => match later.events {
-            Some(events) if events.is_stored || later.follower_ran => (
-                LaterRan::Yes,
-                "a newer event of the stream is in the event store, and this one would be stored \
-                 after it",
-            ),
-            Some(_) => (
-                LaterRan::No,
-                "no newer event of the stream is in the event store",
-            ),
-            None => (
-                LaterRan::Unordered,
-                "the inbox doesn't wait for missing rows",
-            ),
-        },
+    let (ran, evidence) = match table {
+        WorkTable::Inbox => ran_in_inbox(later),
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
         _ if later.leased => (
             LaterRan::Yes,
             "a live instance is working on a newer row in the stream",
         ),
-        (WorkTable::Perspective, _) => match later.cursor {
-            Cursor::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
-            Cursor::On => (LaterRan::No, "the projection's cursor is at its event"),
-            Cursor::Before => (LaterRan::No, "the projection's cursor is before its event"),
-            Cursor::Missing => (
-                LaterRan::Unknown,
-                "the projection has no cursor on this stream",
-            ),
-        },
-        (WorkTable::Outbox, Some(_)) if later.version_gone => (
+        WorkTable::Perspective => ran_in_projection(later.cursor),
+        WorkTable::Outbox => ran_in_outbox(later),
+    };
+
+    (ran, evidence.to_owned())
+}
+
+fn ran_in_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
+    match later.events {
+        Some(events) if events.is_stored || later.follower_ran => (
+            LaterRan::Yes,
+            "a newer event of the stream is in the event store, and this one would be stored after \
+             it",
+        ),
+        Some(_) => (
+            LaterRan::No,
+            "no newer event of the stream is in the event store",
+        ),
+        None => (
+            LaterRan::Unordered,
+            "the inbox doesn't wait for missing rows",
+        ),
+    }
+}
+
+fn ran_in_projection(cursor: Cursor) -> (LaterRan, &'static str) {
+    match cursor {
+        Cursor::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
+        Cursor::On => (LaterRan::No, "the projection's cursor is at its event"),
+        Cursor::Before => (LaterRan::No, "the projection's cursor is before its event"),
+        Cursor::Missing => (
+            LaterRan::Unknown,
+            "the projection has no cursor on this stream",
+        ),
+    }
+}
+
+fn ran_in_outbox(later: &LaterMessages) -> (LaterRan, &'static str) {
+    match later.version {
+        Some(_) if later.version_gone => (
             LaterRan::Yes,
             "the event store has a newer version that is no longer waiting",
         ),
-        (WorkTable::Outbox, _) if later.follower_ran => (
+        _ if later.follower_ran => (
             LaterRan::Yes,
             "a message that was queued behind it at promotion has since left the outbox",
         ),
-        (WorkTable::Outbox, _) if later.held => (
+        _ if later.held => (
             LaterRan::Unknown,
             "a newer row may have run, because it is leased by an instance that may no longer be \
              live",
         ),
-        (WorkTable::Outbox, Some(_)) if later.mixed => (
+        Some(_) if later.mixed => (
             LaterRan::Unknown,
             "no newer version in the event store has run, but the stream also has non-event \
              messages, which leave no trace",
         ),
-        (WorkTable::Outbox, Some(_)) if later.waits => (
+        Some(_) if later.waits => (
             LaterRan::No,
             "every newer version in the event store is still waiting or dead-lettered, and the \
              stream shows no non-event messages",
         ),
-        (WorkTable::Outbox, Some(_)) => (
+        Some(_) => (
             LaterRan::No,
             "no newer version in the event store has run, and the stream shows no non-event \
              messages",
         ),
-        (WorkTable::Outbox, None) if later.waits => (
+        None if later.waits => (
             LaterRan::Unknown,
             "newer rows are waiting, but others may have run: processed rows are deleted, and its \
              event is not in the event store",
         ),
-        (WorkTable::Outbox, None) => (
+        None => (
             LaterRan::Unknown,
             "processed rows are deleted, and its event is not in the event store",
         ),
-    };
-
-    (ran, evidence.to_owned())
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn ran_with(table: WorkTable, change: impl FnOnce(&mut LaterMessages)) -> LaterRan {
+        let mut later = LaterMessages::default();
+        change(&mut later);
+        let (ran, _) = ran(table, true, &later);
+        ran
+    }
+
     #[test]
-    fn the_event_store_tells_about_the_outbox() {
-        let later = LaterMessages {
-            version: Some(3),
-            ..LaterMessages::default()
+    fn the_event_store_decides_for_the_outbox() {
+        let stored = |change: fn(&mut LaterMessages)| {
+            ran_with(WorkTable::Outbox, |later| {
+                later.version = Some(3);
+                change(later);
+            })
         };
-        let outbox = |later: LaterMessages| ran(WorkTable::Outbox, true, &later).0;
-        assert_eq!(outbox(later), LaterRan::No);
+        assert_eq!(stored(|_| {}), LaterRan::No);
+        assert_eq!(stored(|later| later.version_gone = true), LaterRan::Yes);
+        assert_eq!(stored(|later| later.leased = true), LaterRan::Yes);
+        assert_eq!(stored(|later| later.held = true), LaterRan::Unknown);
+        assert_eq!(stored(|later| later.mixed = true), LaterRan::Unknown);
+
+        let mixed_with_a_version_gone = stored(|later| {
+            later.mixed = true;
+            later.version_gone = true;
+        });
+        assert_eq!(mixed_with_a_version_gone, LaterRan::Yes);
+
+        assert_eq!(ran_with(WorkTable::Outbox, |_| {}), LaterRan::Unknown);
         assert_eq!(
-            outbox(LaterMessages {
-                version_gone: true,
-                ..later
-            }),
-            LaterRan::Yes
-        );
-        assert_eq!(
-            outbox(LaterMessages {
-                leased: true,
-                ..later
-            }),
-            LaterRan::Yes
-        );
-        assert_eq!(
-            outbox(LaterMessages {
-                held: true,
-                ..later
-            }),
-            LaterRan::Unknown
-        );
-        assert_eq!(
-            outbox(LaterMessages {
-                mixed: true,
-                ..later
-            }),
-            LaterRan::Unknown
-        );
-        assert_eq!(
-            outbox(LaterMessages {
-                mixed: true,
-                version_gone: true,
-                ..later
-            }),
-            LaterRan::Yes
-        );
-        assert_eq!(outbox(LaterMessages::default()), LaterRan::Unknown);
-        assert_eq!(
-            outbox(LaterMessages {
-                waits: true,
-                ..LaterMessages::default()
-            }),
+            ran_with(WorkTable::Outbox, |later| later.waits = true),
             LaterRan::Unknown
         );
     }
 
     #[test]
-    fn the_cursor_tells_about_a_projection() {
-        let at = |cursor| {
-            ran(
-                WorkTable::Perspective,
-                true,
-                &LaterMessages {
-                    cursor,
-                    ..LaterMessages::default()
-                },
-            )
-            .0
-        };
+    fn the_cursor_decides_for_a_projection() {
+        let at = |cursor| ran_with(WorkTable::Perspective, |later| later.cursor = cursor);
         assert_eq!(at(Cursor::Past), LaterRan::Yes);
         assert_eq!(at(Cursor::Before), LaterRan::No);
         assert_eq!(at(Cursor::Missing), LaterRan::Unknown);
     }
 
     #[test]
-    fn the_event_store_tells_about_a_received_event_that_is_not_stored() {
-        let inbox = |events| {
-            ran(
-                WorkTable::Inbox,
-                true,
-                &LaterMessages {
-                    events,
-                    ..LaterMessages::default()
-                },
-            )
-            .0
+    fn the_event_store_decides_for_a_received_event_that_is_not_stored() {
+        let inbox = |events| ran_with(WorkTable::Inbox, |later| later.events = Some(events));
+        assert_eq!(inbox(LaterEvents::default()), LaterRan::No);
+
+        let stored = LaterEvents {
+            is_stored: true,
+            ..LaterEvents::default()
         };
-        assert_eq!(inbox(Some(LaterEvents::default())), LaterRan::No);
-        assert_eq!(
-            inbox(Some(LaterEvents {
-                is_stored: true,
-                ..LaterEvents::default()
-            })),
-            LaterRan::Yes
-        );
+        assert_eq!(inbox(stored), LaterRan::Yes);
     }
 
     #[test]

@@ -41,48 +41,45 @@ impl Evidence {
     /// Whoever dead-lettered the message decides. Traces only count if a single service has them,
     /// because several services may know the same message.
     pub fn judge(&self, service: &str) -> (Owner, String) {
-        match &self.promoted_in {
-            Some(promoted) if promoted == service => {
-                return (
+        if let Some(promoter) = &self.promoted_in {
+            return if promoter == service {
+                (
                     Owner::Own,
                     "promoted in this service by whizbang".to_owned(),
-                );
-            }
-            Some(promoted) => return (Owner::Foreign, format!("promoted in service '{promoted}'")),
-            None => {}
+                )
+            } else {
+                (Owner::Foreign, format!("promoted in service '{promoter}'"))
+            };
         }
 
-        match &self.mover_in {
-            _ if self.mover_here => {
-                return (
-                    Owner::Own,
-                    "moved by an instance of this service".to_owned(),
-                );
-            }
-            Some(other) => {
-                return (
-                    Owner::Foreign,
-                    format!("moved by an instance of service '{other}'"),
-                );
-            }
-            None => {}
+        if self.mover_here {
+            let reason = "moved by an instance of this service".to_owned();
+            return (Owner::Own, reason);
+        }
+        if let Some(other) = &self.mover_in {
+            let reason = format!("moved by an instance of service '{other}'");
+            return (Owner::Foreign, reason);
         }
 
+        self.judge_by_traces()
+    }
+
+    fn judge_by_traces(&self) -> (Owner, String) {
         let here = self.traces_here.join(", ");
         let there = self.traces_in.join(", ");
-        match (self.traces_here.is_empty(), self.traces_in.is_empty()) {
-            (false, true) => (Owner::Own, here),
-            (true, false) => (
+        match (self.traces_here.as_slice(), self.traces_in.as_slice()) {
+            ([], []) => (
+                Owner::Unknown,
+                "no instance, operation or trace identifies its owner".to_owned(),
+            ),
+            (_, []) => (Owner::Own, here),
+            ([], _) => (
                 Owner::Foreign,
                 format!("the message is known only to service {there}"),
             ),
-            (false, false) => (
+            _ => (
                 Owner::Unknown,
                 format!("{here} here, but the message is also known to service {there}"),
-            ),
-            (true, true) => (
-                Owner::Unknown,
-                "no instance, operation or trace identifies its owner".to_owned(),
             ),
         }
     }

@@ -125,51 +125,67 @@ pub type Placed = (Place, Option<i64>);
 pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
     let mut places: Vec<Placed> = Vec::with_capacity(items.len());
     for (index, item) in items.iter().enumerate() {
-        let waiting = &item.neighbours;
-        let peer = places.iter().map(|(place, _)| place.at()).max();
-        let same_gap = |next: &&Unplaced| next.neighbours.earliest_after == waiting.earliest_after;
-        let followers = items[index + 1..].iter().filter(same_gap).count();
-        let gap = Gap {
-            after: waiting.latest_before.max(peer),
-            before: waiting.earliest_after,
-            followers,
-            ties_by_id: waiting.ties_by_id,
-        };
-
-        let ordered = uuid_v7_millis(item.message_id).is_some() && !waiting.unordered;
-        let wanted = item.original.map_or(now, |original| original.min(now));
-        let Some(last) = waiting.last.max(peer) else {
-            places.push((Place::Alone(wanted), None));
-            continue;
-        };
-
-        let tail = now.max(next(last));
-        let taken = places.iter().filter_map(|(_, position)| *position).max();
-        let position = position(waiting, taken);
-        let has_positions = waiting.position_before.or(waiting.position_after).is_some();
-        let is_usable = |saved: &FormerPlace| {
-            (saved.position.is_some() || !has_positions) && !saved.overtakes(waiting)
-        };
-        let saved = item.saved.filter(is_usable);
-
-        places.push(match (saved, gap.nearest(wanted), position) {
-            _ if at_tail => (Place::Tail(tail, Tail::Asked), None),
-            (Some(saved), ..) => (
-                gap.again(saved.at),
-                saved.position.filter(|_| has_positions),
-            ),
-            _ if !ordered => (Place::Tail(tail, Tail::NoOrder), None),
-            (None, Some(place), Ok(position)) => (place, position),
-            _ => (Place::Tail(tail, Tail::NoGap), None),
-        });
+        let followers = items[index + 1..]
+            .iter()
+            .filter(|later| later.neighbours.earliest_after == item.neighbours.earliest_after)
+            .count();
+        let placed = place_after(item, &places, followers, now, at_tail);
+        places.push(placed);
     }
     places
+}
+
+/// Places one message after the `earlier` ones of the same change, leaving room for `followers`
+/// more in the same gap.
+fn place_after(
+    item: &Unplaced,
+    earlier: &[Placed],
+    followers: usize,
+    now: Instant,
+    at_tail: bool,
+) -> Placed {
+    let waiting = &item.neighbours;
+    let latest_placed = earlier.iter().map(|(place, _)| place.at()).max();
+    let wanted = item.original.map_or(now, |original| original.min(now));
+    let Some(last) = waiting.last.max(latest_placed) else {
+        return (Place::Alone(wanted), None);
+    };
+
+    let tail = |reason| (Place::Tail(now.max(one_micro_later(last)), reason), None);
+    if at_tail {
+        return tail(Tail::Asked);
+    }
+
+    let gap = Gap {
+        after: waiting.latest_before.max(latest_placed),
+        before: waiting.earliest_after,
+        followers,
+        ties_by_id: waiting.ties_by_id,
+    };
+    let has_positions = waiting.position_before.is_some() || waiting.position_after.is_some();
+    if let Some(saved) = item.saved
+        && (saved.position.is_some() || !has_positions)
+        && !saved.overtakes(waiting)
+    {
+        let position = if has_positions { saved.position } else { None };
+        return (gap.at_former_time(saved.at), position);
+    }
+
+    if uuid_v7_millis(item.message_id).is_none() || waiting.unordered {
+        return tail(Tail::NoOrder);
+    }
+
+    let taken = earlier.iter().filter_map(|(_, position)| *position).max();
+    match (gap.nearest(wanted), free_position(waiting, taken)) {
+        (Some(place), Ok(position)) => (place, position),
+        _ => tail(Tail::NoGap),
+    }
 }
 
 /// Finds a free position before the next waiting row, leaving room for the dead letters in between.
 ///
 /// `taken` is the highest position given to an earlier message.
-fn position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tail> {
+fn free_position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tail> {
     let Some(next) = waiting.position_after else {
         return Ok(None);
     };
@@ -200,9 +216,9 @@ struct Gap {
 
 impl Gap {
     /// Puts the message back at its former time.
-    fn again(self, at: Instant) -> Place {
-        let shares = Some(at) == self.after || Some(at) == self.before;
-        if shares && !self.ties_by_id {
+    fn at_former_time(self, at: Instant) -> Place {
+        let shares_a_time = Some(at) == self.after || Some(at) == self.before;
+        if shares_a_time && !self.ties_by_id {
             Place::Among(at)
         } else {
             Place::Between(at)
@@ -219,28 +235,31 @@ impl Gap {
             return None;
         }
 
-        let first = self.after.map_or(Instant::NegInfinity, next);
-        let last = self
-            .before
-            .map_or(Instant::Infinity, |end| earlier(end, 1 + self.followers));
-        let shares = Some(wanted) == self.after || Some(wanted) == self.before;
-        if self.ties_by_id && (shares || first > last) {
+        let first = self.after.map_or(Instant::NegInfinity, one_micro_later);
+        let last = self.before.map_or(Instant::Infinity, |end| {
+            micros_earlier(end, 1 + self.followers)
+        });
+        let shares_a_time = Some(wanted) == self.after || Some(wanted) == self.before;
+        if self.ties_by_id && (shares_a_time || first > last) {
             let after = self.after.unwrap_or(Instant::NegInfinity);
             let before = self.before.unwrap_or(Instant::Infinity);
             return (after <= before).then(|| Place::Between(wanted.clamp(after, before)));
         }
 
-        match self.after.zip(self.before) {
-            _ if first <= last => Some(Place::Between(wanted.clamp(first, last))),
-            // Rows stored by one call share a time, and this message was one of them.
-            Some((after, before)) if after == before => Some(Place::Among(after)),
+        if first <= last {
+            return Some(Place::Between(wanted.clamp(first, last)));
+        }
+
+        // Rows stored by one call share a time, and this message was one of them.
+        match (self.after, self.before) {
+            (Some(after), Some(before)) if after == before => Some(Place::Among(after)),
             _ => None,
         }
     }
 }
 
 /// Adds a microsecond. Infinity stays as it is.
-fn next(time: Instant) -> Instant {
+fn one_micro_later(time: Instant) -> Instant {
     match time {
         Instant::Infinity => Instant::Infinity,
         // The earliest finite time.
@@ -250,14 +269,14 @@ fn next(time: Instant) -> Instant {
 }
 
 /// Subtracts microseconds. Minus infinity stays as it is.
-fn earlier(time: Instant, micros: usize) -> Instant {
+fn micros_earlier(time: Instant, micros: usize) -> Instant {
     match time {
         Instant::NegInfinity => Instant::NegInfinity,
         Instant::Infinity if micros > 0 => Instant::from_pg_micros(i64::MAX - 1),
-        time => Instant::from_pg_micros(
-            time.to_pg_micros()
-                .saturating_sub(i64::try_from(micros).unwrap_or(i64::MAX)),
-        ),
+        time => {
+            let micros = i64::try_from(micros).unwrap_or(i64::MAX);
+            Instant::from_pg_micros(time.to_pg_micros().saturating_sub(micros))
+        }
     }
 }
 
@@ -293,32 +312,40 @@ mod tests {
         }
     }
 
-    fn one(message: Uuid, original: Option<i64>, waiting: &[(Uuid, Instant)]) -> Place {
-        let item = Unplaced {
+    fn unplaced(message: Uuid, original: Option<i64>, waiting: &[(Uuid, Instant)]) -> Unplaced {
+        Unplaced {
             message_id: message,
             saved: None,
             original: original.map(at),
             neighbours: neighbours(message, waiting),
-        };
-        place(&[item], at(1_000_000), false)[0].0
+        }
+    }
+
+    fn place_one(message: Uuid, original: Option<i64>, waiting: &[(Uuid, Instant)]) -> Place {
+        let (place, _) = place(
+            &[unplaced(message, original, waiting)],
+            at(1_000_000),
+            false,
+        )[0];
+        place
     }
 
     #[test]
     fn the_original_time_is_kept_where_it_fits() {
         let waiting = [(id(1), at(10)), (id(9), at(90))];
-        assert_eq!(one(id(5), Some(50), &waiting), Place::Between(at(50)));
-        assert_eq!(one(id(5), Some(50), &[]), Place::Alone(at(50)));
+        assert_eq!(place_one(id(5), Some(50), &waiting), Place::Between(at(50)));
+        assert_eq!(place_one(id(5), Some(50), &[]), Place::Alone(at(50)));
     }
 
     #[test]
     fn a_waiting_predecessor_is_never_jumped() {
         // The neighbour was stored after the message, although its id is smaller.
         assert_eq!(
-            one(id(5), Some(5), &[(id(1), at(10))]),
+            place_one(id(5), Some(5), &[(id(1), at(10))]),
             Place::Between(at(11))
         );
         assert_eq!(
-            one(id(5), Some(95), &[(id(9), at(90))]),
+            place_one(id(5), Some(95), &[(id(9), at(90))]),
             Place::Between(at(89))
         );
     }
@@ -327,23 +354,23 @@ mod tests {
     fn without_a_gap_or_an_order_it_goes_to_the_tail() {
         let tight = [(id(1), at(10)), (id(9), at(11))];
         assert_eq!(
-            one(id(5), Some(10), &tight),
+            place_one(id(5), Some(10), &tight),
             Place::Tail(at(1_000_000), Tail::NoGap)
         );
 
         let crossed = [(id(1), at(2_000_000)), (id(9), at(11))];
         assert_eq!(
-            one(id(5), Some(10), &crossed),
+            place_one(id(5), Some(10), &crossed),
             Place::Tail(at(2_000_001), Tail::NoGap)
         );
 
         let random = Uuid::from_u128(0x1234_5678_1234_4321_8123_1234_5678_9abc);
         assert_eq!(
-            one(random, Some(5), &[(id(1), at(10))]),
+            place_one(random, Some(5), &[(id(1), at(10))]),
             Place::Tail(at(1_000_000), Tail::NoOrder)
         );
         assert_eq!(
-            one(id(5), Some(5), &[(random, at(10))]),
+            place_one(id(5), Some(5), &[(random, at(10))]),
             Place::Tail(at(1_000_000), Tail::NoOrder)
         );
     }
@@ -351,15 +378,15 @@ mod tests {
     #[test]
     fn neighbours_with_infinite_times_are_handled() {
         assert!(matches!(
-            one(id(5), Some(5), &[(id(1), Instant::Infinity)]),
+            place_one(id(5), Some(5), &[(id(1), Instant::Infinity)]),
             Place::Tail(_, Tail::NoGap)
         ));
         assert!(matches!(
-            one(id(5), Some(5), &[(id(9), Instant::NegInfinity)]),
+            place_one(id(5), Some(5), &[(id(9), Instant::NegInfinity)]),
             Place::Tail(_, Tail::NoGap)
         ));
         assert_eq!(
-            one(id(5), Some(5), &[(id(1), Instant::NegInfinity)]),
+            place_one(id(5), Some(5), &[(id(1), Instant::NegInfinity)]),
             Place::Between(at(5))
         );
     }
@@ -367,18 +394,10 @@ mod tests {
     #[test]
     fn a_message_joins_neighbours_that_share_a_time() {
         let batch = [(id(1), at(10)), (id(9), at(10))];
-        assert_eq!(one(id(5), Some(10), &batch), Place::Among(at(10)));
+        assert_eq!(place_one(id(5), Some(10), &batch), Place::Among(at(10)));
 
-        let by_id = Neighbours {
-            ties_by_id: true,
-            ..neighbours(id(5), &batch)
-        };
-        let item = Unplaced {
-            message_id: id(5),
-            saved: None,
-            original: Some(at(10)),
-            neighbours: by_id,
-        };
+        let mut item = unplaced(id(5), Some(10), &batch);
+        item.neighbours.ties_by_id = true;
         assert_eq!(
             place(&[item], at(1_000_000), false),
             [(Place::Between(at(10)), None)]
@@ -420,7 +439,7 @@ mod tests {
         assert_eq!(
             placed(Some(6), Some(7), &[5]),
             [tail],
-            "one that never had a number has none between them"
+            "there is no free position between 6 and 7"
         );
     }
 
@@ -434,16 +453,13 @@ mod tests {
         };
 
         let placed = |saved, neighbours| {
-            place(
-                &[Unplaced {
-                    message_id: id(5),
-                    saved,
-                    original: None,
-                    neighbours,
-                }],
-                at(1_000_000),
-                false,
-            )[0]
+            let item = Unplaced {
+                message_id: id(5),
+                saved,
+                original: None,
+                neighbours,
+            };
+            place(&[item], at(1_000_000), false)[0]
         };
 
         let waiting = neighbours(id(5), &[(id(1), at(10)), (id(9), at(90))]);
@@ -475,51 +491,59 @@ mod tests {
         /// is at the tail, before every waiting row with a greater one.
         #[test]
         fn a_place_is_inside_its_gap(
-            waiting in proptest::collection::vec((0_u64..40, 0_i64..60), 0..8),
-            messages in proptest::collection::btree_map(0_u64..40, proptest::option::of(0_i64..60), 1..6),
-            ties_by_id in proptest::bool::ANY,
+            waiting in prop::collection::vec((0_u64..40, 0_i64..60), 0..8),
+            messages in prop::collection::btree_map(0_u64..40, prop::option::of(0_i64..60), 1..6),
+            ties_by_id in prop::bool::ANY,
         ) {
-            let rows: Vec<_> = waiting.into_iter().map(|(key, time)| (id(key * 2), at(time))).collect();
-            let items: Vec<_> = messages
+            let rows: Vec<_> = waiting
                 .into_iter()
-                .map(|(key, original)| {
-                    let message_id = id(key * 2 + 1);
-                    let neighbours = Neighbours { ties_by_id, ..neighbours(message_id, &rows) };
-                    Unplaced { message_id, saved: None, original: original.map(at), neighbours }
-                })
+                .map(|(key, time)| (id(key * 2), at(time)))
                 .collect();
-            let places: Vec<Place> = place(&items, at(30), false).into_iter().map(|(place, _)| place).collect();
-            // Compares two rows by (time, id).
-            let before = |first: (Instant, Uuid), second: (Instant, Uuid)| match ties_by_id {
-                true => first < second,
-                false => first.0 < second.0,
-            };
+            let mut items = Vec::new();
+            for (key, original) in messages {
+                let mut item = unplaced(id(key * 2 + 1), original, &rows);
+                item.neighbours.ties_by_id = ties_by_id;
+                items.push(item);
+            }
+            let places: Vec<Place> = place(&items, at(30), false)
+                .into_iter()
+                .map(|(place, _)| place)
+                .collect();
+
+            // The order of claims, in which the id may break a tie.
+            let order = |time: Instant, id: Uuid| (time, ties_by_id.then_some(id));
             for (index, (item, place)) in items.iter().zip(&places).enumerate() {
-                let own = (place.at(), item.message_id);
-                for (other, time) in rows.iter().filter(|(_, time)| !matches!(place, Place::Among(at) if at == time)) {
-                    if *other < item.message_id {
-                        prop_assert!(before((*time, *other), own), "{place:?} jumps over {time:?}");
+                let own = order(place.at(), item.message_id);
+                for &(other, time) in &rows {
+                    if *place == Place::Among(time) {
+                        continue;
+                    }
+                    if other < item.message_id {
+                        prop_assert!(order(time, other) < own, "{place:?} jumps over {time:?}");
                     } else if !matches!(place, Place::Tail(..)) {
-                        prop_assert!(before(own, (*time, *other)), "{place:?} is behind {time:?}");
+                        prop_assert!(own < order(time, other), "{place:?} is behind {time:?}");
                     }
                 }
+
                 for (earlier, other) in places[..index].iter().zip(&items) {
-                    let among = matches!((earlier, place), (_, Place::Among(at)) if *at == earlier.at());
-                    prop_assert!(among || before((earlier.at(), other.message_id), own), "{places:?}");
+                    let is_among = *place == Place::Among(earlier.at());
+                    let is_behind = order(earlier.at(), other.message_id) < own;
+                    prop_assert!(is_among || is_behind, "{places:?}");
                 }
             }
         }
 
         /// All messages fit in a gap that is wide enough.
         #[test]
-        fn messages_of_one_gap_share_it(count in 1_usize..20, wanted in proptest::collection::vec(-50_i64..80, 20)) {
+        fn messages_of_one_gap_share_it(
+            count in 1_usize..20,
+            wanted in prop::collection::vec(-50_i64..80, 20),
+        ) {
             let rows = [(id(1), at(0)), (id(1_000), at(21))];
             let items: Vec<_> = (0..count)
-                .map(|index| {
-                    let message_id = id(10 + index as u64);
-                    Unplaced { message_id, saved: None, original: Some(at(wanted[index])), neighbours: neighbours(message_id, &rows) }
-                })
+                .map(|index| unplaced(id(10 + index as u64), Some(wanted[index]), &rows))
                 .collect();
+
             for (place, _) in place(&items, at(1_000), false) {
                 prop_assert!(matches!(place, Place::Between(_)), "{place:?}");
             }

@@ -101,12 +101,13 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
         lost.push("created_at");
     }
 
+    let source = if event.is_some() && !saved {
+        "event-store"
+    } else {
+        "dead-letter"
+    };
     Restoration {
-        source: if event.is_some() && !saved {
-            "event-store"
-        } else {
-            "dead-letter"
-        },
+        source,
         inferred,
         lost,
     }

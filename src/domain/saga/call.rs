@@ -47,14 +47,14 @@ pub enum InvalidArgument {
     Nul,
 }
 
-/// Fills in a command's arguments for one saga. `places` holds further placeholders, such as
+/// Fills in a command's arguments for one saga. `more` holds further placeholders, such as
 /// [`REPAIR_KEY`].
 ///
-/// Fails if whizbang could misread the id.
+/// Fails if the command could misread the id.
 pub fn arguments(
     command: &[String],
     saga_id: &str,
-    places: &[(&str, &str)],
+    more: &[(&str, &str)],
 ) -> Result<Vec<String>, InvalidArgument> {
     if saga_id.contains('\0') {
         return Err(InvalidArgument::Nul);
@@ -63,27 +63,28 @@ pub fn arguments(
         return Err(InvalidArgument::Option);
     }
 
+    let placeholders = [&[(SAGA_ID, saga_id)], more].concat();
     Ok(command
         .iter()
-        .map(|argument| fill(argument, &[&[(SAGA_ID, saga_id)], places].concat()))
+        .map(|argument| fill(argument, &placeholders))
         .collect())
 }
 
 /// Replaces the placeholders. Inserted values are not scanned again, because they may look like
 /// placeholders.
-fn fill(argument: &str, places: &[(&str, &str)]) -> String {
-    let Some(((place, value), others)) = places.split_first() else {
+fn fill(argument: &str, placeholders: &[(&str, &str)]) -> String {
+    let Some(((placeholder, value), others)) = placeholders.split_first() else {
         return argument.to_owned();
     };
 
     argument
-        .split(place)
+        .split(placeholder)
         .map(|piece| fill(piece, others))
         .collect::<Vec<_>>()
         .join(value)
 }
 
-/// What a participant says of a saga's effect.
+/// What a participant says about a saga's effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The effect exists, with no sign of a duplicate.
@@ -136,16 +137,16 @@ impl Answer {
             return unknown("its output is not JSON");
         };
 
+        if value.get("durable").is_none() {
+            return unknown("its output has no `durable` field");
+        }
+
+        // The outer `None` means that the field is not a valid flag.
         let flag = |name: &str| match value.get(name) {
             None | Some(Value::Null) => Some(None),
             Some(Value::Bool(flag)) => Some(Some(*flag)),
             Some(_) => None,
         };
-
-        if value.get("durable").is_none() {
-            return unknown("its output has no `durable` field");
-        }
-
         match (flag("durable"), flag("unique")) {
             (Some(durable), Some(unique)) => (Self::of(durable, unique), Some(value)),
             _ => unknown("`durable` and `unique` must be true, false or null"),
@@ -190,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_is_an_argument_and_never_more() {
+    fn an_id_stays_one_argument_and_never_becomes_an_option() {
         let command = ["probe", "--saga={saga_id}", "{saga_id}"].map(str::to_owned);
         let with = |id: &str| arguments(&command, id, &[]);
         assert_eq!(

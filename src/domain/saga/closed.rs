@@ -12,7 +12,7 @@ pub struct MessageSaga {
     /// The kind of saga.
     pub saga: String,
     pub saga_id: String,
-    /// Where it stands, or why that could not be read.
+    /// Its status, or why that could not be read.
     pub standing: Result<Standing, String>,
 }
 
@@ -20,7 +20,7 @@ pub struct MessageSaga {
 #[derive(Clone, Debug, Default)]
 pub struct MessageSagas {
     pub configured: Vec<MessageSaga>,
-    /// About the library's sagas that are not configured. Nobody asked for a refusal there.
+    /// Warnings about the library's sagas that are not configured, which never cause a refusal.
     pub warnings: Vec<String>,
 }
 
@@ -36,26 +36,17 @@ impl MessageSaga {
     /// The objection, if any, to running a message of this saga again.
     pub fn objection(&self) -> Option<Objection> {
         let saga = format!("{} {}", self.saga, self.saga_id);
-        let closed = |what: &str| {
-            let message = format!("its saga ({saga}) {what}");
-            Some(Objection::unless(
-                INCLUDE_CLOSED_SAGAS,
-                "saga-closed",
-                message,
-            ))
+        let closed = |status: &str| {
+            let message = format!("its saga ({saga}) {status}");
+            Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-closed", message)
         };
-
         let unknown = |why: &str| {
             let message = format!("can't tell whether its saga ({saga}) is closed: {why}");
-            Some(Objection::unless(
-                INCLUDE_CLOSED_SAGAS,
-                "saga-unknown",
-                message,
-            ))
+            Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-unknown", message)
         };
 
-        match &self.standing {
-            Ok(Standing::Running) => None,
+        let objection = match &self.standing {
+            Ok(Standing::Running) => return None,
             Ok(Standing::Compensating) => closed("is being compensated"),
             Ok(Standing::CompensationFailed) => closed("has a failed compensation"),
             Ok(standing @ (Standing::Succeeded | Standing::Failed | Standing::Ended)) => {
@@ -65,7 +56,8 @@ impl MessageSaga {
                 unknown("neither `state` nor `terminal` says whether it has ended")
             }
             Err(why) => unknown(why),
-        }
+        };
+        Some(objection)
     }
 }
 
@@ -76,12 +68,12 @@ mod tests {
     #[test]
     fn only_messages_of_running_sagas_need_no_flag() {
         let code = |standing| {
-            let of = MessageSaga {
+            let saga = MessageSaga {
                 saga: "checkout".to_owned(),
                 saga_id: "7".to_owned(),
                 standing,
             };
-            let objection = of.objection();
+            let objection = saga.objection();
             assert!(
                 objection
                     .iter()

@@ -10,7 +10,7 @@ use crate::base::amount::Amount;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 
-/// What a report says of one saga.
+/// What a report says about one saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReportEntry {
     /// The sum per currency, or `None` on overflow. Refunds are negative.
@@ -18,7 +18,7 @@ pub struct ReportEntry {
     /// How many captures there are.
     pub captures: u64,
     /// The line number, if the entry looks like a total. It may still be a saga with such an id.
-    sum_in: Option<u64>,
+    total_line: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
@@ -56,7 +56,7 @@ pub struct SagaDifference {
 pub struct Ledger {
     booked: BTreeMap<String, ReportEntry>,
     /// The keys that matched a saga.
-    taken: BTreeSet<String>,
+    matched_keys: BTreeSet<String>,
     as_of: Instant,
     pub name: String,
     /// Sagas that could not be compared because they lack an amount or a time, or share an id.
@@ -85,7 +85,7 @@ impl Ledger {
     pub fn new(name: &str, as_of: Instant) -> Self {
         Self {
             booked: BTreeMap::new(),
-            taken: BTreeSet::new(),
+            matched_keys: BTreeSet::new(),
             as_of,
             name: name.to_owned(),
             uncompared: 0,
@@ -102,13 +102,15 @@ impl Ledger {
         self.entries += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
 
-        let booked = self.booked.entry(normalized_key(key)).or_default();
+        let entry = self.booked.entry(normalized_key(key)).or_default();
         if (is_total || is_word) && parse_uuid(key).is_err() {
-            booked.sum_in.get_or_insert(line);
+            entry.total_line.get_or_insert(line);
         }
 
-        booked.captures += u64::from(amount.is_positive());
-        let sum = booked
+        if amount.is_positive() {
+            entry.captures += 1;
+        }
+        let sum = entry
             .sums
             .entry(currency.map(str::to_owned))
             .or_insert(Some(Amount::ZERO));
@@ -118,108 +120,102 @@ impl Ledger {
     /// Compares a saga with its entry, and removes that entry from the report.
     pub fn compare(&mut self, definition: &Definition, saga: &Saga) -> Option<SagaDifference> {
         let key = normalized_key(&saga.saga_id);
-        if self.taken.contains(&key) {
+        if self.matched_keys.contains(&key) {
             self.uncompared += 1;
             return None;
         }
 
-        let booked = match self.booked.remove(&key) {
-            Some(booked) => {
-                self.taken.insert(key);
-                booked
+        let entry = match self.booked.remove(&key) {
+            Some(entry) => {
+                self.matched_keys.insert(key);
+                entry
             }
             None => ReportEntry::default(),
         };
+        let is_unreported = entry.sums.is_empty();
 
         let standing = definition.standing(saga);
-        let nothing = Amount::ZERO;
-
-        // A saga that is still running, or whose outcome is unknown, may or may not have captured
-        // the money.
-        let expected: Vec<Amount> = match (standing, saga.amount) {
-            (Standing::Failed, _) => vec![nothing],
-            (Standing::Succeeded, Some(amount)) => vec![amount],
-            (_, Some(amount)) => vec![amount, nothing],
-            (_, None) if booked.sums.is_empty() && standing != Standing::Succeeded => return None,
+        let expected = match (standing, saga.amount) {
+            (Standing::Failed, _) => Amount::ZERO,
+            (_, Some(amount)) => amount,
+            (_, None) if is_unreported && standing != Standing::Succeeded => return None,
             (_, None) => {
                 self.uncompared += 1;
                 return None;
             }
         };
 
-        let agrees = |expected: &Amount| {
-            let own = |(currency, sum): (&Option<String>, &Option<Amount>)| {
-                let wanted = if currency_differs(currency, saga) {
-                    nothing
-                } else {
-                    *expected
-                };
-                sum.is_some_and(|sum| sum.is_as_much_as(wanted))
-            };
-
-            let there = booked
-                .sums
-                .keys()
-                .any(|currency| !currency_differs(currency, saga));
-            booked.sums.iter().all(own) && (there || expected.is_as_much_as(nothing))
-        };
-        if expected.iter().any(agrees) {
+        // A saga that is still running, or whose outcome is unknown, may or may not have captured
+        // the money.
+        let may_be_unpaid = standing != Standing::Succeeded;
+        if entry.amounts_to(expected, saga)
+            || (may_be_unpaid && entry.amounts_to(Amount::ZERO, saga))
+        {
             return None;
         }
 
         let changed_at = saga.updated_at.max(saga.started_at);
         let difference = match changed_at {
-            None if booked.sums.is_empty() => {
+            None if is_unreported => {
                 self.uncompared += 1;
                 return None;
             }
             Some(changed_at) if changed_at > self.as_of => Difference::NotYetReported,
-            _ if booked.sums.is_empty() => Difference::Missing,
-            _ if booked.captures > 1 && booked.exceeds(saga) => Difference::Double,
+            _ if is_unreported => Difference::Missing,
+            _ if entry.captures > 1 && entry.exceeds(saga) => Difference::Double,
             _ => Difference::AmountDiffers,
         };
 
-        let expected = money(expected[0], saga.currency.as_deref());
         Some(SagaDifference {
             difference,
-            expected,
-            reported: booked.sentence(),
+            expected: format_money(expected, saga.currency.as_deref()),
+            reported: entry.sentence(),
         })
     }
 
     /// The entries left over after all sagas were compared. Fails if they show that the report
     /// itself is at fault.
     pub fn orphans(self) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
-        if let Some((line, key)) = self
-            .booked
-            .iter()
-            .find_map(|(key, booked)| Some((booked.sum_in?, key)))
-        {
-            return Err(UnusableReport::Sum {
-                line,
-                key: key.clone(),
-            });
+        for (key, entry) in &self.booked {
+            if let Some(line) = entry.total_line {
+                let key = key.clone();
+                return Err(UnusableReport::Sum { line, key });
+            }
         }
-
-        if self.taken.is_empty() {
+        if self.matched_keys.is_empty() {
             return Err(UnusableReport::Strange);
         }
 
-        Ok(self.booked.into_iter().map(|(key, booked)| {
-            let expected = "no saga".to_owned();
-            (
-                key,
-                SagaDifference {
-                    difference: Difference::Orphan,
-                    expected,
-                    reported: booked.sentence(),
-                },
-            )
+        Ok(self.booked.into_iter().map(|(key, entry)| {
+            let difference = SagaDifference {
+                difference: Difference::Orphan,
+                expected: "no saga".to_owned(),
+                reported: entry.sentence(),
+            };
+            (key, difference)
         }))
     }
 }
 
 impl ReportEntry {
+    /// Whether the sum is `expected` in the saga's currency, and zero in all others.
+    fn amounts_to(&self, expected: Amount, saga: &Saga) -> bool {
+        let sums_agree = self.sums.iter().all(|(currency, sum)| {
+            let wanted = if currency_differs(currency, saga) {
+                Amount::ZERO
+            } else {
+                expected
+            };
+            sum.is_some_and(|sum| sum.is_as_much_as(wanted))
+        });
+        let has_saga_currency = self
+            .sums
+            .keys()
+            .any(|currency| !currency_differs(currency, saga));
+
+        sums_agree && (has_saga_currency || expected.is_as_much_as(Amount::ZERO))
+    }
+
     /// Whether more than the saga's amount was taken. Money in another currency counts only on top
     /// of the full amount.
     fn exceeds(&self, saga: &Saga) -> bool {
@@ -230,40 +226,46 @@ impl ReportEntry {
             if currency_differs(currency, saga) {
                 has_other |= sum.is_none_or(Amount::is_positive);
             } else {
-                own = own.zip(*sum).and_then(|(own, sum)| own.checked_add(sum));
+                own = own.and_then(|own| own.checked_add((*sum)?));
             }
         }
 
-        own.is_none_or(|own| own.exceeds(amount) || has_other && own.is_as_much_as(amount))
+        own.is_none_or(|own| own.exceeds(amount) || (has_other && own.is_as_much_as(amount)))
     }
 
     fn sentence(&self) -> String {
-        let sum = |(currency, sum): (&Option<String>, &Option<Amount>)| match sum {
-            Some(sum) => money(*sum, currency.as_deref()),
-            None => "too large to add up".to_owned(),
-        };
-        let sums: Vec<String> = self.sums.iter().map(sum).collect();
-        match (sums.is_empty(), self.captures) {
-            (true, _) => "nothing".to_owned(),
-            (false, 0 | 1) => sums.join(", "),
-            (false, captures) => format!("{} in {captures} captures", sums.join(", ")),
+        if self.sums.is_empty() {
+            return "nothing".to_owned();
+        }
+
+        let sums: Vec<String> = self
+            .sums
+            .iter()
+            .map(|(currency, sum)| match sum {
+                Some(sum) => format_money(*sum, currency.as_deref()),
+                None => "too large to add up".to_owned(),
+            })
+            .collect();
+        match self.captures {
+            0 | 1 => sums.join(", "),
+            captures => format!("{} in {captures} captures", sums.join(", ")),
         }
     }
 }
 
 /// A currency that is missing on either side counts as equal.
 fn currency_differs(reported: &Option<String>, saga: &Saga) -> bool {
-    reported
-        .as_ref()
-        .zip(saga.currency.as_ref())
-        .is_some_and(|(a, b)| !a.eq_ignore_ascii_case(b))
+    match (reported, &saga.currency) {
+        (Some(reported), Some(expected)) => !reported.eq_ignore_ascii_case(expected),
+        _ => false,
+    }
 }
 
-fn money(amount: Amount, currency: Option<&str>) -> String {
-    currency.map_or_else(
-        || amount.to_string(),
-        |currency| format!("{amount} {currency}"),
-    )
+fn format_money(amount: Amount, currency: Option<&str>) -> String {
+    match currency {
+        Some(currency) => format!("{amount} {currency}"),
+        None => amount.to_string(),
+    }
 }
 
 /// Normalizes a key, because a UUID has several spellings.
@@ -365,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_after_the_report_is_not_reported_yet() {
+    fn a_saga_that_changed_after_the_report_is_not_yet_reported() {
         let young = Saga {
             updated_at: Some(AS_OF.saturating_add(Duration::from_secs(1))),
             ..saga("COMPLETED", "5")
@@ -380,7 +382,7 @@ mod tests {
         assert_eq!(
             difference(&untimed, &[]),
             None,
-            "when it came to its end is not known"
+            "it is not known when the saga ended"
         );
     }
 

@@ -19,7 +19,7 @@ pub const TICK: &str = "SagaCompletionWatchdogTickEvent";
 const NO_PROGRESS: Duration = Duration::from_secs(45 * 60);
 /// A tick is in neither the outbox nor the inbox while the broker delivers it, so the library waits
 /// this long too.
-const UNWATCHED: Duration = Duration::from_secs(5 * 60);
+const TICK_GRACE_PERIOD: Duration = Duration::from_secs(5 * 60);
 
 impl Definition {
     /// The mapping for the library's sagas of one name. The store supplies the query.
@@ -44,34 +44,32 @@ impl Definition {
 pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
     // The library has no deadlines, so nothing is missing without one.
     judgement.unknown.retain(|test| *test != Test::Age);
-    let quiet_since = saga
+
+    let unwatched_since = saga
         .updated_at
-        .map(|at| at.saturating_add(UNWATCHED))
-        .filter(|at| *at < now);
-    let (why, since) = match quiet_since {
-        _ if saga.state.as_deref() == Some(ABANDONED) => {
-            ("the watchdog abandoned it", saga.updated_at)
-        }
-        Some(since) if !is_watched(saga) => ("no watchdog is monitoring it", Some(since)),
-        _ => return,
+        .map(|at| at.saturating_add(TICK_GRACE_PERIOD));
+    let (why, since) = if saga.state.as_deref() == Some(ABANDONED) {
+        ("the watchdog abandoned it", saga.updated_at)
+    } else if unwatched_since.is_some_and(|since| since < now) && !is_watched(saga) {
+        ("no watchdog is monitoring it", unwatched_since)
+    } else {
+        return;
     };
 
-    judgement.reasons.insert(
-        0,
-        Reason {
-            test: Test::State,
-            why: why.to_owned(),
-            since,
-        },
-    );
+    let reason = Reason {
+        test: Test::State,
+        why: why.to_owned(),
+        since,
+    };
+    judgement.reasons.insert(0, reason);
 }
 
+/// A saga counts as watched unless its row clearly says otherwise.
 fn is_watched(saga: &Saga) -> bool {
-    saga.more
-        .get("watched")
-        .and_then(Option::as_deref)
-        .map(parse_flag)
-        != Some(Ok(false))
+    match saga.more.get("watched") {
+        Some(Some(text)) => parse_flag(text).unwrap_or(true),
+        _ => true,
+    }
 }
 
 /// What to do about a stuck saga.
@@ -104,11 +102,9 @@ pub struct Progress {
 impl Progress {
     /// Reads the columns of library/sagas.sql.
     pub fn of(row: &Row) -> Self {
-        let text = |name: &str| row.get(name).and_then(Option::as_deref);
-        let count = |name| {
-            text(name)
-                .and_then(|text| text.parse().ok())
-                .unwrap_or_default()
+        let count = |name: &str| match row.get(name) {
+            Some(Some(text)) => text.parse().unwrap_or_default(),
+            _ => 0,
         };
 
         Self {
@@ -132,25 +128,23 @@ impl Progress {
             ..
         } = *self;
 
-        let duration = now
-            .zip(self.running_since)
-            .map(|(now, since)| for_so_long(now, since))
-            .unwrap_or_default();
-        let others = [
-            (failed, "failed".to_owned()),
-            (skipped, "skipped".to_owned()),
-            (running, format!("running{duration}")),
-            (
-                total.saturating_sub(done + failed + skipped + running),
-                "not started".to_owned(),
-            ),
-        ];
+        let duration = match (now, self.running_since) {
+            (Some(now), Some(since)) => for_so_long(now, since),
+            _ => String::new(),
+        };
+        let not_started = total.saturating_sub(done + failed + skipped + running);
 
-        let others: String = others
-            .iter()
-            .filter(|(count, _)| *count > 0)
-            .map(|(count, what)| format!(", {count} {what}"))
-            .collect();
+        let mut others = String::new();
+        for (count, state) in [
+            (failed, "failed"),
+            (skipped, "skipped"),
+            (running, &format!("running{duration}")),
+            (not_started, "not started"),
+        ] {
+            if count > 0 {
+                others.push_str(&format!(", {count} {state}"));
+            }
+        }
 
         if total > 0 {
             format!("{done} of {total} done{others}")

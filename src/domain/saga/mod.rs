@@ -86,15 +86,15 @@ impl FromStr for Messages {
             return Ok(Self::Stream);
         }
 
-        let wanted = "expected `stream` or a metadata path such as `metadata.sagaId`";
-        let clause: WhereClause = format!("{text}=").parse().map_err(|_| wanted.to_owned())?;
+        let hint = "expected `stream` or a metadata path such as `metadata.sagaId`";
+        let clause: WhereClause = format!("{text}=").parse().map_err(|_| hint.to_owned())?;
         match clause.path.split_first() {
             Some((first, rest))
                 if first == "metadata" && !rest.is_empty() && clause.value.is_empty() =>
             {
                 Ok(Self::Metadata(rest.to_vec()))
             }
-            _ => Err(wanted.to_owned()),
+            _ => Err(hint.to_owned()),
         }
     }
 }
@@ -154,14 +154,18 @@ impl Definition {
     pub fn standing(&self, saga: &Saga) -> Standing {
         let state = saga.state.as_deref();
         let is_in = |states: &[String]| {
-            state.is_some_and(|state| states.iter().any(|known| known == state))
+            state.is_some_and(|state| states.iter().any(|listed| listed == state))
         };
         if is_in(&self.compensation_failed) {
             return Standing::CompensationFailed;
         }
 
-        let listed = (state.is_some() && !self.terminal.is_empty()).then(|| is_in(&self.terminal));
-        match saga.terminal.or(listed) {
+        let is_listed_as_terminal = if state.is_none() || self.terminal.is_empty() {
+            None
+        } else {
+            Some(is_in(&self.terminal))
+        };
+        match saga.terminal.or(is_listed_as_terminal) {
             Some(true) if is_in(&self.succeeded) => Standing::Succeeded,
             Some(true) if self.succeeded.is_empty() || state.is_none() => Standing::Ended,
             Some(true) => Standing::Failed,
@@ -210,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_standing_goes_by_the_state_and_the_row() {
+    fn the_status_follows_from_the_state_and_the_terminal_column() {
         let checkout = checkout();
         for (state, terminal, expected) in [
             (Some("PAID"), None, Standing::Running),

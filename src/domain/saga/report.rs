@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::stuck::Test;
 use super::{Definition, Saga, Standing};
 use crate::base::amount::Amount;
 use crate::base::instant::Instant;
 
-/// Counts sagas by standing, and collects their durations.
+/// Counts sagas by status, and collects their durations.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     counts: BTreeMap<Standing, i64>,
     /// The durations of finished sagas, in microseconds.
-    took: Vec<u64>,
+    durations: Vec<u64>,
     /// Sagas that are stuck past their deadline or SLA.
     pub late: i64,
     /// Unfinished sagas with too little data to tell whether they are late.
@@ -48,36 +49,42 @@ impl Tally {
     pub fn add(&mut self, definition: &Definition, saga: &Saga, now: Instant) {
         let standing = definition.standing(saga);
         *self.counts.entry(standing).or_default() += 1;
-        match standing.terminal() {
-            Some(true) => {
-                match saga
-                    .updated_at
-                    .zip(saga.started_at)
-                    .and_then(|(end, start)| end.since(start))
-                {
-                    Some(took) => self
-                        .took
-                        .push(u64::try_from(took.as_micros()).unwrap_or(u64::MAX)),
-                    None => self.untimed += 1,
-                }
-            }
-            Some(false) => {
-                let money = self.at_risk.entry(saga.currency.clone()).or_default();
-                match saga.amount {
-                    Some(amount) => {
-                        money.amount = money.amount.and_then(|sum| sum.checked_add(amount));
-                        money.sagas += 1;
-                    }
-                    None => money.unknown += 1,
-                }
 
-                if let Some(judgement) = definition.judge(saga, now) {
-                    self.late += i64::from(judgement.late());
-                    self.late_unknown +=
-                        i64::from(judgement.unknown.contains(&super::stuck::Test::Age));
-                }
-            }
+        match standing.terminal() {
+            Some(true) => self.add_finished(saga),
+            Some(false) => self.add_unfinished(definition, saga, now),
             None => {}
+        }
+    }
+
+    fn add_finished(&mut self, saga: &Saga) {
+        if let (Some(start), Some(end)) = (saga.started_at, saga.updated_at)
+            && let Some(duration) = end.since(start)
+        {
+            let micros = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
+            self.durations.push(micros);
+        } else {
+            self.untimed += 1;
+        }
+    }
+
+    fn add_unfinished(&mut self, definition: &Definition, saga: &Saga, now: Instant) {
+        let money = self.at_risk.entry(saga.currency.clone()).or_default();
+        match saga.amount {
+            Some(amount) => {
+                money.amount = money.amount.and_then(|sum| sum.checked_add(amount));
+                money.sagas += 1;
+            }
+            None => money.unknown += 1,
+        }
+
+        if let Some(judgement) = definition.judge(saga, now) {
+            if judgement.late() {
+                self.late += 1;
+            }
+            if judgement.unknown.contains(&Test::Age) {
+                self.late_unknown += 1;
+            }
         }
     }
 
@@ -92,16 +99,18 @@ impl Tally {
     /// Returns `(succeeded, ended)`, or `None` if no saga has ended or some outcomes are unknown.
     pub fn success(&self) -> Option<(i64, i64)> {
         let succeeded = self.count(Standing::Succeeded);
-        let failed = self.count(Standing::Failed);
-        (self.count(Standing::Ended) == 0 && succeeded + failed > 0)
-            .then_some((succeeded, succeeded + failed))
+        let ended = succeeded + self.count(Standing::Failed);
+        if ended == 0 || self.count(Standing::Ended) > 0 {
+            return None;
+        }
+        Some((succeeded, ended))
     }
 
     /// A percentile of the durations. It uses the nearest rank, so it is always a measured value.
     pub fn percentile(&mut self, percent: usize) -> Option<Duration> {
-        self.took.sort_unstable();
-        let rank = (self.took.len() * percent).div_ceil(100).max(1);
-        self.took
+        self.durations.sort_unstable();
+        let rank = (self.durations.len() * percent).div_ceil(100).max(1);
+        self.durations
             .get(rank - 1)
             .map(|&micros| Duration::from_micros(micros))
     }
@@ -155,9 +164,9 @@ mod tests {
 
     fn tally(sagas: &[Saga]) -> Tally {
         let mut tally = Tally::default();
-        sagas
-            .iter()
-            .for_each(|saga| tally.add(&checkout(), saga, NOW));
+        for saga in sagas {
+            tally.add(&checkout(), saga, NOW);
+        }
         tally
     }
 
@@ -171,9 +180,9 @@ mod tests {
             (minutes(10), minutes(19))
         );
 
-        let mut one = tally(&ended[..1]);
+        let mut single = tally(&ended[..1]);
         assert_eq!(
-            (one.percentile(50), one.percentile(95)),
+            (single.percentile(50), single.percentile(95)),
             (minutes(1), minutes(1))
         );
         assert_eq!(Tally::default().percentile(50), None);

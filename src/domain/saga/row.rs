@@ -47,51 +47,43 @@ impl Saga {
         }
     }
 
-    /// Reads a row, or returns `None` if it has no `saga_id` column. A null id only marks this one
-    /// row as odd.
+    /// Reads a row, or returns `None` if it has no `saga_id` column. A null id is only reported as
+    /// a problem of this row.
     pub fn read(mut row: Row) -> Option<Self> {
-        let saga_id = row.remove("saga_id")?.unwrap_or_default();
-        let mut odd = Vec::new();
-        if saga_id.is_empty() {
-            odd.push("saga_id is missing".to_owned());
+        let mut saga = Self::named(row.remove("saga_id")?.unwrap_or_default());
+        if saga.saga_id.is_empty() {
+            saga.odd.push("saga_id is missing".to_owned());
         }
 
-        let mut saga = Self::named(saga_id);
-        let mut text = |name: &str| {
-            row.remove(name)
-                .flatten()
-                .filter(|text| !text.trim().is_empty())
-        };
-        saga.state = text("state");
-        saga.version = text("version");
-        saga.progress = text("progress");
-        saga.currency = text("currency").map(|currency| currency.trim().to_owned());
+        saga.state = take_text(&mut row, "state");
+        saga.version = take_text(&mut row, "version");
+        saga.progress = take_text(&mut row, "progress");
+        saga.currency = take_text(&mut row, "currency").map(|currency| currency.trim().to_owned());
 
-        let mut keep = |name: &str, wrong: String| odd.push(format!("{name} {wrong}"));
-        let mut time = |name: &str| {
-            parse_time(&text(name)?)
-                .map_err(|wrong| keep(name, wrong))
-                .ok()
-        };
-        saga.started_at = time("started_at");
-        saga.updated_at = time("updated_at");
-        saga.deadline = time("deadline");
-        saga.terminal = text("terminal").and_then(|value| {
-            parse_flag(&value)
-                .map_err(|wrong| keep("terminal", wrong))
-                .ok()
-        });
-
-        saga.amount = text("amount").and_then(|value| {
-            value
-                .parse()
-                .map_err(|wrong| keep("amount", format!("'{value}' is {wrong}")))
-                .ok()
-        });
+        saga.started_at = saga.take_parsed(&mut row, "started_at", parse_time);
+        saga.updated_at = saga.take_parsed(&mut row, "updated_at", parse_time);
+        saga.deadline = saga.take_parsed(&mut row, "deadline", parse_time);
+        saga.terminal = saga.take_parsed(&mut row, "terminal", parse_flag);
+        saga.amount = saga.take_parsed(&mut row, "amount", parse_amount);
 
         saga.more = row;
-        saga.odd = odd;
         Some(saga)
+    }
+
+    /// Removes a column from the row and parses it, recording the problem if that fails.
+    fn take_parsed<T>(
+        &mut self,
+        row: &mut Row,
+        column: &str,
+        parse: fn(&str) -> Result<T, String>,
+    ) -> Option<T> {
+        match parse(&take_text(row, column)?) {
+            Ok(value) => Some(value),
+            Err(problem) => {
+                self.odd.push(format!("{column} {problem}"));
+                None
+            }
+        }
     }
 
     /// The time of the last progress: `progress` if that is a time, else `updated_at`.
@@ -101,6 +93,18 @@ impl Saga {
             .and_then(|progress| parse_time(progress).ok())
             .or(self.updated_at)
     }
+}
+
+/// Removes a column from the row. A blank value counts as missing.
+fn take_text(row: &mut Row, column: &str) -> Option<String> {
+    row.remove(column)
+        .flatten()
+        .filter(|text| !text.trim().is_empty())
+}
+
+fn parse_amount(text: &str) -> Result<Amount, String> {
+    text.parse()
+        .map_err(|problem| format!("'{text}' is {problem}"))
 }
 
 /// Parses a time from JSON: RFC 3339 or an infinity.

@@ -24,25 +24,34 @@ impl Step {
     /// Without a `done` column the step counts as done.
     pub fn read(mut row: Row) -> Option<Self> {
         let name = row.remove("step")??;
-        let mut odd = Vec::new();
-        let mut note =
-            |column: &str, wrong: String| odd.push(format!("{column} of {name} {wrong}"));
-        let done = match row.remove("done") {
-            None => Some(true),
-            Some(value) => {
-                value.and_then(|value| parse_flag(&value).map_err(|wrong| note("done", wrong)).ok())
-            }
+        let mut step = Self {
+            name,
+            done: Some(true),
+            state: row.remove("state").flatten(),
+            at: None,
+            odd: Vec::new(),
         };
 
-        let at = row.remove("at").flatten();
-        let at = at.and_then(|at| parse_time(&at).map_err(|wrong| note("at", wrong)).ok());
-        Some(Self {
-            done,
-            state: row.remove("state").flatten(),
-            at,
-            odd,
-            name,
-        })
+        if let Some(value) = row.remove("done") {
+            step.done = value.and_then(|text| step.value_or_note("done", parse_flag(&text)));
+        }
+        if let Some(text) = row.remove("at").flatten() {
+            step.at = step.value_or_note("at", parse_time(&text));
+        }
+
+        Some(step)
+    }
+
+    /// Returns a column's parsed value, or records why it is unreadable.
+    fn value_or_note<T>(&mut self, column: &str, parsed: Result<T, String>) -> Option<T> {
+        match parsed {
+            Ok(value) => Some(value),
+            Err(problem) => {
+                self.odd
+                    .push(format!("{column} of {} {problem}", self.name));
+                None
+            }
+        }
     }
 }
 
@@ -69,12 +78,12 @@ impl Completion {
         let mut completion = Self::default();
         for name in names {
             let last = steps.iter().rev().find(|step| step.name == *name);
-            let place = match last.map_or(Some(false), |step| step.done) {
+            let list = match last.map_or(Some(false), |step| step.done) {
                 Some(true) => &mut completion.done,
                 Some(false) => &mut completion.open,
                 None => &mut completion.unknown,
             };
-            place.push(name.clone());
+            list.push(name.clone());
         }
 
         completion
@@ -82,23 +91,19 @@ impl Completion {
 
     /// `RESERVED, missing PAID, SHIPPED`; `None` where nothing is known of any step.
     pub fn sentence(&self) -> Option<String> {
-        let done = match &self.done[..] {
+        let mut sentence = match &self.done[..] {
             [] if self.open.is_empty() && self.unknown.is_empty() => return None,
             [] => "no steps completed".to_owned(),
             done => done.join(", "),
         };
-        let without = if self.open.is_empty() {
-            String::new()
-        } else {
-            format!(", missing {}", self.open.join(", "))
-        };
-        let unknown = if self.unknown.is_empty() {
-            String::new()
-        } else {
-            format!("; unknown: {}", self.unknown.join(", "))
-        };
+        if !self.open.is_empty() {
+            sentence.push_str(&format!(", missing {}", self.open.join(", ")));
+        }
+        if !self.unknown.is_empty() {
+            sentence.push_str(&format!("; unknown: {}", self.unknown.join(", ")));
+        }
 
-        Some(format!("{done}{without}{unknown}"))
+        Some(sentence)
     }
 }
 

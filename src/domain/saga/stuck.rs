@@ -72,57 +72,66 @@ impl Definition {
         self.judge_age(saga, now, &mut judgement);
         self.judge_progress(saga, now, &mut judgement);
         self.judge_state(saga, standing, &mut judgement);
-
         if self.is_of_library() {
             super::library::judge(saga, now, &mut judgement);
         }
+
         Some(judgement)
     }
 
     fn judge_age(&self, saga: &Saga, now: Instant, judgement: &mut Judgement) {
-        let why = match (saga.deadline, self.sla, saga.started_at) {
-            (Some(deadline), ..) => (deadline < now).then(|| Reason {
-                test: Test::Age,
-                why: format!("past its deadline{}", for_so_long(now, deadline)),
-                since: Some(deadline),
-            }),
-            (None, Some(sla), Some(started_at)) => {
-                let end = started_at.saturating_add(sla);
-                let moves = self.no_progress.zip(saga.moved_at());
-                let moves =
-                    moves.is_some_and(|(limit, moved_at)| moved_at.saturating_add(limit) >= now);
-                judgement.slow = end < now && moves;
-
-                (end < now && !moves).then(|| Reason {
+        if let Some(deadline) = saga.deadline {
+            if deadline < now {
+                judgement.reasons.push(Reason {
                     test: Test::Age,
-                    why: format!("past the SLA of {}{}", coarse(sla), for_so_long(now, end)),
-                    since: Some(end),
-                })
+                    why: format!("past its deadline{}", for_so_long(now, deadline)),
+                    since: Some(deadline),
+                });
             }
-            (None, ..) => {
-                judgement.unknown.push(Test::Age);
-                None
-            }
-        };
+            return;
+        }
 
-        judgement.reasons.extend(why);
+        let (Some(sla), Some(started_at)) = (self.sla, saga.started_at) else {
+            judgement.unknown.push(Test::Age);
+            return;
+        };
+        let end = started_at.saturating_add(sla);
+        if end >= now {
+            return;
+        }
+
+        if let (Some(limit), Some(moved_at)) = (self.no_progress, saga.moved_at())
+            && moved_at.saturating_add(limit) >= now
+        {
+            judgement.slow = true;
+        } else {
+            judgement.reasons.push(Reason {
+                test: Test::Age,
+                why: format!("past the SLA of {}{}", coarse(sla), for_so_long(now, end)),
+                since: Some(end),
+            });
+        }
     }
 
     fn judge_progress(&self, saga: &Saga, now: Instant, judgement: &mut Judgement) {
-        let Some((limit, moved_at)) = self.no_progress.zip(saga.moved_at()) else {
+        let (Some(limit), Some(moved_at)) = (self.no_progress, saga.moved_at()) else {
             judgement.unknown.push(Test::Progress);
             return;
         };
-
         let end = moved_at.saturating_add(limit);
-        judgement.reasons.extend((end < now).then(|| Reason {
+        if end >= now {
+            return;
+        }
+
+        let why = match now.since(moved_at) {
+            Some(idle) => format!("no progress for {}", coarse(idle)),
+            None => "no progress recorded".to_owned(),
+        };
+        judgement.reasons.push(Reason {
             test: Test::Progress,
-            why: match now.since(moved_at) {
-                Some(long) => format!("no progress for {}", coarse(long)),
-                None => "no progress recorded".to_owned(),
-            },
+            why,
             since: Some(end),
-        }));
+        });
     }
 
     fn judge_state(&self, saga: &Saga, standing: Standing, judgement: &mut Judgement) {
@@ -149,8 +158,10 @@ impl Definition {
 
 /// ` for 2h`, or an empty string for an infinite time.
 pub fn for_so_long(now: Instant, since: Instant) -> String {
-    now.since(since)
-        .map_or_else(String::new, |long| format!(" for {}", coarse(long)))
+    match now.since(since) {
+        Some(elapsed) => format!(" for {}", coarse(elapsed)),
+        None => String::new(),
+    }
 }
 
 #[cfg(test)]
@@ -175,7 +186,7 @@ mod tests {
         }
     }
 
-    fn tests(saga: &Saga) -> Vec<&'static str> {
+    fn failed_tests(saga: &Saga) -> Vec<&'static str> {
         let judgement = checkout().judge(saga, NOW).unwrap();
         judgement
             .reasons
@@ -187,16 +198,19 @@ mod tests {
     #[test]
     fn the_three_tests_are_independent() {
         // The SLA is 30 minutes, and 10 without progress are too many.
-        assert_eq!(tests(&saga("PAID", ago(20), ago(1))), [""; 0]);
-        assert_eq!(tests(&saga("PAID", ago(20), ago(11))), ["progress"]);
-        assert_eq!(tests(&saga("PAID", ago(40), ago(11))), ["age", "progress"]);
-        assert_eq!(tests(&saga("ON_HOLD", ago(20), ago(1))), ["state"]);
+        assert_eq!(failed_tests(&saga("PAID", ago(20), ago(1))), [""; 0]);
+        assert_eq!(failed_tests(&saga("PAID", ago(20), ago(11))), ["progress"]);
         assert_eq!(
-            tests(&saga("COMPENSATION_FAILED", ago(20), ago(1))),
+            failed_tests(&saga("PAID", ago(40), ago(11))),
+            ["age", "progress"]
+        );
+        assert_eq!(failed_tests(&saga("ON_HOLD", ago(20), ago(1))), ["state"]);
+        assert_eq!(
+            failed_tests(&saga("COMPENSATION_FAILED", ago(20), ago(1))),
             ["state"]
         );
         assert_eq!(
-            tests(&saga("ON_HOLD", ago(40), ago(20))),
+            failed_tests(&saga("ON_HOLD", ago(40), ago(20))),
             ["age", "progress", "state"]
         );
     }
@@ -215,7 +229,7 @@ mod tests {
             progress: ago(20).map(Instant::rfc3339),
             ..slow
         };
-        assert_eq!(tests(&still), ["age", "progress"]);
+        assert_eq!(failed_tests(&still), ["age", "progress"]);
     }
 
     #[test]
@@ -224,14 +238,14 @@ mod tests {
             deadline: ago(5),
             ..saga("PAID", ago(20), ago(1))
         };
-        assert_eq!(tests(&late), ["age"]);
+        assert_eq!(failed_tests(&late), ["age"]);
         assert_eq!(checkout().judge(&late, NOW).unwrap().since(), ago(5));
 
         let patient = Saga {
             deadline: Some(Instant::Infinity),
             ..saga("PAID", ago(300), ago(1))
         };
-        assert_eq!(tests(&patient), [""; 0]);
+        assert_eq!(failed_tests(&patient), [""; 0]);
     }
 
     #[test]

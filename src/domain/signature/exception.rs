@@ -9,9 +9,11 @@ const ARROW: &str = "---> ";
 /// Ends the frames of an inner exception.
 const END_OF_INNER: &str = "--- End of inner exception stack trace ---";
 /// The longest plausible type name.
-const MAX_KIND: usize = 300;
-/// Frames that tell nothing about the application.
-const FOREIGN: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whizbang."];
+const MAX_TYPE_NAME_BYTES: usize = 300;
+/// The maximum number of exceptions parsed from one text.
+const MAX_EXCEPTIONS: usize = 50;
+/// The namespaces of frames that say nothing about the application.
+const FRAMEWORK_PREFIXES: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whizbang."];
 
 /// The innermost exception of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,9 +30,21 @@ impl<'a> Exception<'a> {
     pub(super) fn parse(text: &'a str) -> Self {
         let start = innermost_start(text).unwrap_or_default();
         let text = without_number(&text[start..]).trim_start();
-        let message_end = end_of_message(text);
-        let (kind, message) = split_kind(&text[..message_end]);
+        Self::split_at(text, end_of_message(text))
+    }
 
+    /// Parses the exception at the start of `text`, ignoring its inner exceptions.
+    fn parse_outermost(text: &'a str) -> Self {
+        let text = without_number(text).trim_start();
+        let message_end = end_of_message(text);
+
+        // In single-line text, an arrow starts the next exception.
+        let message_end = text[..message_end].find(ARROW).unwrap_or(message_end);
+        Self::split_at(text, message_end)
+    }
+
+    fn split_at(text: &'a str, message_end: usize) -> Self {
+        let (kind, message) = split_kind(&text[..message_end]);
         Self {
             kind,
             message: message.trim(),
@@ -43,7 +57,11 @@ impl<'a> Exception<'a> {
     pub(super) fn frames(&self, limit: usize) -> Vec<String> {
         let all = || self.trace.lines().filter_map(method);
         let own: Vec<String> = all()
-            .filter(|name| !FOREIGN.iter().any(|foreign| name.starts_with(foreign)))
+            .filter(|name| {
+                !FRAMEWORK_PREFIXES
+                    .iter()
+                    .any(|prefix| name.starts_with(prefix))
+            })
             .take(limit)
             .collect();
 
@@ -69,7 +87,10 @@ fn innermost_start(text: &str) -> Option<usize> {
     innermost
         .rmatch_indices(ARROW)
         .map(|(at, _)| after_arrow(innermost, at))
-        .find(|at| split_kind(without_number(&innermost[*at..])).0.is_some())
+        .find(|at| {
+            let (kind, _) = split_kind(without_number(&innermost[*at..]));
+            kind.is_some()
+        })
 }
 
 /// Where the exception begins that follows the arrow at `at`.
@@ -78,32 +99,19 @@ fn after_arrow(text: &str, at: usize) -> usize {
     start + localized::label_length(&text[start..])
 }
 
-/// The maximum number of exceptions parsed from one text.
-const MAX_EXCEPTIONS: usize = 50;
-
 /// All exceptions of a text, the innermost first, then outwards from the end of the text.
 pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
     let innermost = Exception::parse(text);
-    let starts = text
+    let inner_starts = text
         .match_indices(ARROW)
         .map(|(at, _)| after_arrow(text, at));
-    let others = std::iter::once(0)
-        .chain(starts)
-        .take(MAX_EXCEPTIONS)
-        .map(|at| {
-            let text = without_number(&text[at..]).trim_start();
-            let message_end = end_of_message(text);
 
-            // In single-line text, an arrow starts the next exception.
-            let message_end = text[..message_end].find(ARROW).unwrap_or(message_end);
-            let (kind, message) = split_kind(&text[..message_end]);
-            Exception {
-                kind,
-                message: message.trim(),
-                trace: &text[message_end..],
-            }
-        });
-    let mut chain: Vec<Exception<'_>> = others.filter(|other| *other != innermost).collect();
+    let mut chain: Vec<Exception<'_>> = std::iter::once(0)
+        .chain(inner_starts)
+        .take(MAX_EXCEPTIONS)
+        .map(|at| Exception::parse_outermost(&text[at..]))
+        .filter(|other| *other != innermost)
+        .collect();
     chain.push(innermost);
     chain.reverse();
     chain
@@ -111,12 +119,13 @@ pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
 
 /// Skips the `(Inner Exception #0) ` of an AggregateException.
 fn without_number(text: &str) -> &str {
-    match text
-        .strip_prefix("(Inner Exception #")
-        .and_then(|rest| split_near(rest, ") "))
+    if let Some(label) = text.strip_prefix("(Inner Exception #")
+        && let Some((number, rest)) = split_near(label, ") ")
+        && number.bytes().all(|byte| byte.is_ascii_digit())
     {
-        Some((number, rest)) if number.bytes().all(|byte| byte.is_ascii_digit()) => rest,
-        _ => text,
+        rest
+    } else {
+        text
     }
 }
 
@@ -161,12 +170,13 @@ fn find_line(text: &str, test: impl Fn(&str) -> bool) -> Option<usize> {
 fn split_kind(text: &str) -> (Option<&str>, &str) {
     let length = text
         .bytes()
-        .take(MAX_KIND)
+        .take(MAX_TYPE_NAME_BYTES)
         .take_while(|byte| {
             byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'`' | b'+')
         })
         .count();
     let (name, mut rest) = text.split_at(length);
+
     let last = name.rsplit(['.', '+']).next().unwrap_or_default();
     let is_type = last.starts_with(|c: char| c.is_ascii_uppercase())
         && (name.contains('.') || last.ends_with("Exception") || last.ends_with("Error"));
@@ -174,9 +184,8 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
         return (None, text);
     }
 
-    if let Some((code, after)) = rest
-        .strip_prefix(" (")
-        .and_then(|rest| split_near(rest, ")"))
+    if let Some(in_parentheses) = rest.strip_prefix(" (")
+        && let Some((code, after)) = split_near(in_parentheses, ")")
         && code
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
@@ -249,7 +258,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn the_innermost_exception_and_all_frames_from_the_inside_out() {
+    fn the_innermost_exception_is_parsed_with_the_frames_of_all() {
         let text = "Shop.OuterException: outer\n ---> Shop.MiddleException: middle\n ---> \
                     Npgsql.PostgresException (0x80004005): 23505: duplicate\n\n\
                     DETAIL: hidden\n   at Npgsql.Reader.Read()\n   --- End of inner exception \
@@ -342,7 +351,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_taken_apart(text in "((\n| |   at |---> |--- End of inner exception stack trace ---|\\(Inner Exception #|\\) |[A-Z][a-z.é(<>]{0,6}|: ){0,20})") {
+        fn any_text_is_parsed(
+            text in "((\n| |   at |---> |--- End of inner exception stack trace ---\
+                     |\\(Inner Exception #|\\) |[A-Z][a-z.é(<>]{0,6}|: ){0,20})",
+        ) {
             let _ = Exception::parse(&text).frames(3);
         }
     }

@@ -39,10 +39,10 @@ pub(super) fn ends_inner_exception(line: &str) -> bool {
     };
 
     // Only French and Italian write it in ASCII.
-    let translated =
-        || !line.is_ascii() || line.starts_with("--- Fin de") || line.starts_with("--- Fine de");
+    let is_translated =
+        !line.is_ascii() || line.starts_with("--- Fin de") || line.starts_with("--- Fine de");
     line.starts_with(END_OF_INNER_KEY)
-        || (line.starts_with("---") && line.trim_end().ends_with("---") && translated())
+        || (line.starts_with("---") && line.trim_end().ends_with("---") && is_translated)
 }
 
 /// The length of a translation of `(Inner Exception #0) ` at the start of a text, or zero.
@@ -52,22 +52,27 @@ pub(super) fn label_length(text: &str) -> usize {
         return 0;
     };
 
-    let translated =
+    let is_translated =
         !label.is_ascii() || ["nterne", "nterna"].iter().any(|stem| label.contains(stem));
-    if !translated || label.contains("nternal") || !label.contains(|c: char| c.is_ascii_digit()) {
+    if !is_translated || label.contains("nternal") || !label.contains(|c: char| c.is_ascii_digit())
+    {
         return 0;
     }
 
-    text.len()
-        - text[label.len() + "()".len()..]
-            .trim_start_matches(' ')
-            .len()
+    let rest = text[label.len() + "()".len()..].trim_start_matches(' ');
+    text.len() - rest.len()
 }
 
 /// Whether a character is Chinese, Japanese or Korean. These languages put no space around a
 /// quotation.
 pub(super) fn is_east_asian(c: char) -> bool {
-    matches!(c, '\u{3005}'..='\u{3007}' | '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7af}')
+    matches!(
+        c,
+        '\u{3005}'..='\u{3007}'
+            | '\u{3040}'..='\u{30ff}'
+            | '\u{3400}'..='\u{9fff}'
+            | '\u{ac00}'..='\u{d7af}'
+    )
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ mod shape;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
 use std::fmt;
 use std::str::FromStr;
 
@@ -25,9 +26,9 @@ pub const VERSION: u8 = 1;
 /// How many bytes are read from each end of a long text.
 const WINDOW: usize = 64 * 1024;
 /// The separators, by era, between the worker's own text and the row's last error (facts §3.1).
-const LAST_ERROR: [&str; 2] = [" — last error: ", ", last error: "];
+const LAST_ERROR_SEPARATORS: [&str; 2] = [" — last error: ", ", last error: "];
 /// How many stack frames are hashed.
-const FRAMES: usize = 3;
+const HASHED_FRAMES: usize = 3;
 
 /// The signature of an error: 16 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -42,7 +43,7 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
     let window = window(last_error(text));
     let exception = Exception::parse(&window);
     let headline = headline(&exception);
-    let frames = exception.frames(FRAMES);
+    let frames = exception.frames(HASHED_FRAMES);
     if headline.is_empty() && frames.is_empty() {
         return None;
     }
@@ -50,17 +51,14 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
     let mut hash = Sha256::new();
     hash.update([VERSION]);
     hash.update(headline);
-
     for frame in frames {
         hash.update("\n");
         hash.update(frame);
     }
 
-    let first: [u8; 8] = std::array::from_fn({
-        let digest = hash.finalize();
-        move |index| digest[index]
-    });
-    Some(ErrorSignature(u64::from_be_bytes(first)))
+    let mut first_bytes = [0; 8];
+    first_bytes.copy_from_slice(&hash.finalize()[..8]);
+    Some(ErrorSignature(u64::from_be_bytes(first_bytes)))
 }
 
 /// The readable part of the signature: the type and up to 400 characters of the scrubbed message,
@@ -87,7 +85,7 @@ pub fn exception_type(text: &str) -> Option<String> {
 pub fn exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
     exception::chain(beginning(last_error(text)))
         .into_iter()
-        .map(|found| (found.kind, found.message))
+        .map(|exception| (exception.kind, exception.message))
         .collect()
 }
 
@@ -103,10 +101,9 @@ fn headline(exception: &Exception<'_>) -> String {
 /// What follows the last separator, or the whole text.
 fn last_error(text: &str) -> &str {
     // Searching forwards is much faster, and most texts have no separator.
-    let separators = LAST_ERROR
+    let last = LAST_ERROR_SEPARATORS
         .into_iter()
-        .filter(|separator| text.contains(separator));
-    let last = separators
+        .filter(|separator| text.contains(separator))
         .filter_map(|separator| text.rfind(separator).map(|at| at + separator.len()))
         .max();
     let rest = last.map_or(text, |at| &text[at..]);
@@ -130,7 +127,7 @@ fn beginning(text: &str) -> &str {
 }
 
 /// Shortens a long text to its beginning and end.
-fn window(text: &str) -> std::borrow::Cow<'_, str> {
+fn window(text: &str) -> Cow<'_, str> {
     if text.len() <= 2 * WINDOW {
         return text.into();
     }

@@ -4,9 +4,11 @@
 
 use super::localized::is_east_asian;
 
-/// How many characters of a message are read, and how many are kept.
-pub(super) const LOOKED_AT: usize = 4_096;
-const KEPT: usize = 400;
+/// How many characters of a message are read.
+pub(super) const MAX_CHARS_READ: usize = 4_096;
+/// How many characters of the result are kept.
+const MAX_CHARS_KEPT: usize = 400;
+const UUID_LENGTH: usize = 36;
 /// A run of at least this many letters and digits counts as an id, if it has three digits or more.
 const ID_LENGTH: usize = 16;
 
@@ -29,13 +31,13 @@ const QUOTES: [(char, &[char]); 11] = [
 /// network addresses, paths and e-mail addresses become `<quoted>`, `<url>`, `<address>`, `<path>`
 /// and `<email>`.
 pub(super) fn scrub(message: &str) -> String {
-    let chars: Vec<char> = message.chars().take(LOOKED_AT).collect();
+    let chars: Vec<char> = message.chars().take(MAX_CHARS_READ).collect();
     let mut result = String::new();
 
     // Remember unclosed quotes, because searching again from a later position would fail too.
     let mut unclosed = String::new();
     let mut at = 0;
-    while at < chars.len() && result.len() < 4 * KEPT {
+    while at < chars.len() && result.len() < 4 * MAX_CHARS_KEPT {
         let c = chars[at];
         if c.is_whitespace() || c.is_control() {
             if !result.is_empty() && !result.ends_with(' ') {
@@ -57,7 +59,7 @@ pub(super) fn scrub(message: &str) -> String {
 
     let end = result
         .char_indices()
-        .nth(KEPT)
+        .nth(MAX_CHARS_KEPT)
         .map_or(result.len(), |(end, _)| end);
     result[..end].trim_end().to_owned()
 }
@@ -82,12 +84,12 @@ fn end_of_quoted(
     let closes = |position: usize| {
         let mark = chars[position];
         // A doubled quote is part of the text.
-        closing.contains(&mark)
-            && (is_bracket
-                || !chars
-                    .get(position + 1)
-                    .is_some_and(|c| continues_word(*c) || *c == mark))
+        let is_continued = chars
+            .get(position + 1)
+            .is_some_and(|next| continues_word(*next) || *next == mark);
+        closing.contains(&mark) && (is_bracket || !is_continued)
     };
+
     let end = (at + 1..chars.len()).find(|position| closes(*position));
     if end.is_none() {
         unclosed.push(open);
@@ -105,34 +107,33 @@ fn follows_word(chars: &[char], at: usize) -> bool {
 }
 
 fn is_delimiter(c: char) -> bool {
-    matches!(
-        c,
-        '(' | ')' | '[' | ']' | '{' | '}' | '<' | '>' | ',' | ';' | '=' | '|'
-    ) || matches!(c, '\'' | '"' | '`')
-        || (!c.is_ascii()
-            && QUOTES
-                .iter()
-                .any(|(open, close)| *open == c || close.contains(&c)))
+    if c.is_ascii() {
+        "()[]{}<>,;=|'\"`".contains(c)
+    } else {
+        QUOTES
+            .iter()
+            .any(|(open, close)| *open == c || close.contains(&c))
+    }
 }
 
 /// Finds the end of a word. A URL runs to the next white space, quote or closing bracket, because
 /// it may contain `=` and `;`. Commas between digits and inner apostrophes do not end a word.
 fn end_of_word(chars: &[char], start: usize) -> usize {
     let mut end = start;
-    let mut address = false;
+    let mut is_url = false;
     while end < chars.len() {
         let c = chars[end];
         if c.is_whitespace() || c.is_control() {
             break;
         }
 
-        address = address || chars[end..].starts_with(&[':', '/', '/']);
+        is_url = is_url || chars[end..].starts_with(&[':', '/', '/']);
         let neighbours = |test: fn(&char) -> bool| {
             end > start && test(&chars[end - 1]) && chars.get(end + 1).is_some_and(test)
         };
         let joins = match c {
-            '"' | '\'' | '>' | ')' | ']' if address => false,
-            _ if address => true,
+            '"' | '\'' | '>' | ')' | ']' if is_url => false,
+            _ if is_url => true,
             ',' => neighbours(char::is_ascii_digit),
             '\'' | '’' => neighbours(|c| c.is_alphanumeric()) && follows_word(chars, end),
             c => !is_delimiter(c),
@@ -149,90 +150,100 @@ fn end_of_word(chars: &[char], start: usize) -> usize {
 
 fn scrub_word(word: &[char], result: &mut String) {
     if word.iter().all(char::is_ascii_alphabetic) {
-        return result.extend(word);
+        result.extend(word);
+        return;
     }
 
-    let core_length = word.len()
-        - word
-            .iter()
-            .rev()
-            .take_while(|c| matches!(c, '.' | ':' | '!' | '?' | ','))
-            .count();
-    let (core, punctuation) = word.split_at(core_length);
+    let punctuation_length = word
+        .iter()
+        .rev()
+        .take_while(|c| matches!(c, '.' | ':' | '!' | '?' | ','))
+        .count();
+    let (core, punctuation) = word.split_at(word.len() - punctuation_length);
 
     match placeholder(core) {
         Some(placeholder) => result.push_str(placeholder),
         None => scrub_runs(core, result),
     }
-
     result.extend(punctuation);
 }
 
 /// The placeholder for a whole word, where it has one.
 fn placeholder(word: &[char]) -> Option<&'static str> {
     let text: String = word.iter().collect();
-    let count = |wanted: char| word.iter().filter(|c| **c == wanted).count();
     if text.contains("://") {
-        return Some("<url>");
+        Some("<url>")
+    } else if is_email(&text) {
+        Some("<email>")
+    } else if is_path(&text) {
+        Some("<path>")
+    } else if is_address(&text) {
+        Some("<address>")
+    } else {
+        None
     }
+}
 
-    if text
-        .split_once('@')
+fn is_email(text: &str) -> bool {
+    text.split_once('@')
         .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
-    {
-        return Some("<email>");
-    }
+}
 
-    let drive = matches!(word, [letter, ':', '/' | '\\', ..] if letter.is_ascii_alphabetic());
-    if drive
+fn is_path(text: &str) -> bool {
+    let has_drive =
+        matches!(text.as_bytes(), [letter, b':', b'/' | b'\\', ..] if letter.is_ascii_alphabetic());
+
+    has_drive
         || (text.len() > 1 && text.starts_with('/'))
         || text.contains('\\')
         || ["~/", "./", "../"]
             .iter()
             .any(|start| text.starts_with(start))
-        || (count('/') >= 2 && word.iter().any(|c| c.is_alphabetic()))
-    {
-        return Some("<path>");
-    }
-
-    is_address(&text, count(':')).then_some("<address>")
+        || (text.matches('/').count() >= 2 && text.contains(char::is_alphabetic))
 }
 
 /// IPv4 and IPv6 addresses, and a host with its port.
-fn is_address(text: &str, colons: usize) -> bool {
-    let host = match text.rsplit_once(':') {
+fn is_address(text: &str) -> bool {
+    let colons = text.matches(':').count();
+    match text.rsplit_once(':') {
+        None => is_ipv4(text),
         Some((host, port)) if colons == 1 => {
-            let is_port = !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
-            let is_host = host.contains(|c: char| c.is_ascii_lowercase())
-                && host.bytes().all(|b| {
-                    b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'.' | b'-')
-                });
-            if is_port && is_host {
-                return true;
-            }
-            host
+            (is_host_name(host) && is_digits(port)) || is_ipv4(host)
         }
-        _ => text,
-    };
+        Some(_) => is_ipv6(text),
+    }
+}
 
-    let ipv4 = host.split('.').count() == 4
-        && host
-            .split('.')
-            .all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()));
-    let ipv6 = colons >= 2
-        && text.bytes().all(|byte| byte.is_ascii_hexdigit() || matches!(byte, b':' | b'.'))
-        // Without `::` or a letter, this is a time of day.
-        && (text.contains("::") || text.contains(|c: char| c.is_ascii_alphabetic()));
+fn is_host_name(text: &str) -> bool {
+    text.contains(|c: char| c.is_ascii_lowercase())
+        && text
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-'))
+}
 
-    ipv4 || ipv6
+fn is_ipv4(text: &str) -> bool {
+    text.split('.').count() == 4 && text.split('.').all(is_digits)
+}
+
+/// Whether a text with at least two colons is an IPv6 address.
+fn is_ipv6(text: &str) -> bool {
+    // Without `::` or a letter, this is a time of day.
+    let has_marker = text.contains("::") || text.contains(|c: char| c.is_ascii_alphabetic());
+    has_marker
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_hexdigit() || matches!(byte, b':' | b'.'))
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Replaces numbers and ids inside a word.
 fn scrub_runs(word: &[char], result: &mut String) {
-    let mut at = 0;
-    if matches!(word, ['-' | '+', digit, ..] if digit.is_ascii_digit()) {
-        at = 1;
-    }
+    // A leading sign is part of the number.
+    let has_sign = matches!(word, ['-' | '+', digit, ..] if digit.is_ascii_digit());
+    let mut at = if has_sign { 1 } else { 0 };
 
     while at < word.len() {
         let c = word[at];
@@ -244,7 +255,7 @@ fn scrub_runs(word: &[char], result: &mut String) {
 
         if is_uuid(&word[at..]) {
             result.push_str("<id>");
-            at += 36;
+            at += UUID_LENGTH;
             continue;
         }
 
@@ -256,30 +267,34 @@ fn scrub_runs(word: &[char], result: &mut String) {
         at += length;
 
         let digits = run.iter().filter(|c| c.is_ascii_digit()).count();
-        let hexadecimal = run.iter().all(char::is_ascii_hexdigit) && digits > 0;
-        if digits == length
+        let is_hexadecimal = run.iter().all(char::is_ascii_hexdigit) && digits > 0;
+        let is_number = digits == length
             || matches!(run, ['0', 'x' | 'X', _, ..])
-            || (hexadecimal && length >= 8)
-        {
-            if hexadecimal && length == 32 {
-                result.push_str("<id>");
-            } else {
-                result.push_str("<n>");
-                at = end_of_number(word, at);
-            }
+            || (is_hexadecimal && length >= 8);
+
+        if is_hexadecimal && length == 32 {
+            result.push_str("<id>");
+        } else if is_number {
+            result.push_str("<n>");
+            at = end_of_number(word, at);
         } else if length >= ID_LENGTH && digits >= 3 && !is_measure(run) {
             result.push_str("<id>");
         } else {
-            let mut in_digits = false;
-            for c in run {
-                if !c.is_ascii_digit() {
-                    result.push(*c);
-                } else if !in_digits {
-                    result.push_str("<n>");
-                }
-                in_digits = c.is_ascii_digit();
-            }
+            scrub_digits(run, result);
         }
+    }
+}
+
+/// Replaces each sequence of digits in a name such as `Utf8Json`.
+fn scrub_digits(run: &[char], result: &mut String) {
+    let mut in_digits = false;
+    for c in run {
+        if !c.is_ascii_digit() {
+            result.push(*c);
+        } else if !in_digits {
+            result.push_str("<n>");
+        }
+        in_digits = c.is_ascii_digit();
     }
 }
 
@@ -299,12 +314,15 @@ fn end_of_number(word: &[char], mut at: usize) -> usize {
 }
 
 fn is_uuid(word: &[char]) -> bool {
-    word.len() >= 36
-        && word[..36].iter().enumerate().all(|(index, c)| match index {
-            8 | 13 | 18 | 23 => *c == '-',
-            _ => c.is_ascii_hexdigit(),
-        })
-        && !word.get(36).is_some_and(char::is_ascii_alphanumeric)
+    let Some((uuid, rest)) = word.split_at_checked(UUID_LENGTH) else {
+        return false;
+    };
+
+    let has_uuid_form = uuid.iter().enumerate().all(|(index, c)| match index {
+        8 | 13 | 18 | 23 => *c == '-',
+        _ => c.is_ascii_hexdigit(),
+    });
+    has_uuid_form && !rest.first().is_some_and(char::is_ascii_alphanumeric)
 }
 
 /// A number with its unit, however long: `10000000000000ms`.
@@ -374,7 +392,7 @@ mod tests {
     #[test]
     fn long_messages_are_cut() {
         assert_eq!(scrub(&"word ".repeat(100_000)).chars().count(), 399);
-        assert_eq!(scrub(&"é".repeat(1_000)).chars().count(), KEPT);
+        assert_eq!(scrub(&"é".repeat(1_000)).chars().count(), MAX_CHARS_KEPT);
     }
 
     proptest! {
@@ -382,17 +400,21 @@ mod tests {
         fn any_message_is_scrubbed_to_one_line(message in any::<String>()) {
             let scrubbed = scrub(&message);
             prop_assert!(!scrubbed.contains(['\n', '\r', '\t']));
-            prop_assert!(scrubbed.chars().count() <= KEPT);
+            prop_assert!(scrubbed.chars().count() <= MAX_CHARS_KEPT);
         }
 
         #[test]
         fn numbers_and_ids_do_not_matter(n: u64, m: u64, a: u128, b: u128) {
-            let text = |n: u64, id: u128| format!("order {n} ({}) failed: {n}ms, '{n}'", uuid::Uuid::from_u128(id));
+            let text = |n: u64, id: u128| {
+                format!("order {n} ({}) failed: {n}ms, '{n}'", uuid::Uuid::from_u128(id))
+            };
             prop_assert_eq!(scrub(&text(n, a)), scrub(&text(m, b)));
         }
 
         #[test]
-        fn tricky_characters_do_no_harm(message in "[ '\"`“”«/\\\\:@.,=0-9a-fxé()\\[\\]-]{0,60}") {
+        fn quotes_and_separators_never_cause_a_panic(
+            message in "[ '\"`“”«/\\\\:@.,=0-9a-fxé()\\[\\]-]{0,60}",
+        ) {
             let _ = scrub(&message);
         }
     }

@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 
 /// Only this many bytes are blanked, because a message is cut off after as many characters, even
 /// within an id.
-const BLANKED: usize = super::scrub::LOOKED_AT;
+const MAX_BLANKED_BYTES: usize = super::scrub::MAX_CHARS_READ;
 const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
-/// How much memory a cache may use, and what an entry takes besides its text.
-const BUDGET: usize = 8 << 20;
-const ENTRY: usize = 200;
+/// How much memory a cache may use.
+const MAX_CACHE_BYTES: usize = 8 << 20;
+/// What an entry takes besides its text.
+const ENTRY_OVERHEAD_BYTES: usize = 200;
 
 /// Remembers a value for each shape of error text and `Context`, which is whatever else the value
 /// depends on.
@@ -32,7 +33,7 @@ impl<Context, Value> Default for ShapeCache<Context, Value> {
 
 impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
     pub fn get(&mut self, error: &str, context: Context, compute: impl FnOnce() -> Value) -> Value {
-        if self.bytes > BUDGET {
+        if self.bytes > MAX_CACHE_BYTES {
             *self = Self::default();
         }
 
@@ -40,7 +41,7 @@ impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
             .values
             .entry((shape(error), context))
             .or_insert_with(|| {
-                self.bytes += error.len() + ENTRY;
+                self.bytes += error.len() + ENTRY_OVERHEAD_BYTES;
                 compute()
             })
     }
@@ -53,16 +54,16 @@ fn shape(text: &str) -> String {
     let mut shape = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
         let may_be_frame = line.starts_with(char::is_whitespace) && !line.starts_with(" ---> ");
-        if may_be_frame || shape.len() + line.len() > BLANKED {
+        if may_be_frame || shape.len() + line.len() > MAX_BLANKED_BYTES {
             break;
         }
 
         for word in line.split_inclusive(' ') {
             let may_be_sqlstate = shape.ends_with(": ") && shape.contains("PostgresException");
             if may_be_sqlstate {
-                shape.push_str(word)
+                shape.push_str(word);
             } else {
-                push_blanked(word, &mut shape)
+                push_blanked(word, &mut shape);
             }
         }
     }
@@ -75,7 +76,8 @@ fn shape(text: &str) -> String {
 /// stays the same.
 fn push_blanked(word: &str, shape: &mut String) {
     let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
-        return shape.push_str(word);
+        shape.push_str(word);
+        return;
     };
 
     let after_key = word[..last_digit]
@@ -84,8 +86,8 @@ fn push_blanked(word: &str, shape: &mut String) {
     let rest = after_key.trim_start_matches(['(', '[', '\'', '"', '#']);
     let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
     let may_be_status = value.len() == 3 && value.starts_with(['4', '5']);
-    shape.push_str(&word[..word.len() - rest.len()]);
 
+    shape.push_str(&word[..word.len() - rest.len()]);
     if !may_be_status && value.bytes().all(|byte| byte.is_ascii_digit()) {
         shape.push_str(&"0".repeat(value.len()));
     } else if value.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(value).is_ok() {
@@ -93,7 +95,6 @@ fn push_blanked(word: &str, shape: &mut String) {
     } else {
         shape.push_str(value);
     }
-
     shape.push_str(&rest[value.len()..]);
 }
 
@@ -138,18 +139,18 @@ mod tests {
         for context in 0..5_000 {
             assert_eq!(cache.get(&text, context, || context), context);
         }
-        assert!(cache.values.len() * text.len() < BUDGET);
+        assert!(cache.values.len() * text.len() < MAX_CACHE_BYTES);
     }
 
     /// What the rules look for, separated by `|`.
     const FRAGMENTS: &str = "Npgsql.PostgresException: |Npgsql.PostgresException (0x80004005): \
                              |A.TimeoutException: |System.Net.WebException: \
-                             |System.Net.Http.HttpRequestException: |Shop.Error|status \
-                             |statuscode=|http/|http |not \
-                             found|net_http_message_not_success_statuscode, |timed out|, last \
-                             error: | ---> |\n ---> |\n   at |\n   bei |\n|\r\n\
-                             |(Inner Exception #|(内部例外 |: \
-                             |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
+                             |System.Net.Http.HttpRequestException: |Shop.Error\
+                             |status |statuscode=|http/|http |not found\
+                             |net_http_message_not_success_statuscode, |timed out|, last error: \
+                             | ---> |\n ---> |\n   at |\n   bei |\n|\r\n\
+                             |(Inner Exception #|(内部例外 \
+                             |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
 
     fn error_text() -> impl Strategy<Value = String> {
         let number = prop_oneof![
@@ -172,16 +173,28 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 10_000, rng_seed: RngSeed::Fixed(7), ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig {
+            cases: 10_000,
+            rng_seed: RngSeed::Fixed(7),
+            ..ProptestConfig::default()
+        })]
 
         /// If each text agrees with its shape, then all texts of one shape agree with each other.
         #[test]
-        fn a_text_and_its_shape_have_the_same_signature_and_verdict(text in error_text(), attempts in 0..10, once: bool) {
+        fn a_text_and_its_shape_have_the_same_signature_and_verdict(
+            text in error_text(),
+            attempts in 0..10,
+            at_most_once: bool,
+        ) {
             let judged = |text: &str| {
-                let case = Case { attempts: Some(attempts), once, ..Case::of(Some(text), Instant::Infinity) };
+                let mut case = Case::of(Some(text), Instant::Infinity);
+                case.attempts = Some(attempts);
+                case.once = at_most_once;
+
                 let judge = Judge::default();
-                let decided = judge.judge(&case).map(|found| (found.verdict, found.rule));
-                (case.signature, case.status, case.exceptions.join(" "), decided, judge.turns_at(&case))
+                let decision = judge.judge(&case).map(|found| (found.verdict, found.rule));
+                let exceptions = case.exceptions.join(" ");
+                (case.signature, case.status, exceptions, decision, judge.turns_at(&case))
             };
             prop_assert_eq!(judged(&text), judged(&shape(&text)));
         }

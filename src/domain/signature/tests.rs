@@ -15,7 +15,7 @@ const TRACE: &str = "System.InvalidOperationException: handler failed for order 
                      ---\n   at Shop.Pipeline.Invoke(Func`1 next)\n   at \
                      Whizbang.Core.Workers.InboxWorker.RunAsync()";
 
-fn of(text: &str) -> String {
+fn signature_hex(text: &str) -> String {
     signature(text)
         .map(|signature| signature.to_string())
         .unwrap_or_default()
@@ -40,7 +40,7 @@ fn pinned_values_of_version_1() {
         ("接続できません: 10.0.0.7:5432", "75fd4b435438f181"),
         ("System.TimeoutException", "c4d18db4e0f58a50"),
     ] {
-        assert_eq!(of(text), expected, "{text}");
+        assert_eq!(signature_hex(text), expected, "{text}");
     }
 }
 
@@ -61,51 +61,64 @@ fn a_work_row_and_its_dead_letter_agree_in_every_era() {
         "MaxAttemptsExceeded: gave up after 11 attempts, last error: ",
         "MaxAttemptsExceeded, last error: MaxAttemptsExceeded — last error: ",
     ] {
-        assert_eq!(of(&format!("{prefix}{TRACE}")), of(TRACE), "{prefix}");
+        assert_eq!(
+            signature_hex(&format!("{prefix}{TRACE}")),
+            signature_hex(TRACE),
+            "{prefix}"
+        );
     }
 }
 
 #[test]
-fn the_worker_s_own_words_count_where_the_row_had_no_error() {
-    assert_ne!(of("MaxAttemptsExceeded, last error: "), "");
+fn the_text_of_the_worker_counts_if_the_row_had_no_error() {
+    assert_ne!(signature_hex("MaxAttemptsExceeded, last error: "), "");
     assert_eq!(
-        of("MaxAttemptsExceeded after 10"),
-        of("MaxAttemptsExceeded after 11")
+        signature_hex("MaxAttemptsExceeded after 10"),
+        signature_hex("MaxAttemptsExceeded after 11")
     );
 }
 
 #[test]
 fn line_numbers_arguments_line_ends_and_outer_messages_do_not_matter() {
-    assert_eq!(of(&TRACE.replace(":line 88", ":line 90")), of(TRACE));
     assert_eq!(
-        of(&TRACE.replace("order 17", "cart of somebody")),
-        of(TRACE)
+        signature_hex(&TRACE.replace(":line 88", ":line 90")),
+        signature_hex(TRACE)
     );
-    assert_eq!(of(&TRACE.replace('\n', "\r\n")), of(TRACE));
     assert_eq!(
-        of(&TRACE.replace("String sku, Int32 count", "Sku sku")),
-        of(TRACE)
+        signature_hex(&TRACE.replace("order 17", "cart of somebody")),
+        signature_hex(TRACE)
     );
-    assert_eq!(of(&TRACE.replace("/src/Shop/", "C:\\build\\")), of(TRACE));
+    assert_eq!(
+        signature_hex(&TRACE.replace('\n', "\r\n")),
+        signature_hex(TRACE)
+    );
+    assert_eq!(
+        signature_hex(&TRACE.replace("String sku, Int32 count", "Sku sku")),
+        signature_hex(TRACE)
+    );
+    assert_eq!(
+        signature_hex(&TRACE.replace("/src/Shop/", "C:\\build\\")),
+        signature_hex(TRACE)
+    );
 }
 
 #[test]
-fn type_message_and_place_do_matter() {
+fn the_type_the_message_and_application_frames_matter() {
     for other in [
         TRACE.replace("OutOfStockException", "LockedException"),
         TRACE.replace("is gone", "is locked"),
         TRACE.replace("PlaceHandler.HandleAsync", "CancelHandler.HandleAsync"),
     ] {
-        assert_ne!(of(&other), of(TRACE));
+        assert_ne!(signature_hex(&other), signature_hex(TRACE));
     }
 
     // Framework frames do not affect the signature.
     assert_eq!(
-        of(&TRACE.replace(
+        signature_hex(&TRACE.replace(
             "TaskAwaiter.ThrowForNonSuccess",
             "TaskAwaiter.HandleNonSuccess"
         )),
-        of(TRACE)
+        signature_hex(TRACE)
     );
 }
 
@@ -143,7 +156,7 @@ fn texts_of_megabytes_take_linear_time() {
     }
 
     let long = format!("{TRACE}\n{}", "   at System.Noise.Frame()\n".repeat(80_000));
-    assert_eq!(of(&long), of(TRACE));
+    assert_eq!(signature_hex(&long), signature_hex(TRACE));
 }
 
 #[test]

@@ -5,34 +5,24 @@ use uuid::Uuid;
 use super::MessageTrace;
 use crate::base::instant::Instant;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain};
-use crate::domain::dead_letter::Next;
+use crate::domain::dead_letter::{DeadLetter, Next};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::status::MessageStatus;
 use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{Command, command};
 
 impl MessageTrace {
     /// Describes each place where the message is now.
     pub fn places(&self) -> Vec<String> {
-        let mut places: Vec<String> = self.work.iter().map(place).collect();
-        let unrecovered = self
-            .dead
-            .iter()
-            .filter(|row| row.letter.recovered_at.is_none())
-            .count();
+        let mut places: Vec<String> = self.work.iter().map(describe_work_row).collect();
 
-        match (self.dead.len(), unrecovered) {
-            (0, _) => {}
-            (all, open) => places.push(format!(
-                "{} ({open} unrecovered)",
-                count(all, "dead letter")
-            )),
+        let unrecovered = self.unrecovered_dead_letters().count();
+        if !self.dead.is_empty() {
+            let dead_letters = count(self.dead.len(), "dead letter");
+            places.push(format!("{dead_letters} ({unrecovered} unrecovered)"));
         }
-
         if self.event.is_some() {
             places.push("event store".to_owned());
         }
-
         places.extend(self.unread().cloned());
         if places.is_empty() {
             places.push(
@@ -45,37 +35,24 @@ impl MessageTrace {
 
     /// Describes what happens next in `service`, for each place where the message can still move.
     pub fn next(&self, now: Instant, service: &str) -> Vec<String> {
-        let work = self
-            .work
-            .iter()
-            .map(|row| format!("{}: {}", name(row), self.next_of(row, now, service)));
+        let mut next = Vec::new();
+        for row in &self.work {
+            let outlook = self.work_row_outlook(row, now, service);
+            next.push(format!("{}: {outlook}", queue_name(row)));
+        }
+        for letter in self.unrecovered_dead_letters() {
+            let outlook = letter.outlook(letter.next(self.recovery), Some(service));
+            next.push(format!("dead letter {}: {outlook}", letter.dead_letter_id));
+        }
+        next.extend(self.unread().map(|problem| format!("unknown: {problem}")));
 
-        let dead = self
-            .dead
-            .iter()
-            .filter(|row| row.letter.recovered_at.is_none())
-            .map(|row| {
-                let letter = &row.letter;
-                let next = letter.next(self.recovery);
-                format!(
-                    "dead letter {}: {}",
-                    letter.dead_letter_id,
-                    letter.outlook(next, Some(service))
-                )
-            });
-
-        let unread = self.unread().map(|what| format!("unknown: {what}"));
-        let mut next: Vec<String> = work.chain(dead).chain(unread).collect();
         if next.is_empty() {
-            let never_ran = self.dead.iter().any(Incarnation::never_ran);
-            next.push(format!(
-                "nothing; {}",
-                if never_ran {
-                    NEVER_RAN
-                } else {
-                    "it is not in any queue"
-                }
-            ));
+            let why = if self.dead.iter().any(Incarnation::never_ran) {
+                NEVER_RAN
+            } else {
+                "it is not in any queue"
+            };
+            next.push(format!("nothing; {why}"));
         }
 
         next
@@ -85,7 +62,7 @@ impl MessageTrace {
     /// no queue.
     pub fn next_command(&self, service: &str) -> Option<String> {
         let row = self.work.iter().find(|row| row.processed_at.is_none())?;
-        let (command, what) = if row.state_missing {
+        let (command, effect) = if row.state_missing {
             (
                 self.command("retry", row, ""),
                 "creates its missing state row",
@@ -97,143 +74,131 @@ impl MessageTrace {
             )
         };
 
-        Some(format!("next: {} {what}", command.of(service)))
+        Some(format!("next: {} {effect}", command.of(service)))
     }
 
     /// The newest dead letter from which the message could be requeued.
     pub fn open_dead_letter(&self) -> Option<Uuid> {
-        let letter = &self
-            .dead
-            .iter()
-            .find(|row| row.letter.recovered_at.is_none())?
-            .letter;
+        let letter = self.unrecovered_dead_letters().next()?;
         (letter.next(self.recovery) != Next::InQueue).then_some(letter.dead_letter_id)
     }
 
-    fn next_of(&self, row: &WorkRow, now: Instant, service: &str) -> String {
-        let command = |verb: &str, flags: &str| self.command(verb, row, flags).of(service);
+    fn unrecovered_dead_letters(&self) -> impl Iterator<Item = &DeadLetter> {
+        self.dead
+            .iter()
+            .map(|row| &row.letter)
+            .filter(|letter| letter.recovered_at.is_none())
+    }
+
+    /// Describes what happens next to one work row.
+    fn work_row_outlook(&self, row: &WorkRow, now: Instant, service: &str) -> String {
         if row.was_refused() {
-            return "nothing; its stream refused the event, so it never ran, and maintenance will \
-                    delete this row"
-                .to_owned();
-        }
-
-        if row.processed_at.is_some() {
-            return "nothing; it has been processed".to_owned();
-        }
-
-        if row.state_missing {
-            return format!(
+            "nothing; its stream refused the event, so it never ran, and maintenance will delete \
+             this row"
+                .to_owned()
+        } else if row.processed_at.is_some() {
+            "nothing; it has been processed".to_owned()
+        } else if row.state_missing {
+            format!(
                 "nothing; no instance can see it because its wh_inbox_state row is missing (run {} \
                  to add it)",
-                command("retry", "")
-            );
+                self.command("retry", row, "").of(service)
+            )
+        } else if row.parked() {
+            self.parked_outlook(row, service)
+        } else if row.coalesce_group.is_some() {
+            "the service will group it with other messages".to_owned()
+        } else if row.awaits_stream_head() {
+            let diagnose = command!("stream blocked {}", row.message_id).of(service);
+            format!("it runs after an earlier event of its stream (see {diagnose})")
+        } else if let Some(holder) = row.instance_id
+            && row.leased(now)
+        {
+            self.leased_outlook(row, holder, now, service)
+        } else {
+            self.unleased_outlook(row, now, service)
         }
+    }
 
-        if row.parked() {
-            // The service parks an occurrence when it fails; one that an operator parked may never
-            // have run.
-            return match &row.at_most_once {
-                Some(schedule) if row.status.is_failed() => format!(
-                    "nothing; it is a failed at-most-once message from schedule {schedule} (run {} \
-                     to dead-letter it)",
-                    command("promote", "")
-                ),
-                guarded => {
-                    let flag = if guarded.is_some() {
-                        " --break-at-most-once"
-                    } else {
-                        ""
-                    };
-
-                    format!(
-                        "nothing; it is parked until someone runs {}",
-                        command("unpark", flag)
-                    )
-                }
-            };
-        }
-
-        if row.coalesce_group.is_some() {
-            return "the service will group it with other messages".to_owned();
-        }
-
-        if row.awaits_stream_head() {
-            let look = command!("stream blocked {}", row.message_id).of(service);
-            return format!("it runs after an earlier event of its stream (see {look})");
-        }
-
-        // Such a lease counts as running, but nothing ever ends it.
-        if let (Some(holder), None) = (row.instance_id, row.lease_expiry) {
-            let steal = if self.live.contains(&holder) {
-                " --steal"
-            } else {
-                ""
-            };
-
+    fn parked_outlook(&self, row: &WorkRow, service: &str) -> String {
+        // The service parks an occurrence when it fails; one that an operator parked may never have
+        // run.
+        if let Some(schedule) = &row.at_most_once
+            && row.status.is_failed()
+        {
             return format!(
-                "nothing; instance {holder} has a lease on it that never expires (run {} to clear \
-                 it)",
-                command("release-lease", steal)
+                "nothing; it is a failed at-most-once message from schedule {schedule} (run {} to \
+                 dead-letter it)",
+                self.command("promote", row, "").of(service)
             );
         }
 
-        if row.leased(now) {
-            let expiry = row.lease_expiry.unwrap_or(now).relative_exactly(now);
-            let holder = row.instance_id.map(|id| id.to_string()).unwrap_or_default();
-            return if row.instance_id.is_some_and(|id| self.live.contains(&id)) {
-                format!("instance {holder} is processing it; the lease expires {expiry}")
-            } else {
-                format!(
-                    "instance {holder} is gone; another instance can run it when the lease expires \
-                     {expiry}"
-                )
-            };
-        }
-
-        let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
-        let death = if fatal {
-            "; the service will then dead-letter it without running it unless its attempt limit is \
-             higher"
+        let flags = if row.at_most_once.is_some() {
+            " --break-at-most-once"
         } else {
             ""
         };
+        let unpark = self.command("unpark", row, flags).of(service);
+        format!("nothing; it is parked until someone runs {unpark}")
+    }
 
-        match row.scheduled_for.filter(|time| *time > now) {
-            Some(time) => {
-                let failed = row.status.contains(MessageStatus::FAILED);
-                let why =
-                    explain(row.tries(), failed, row.scheduled_for, now).sentence(row.tries(), now);
-                format!("it can run {} ({why}){death}", time.relative_exactly(now))
-            }
-            None => {
-                let look = command!("stream blocked {}", row.message_id).of(service);
-                if fatal {
-                    format!(
-                        "it has no attempts left. The service will dead-letter it without running \
-                         it unless its attempt limit is higher. Use {} to run it once more",
-                        command("retry", " --reset-attempts")
-                    )
-                } else {
-                    format!(
-                        "an instance will run it unless its stream is stuck (check with {look})"
-                    )
-                }
-            }
+    fn leased_outlook(&self, row: &WorkRow, holder: Uuid, now: Instant, service: &str) -> String {
+        let is_live = self.live.contains(&holder);
+
+        // A lease without an expiry counts as running, but nothing ever ends it.
+        let Some(expiry) = row.lease_expiry else {
+            let flags = if is_live { " --steal" } else { "" };
+            return format!(
+                "nothing; instance {holder} has a lease on it that never expires (run {} to clear \
+                 it)",
+                self.command("release-lease", row, flags).of(service)
+            );
+        };
+
+        let expiry = expiry.relative_exactly(now);
+        if is_live {
+            format!("instance {holder} is processing it; the lease expires {expiry}")
+        } else {
+            format!(
+                "instance {holder} is gone; another instance can run it when the lease expires \
+                 {expiry}"
+            )
+        }
+    }
+
+    fn unleased_outlook(&self, row: &WorkRow, now: Instant, service: &str) -> String {
+        let is_at_cap = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
+
+        if let Some(time) = row.scheduled_for.filter(|time| *time > now) {
+            let wait = explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+            let why = wait.sentence(row.tries(), now);
+            let afterwards = if is_at_cap {
+                "; the service will then dead-letter it without running it unless its attempt \
+                 limit is higher"
+            } else {
+                ""
+            };
+            format!(
+                "it can run {} ({why}){afterwards}",
+                time.relative_exactly(now)
+            )
+        } else if is_at_cap {
+            format!(
+                "it has no attempts left. The service will dead-letter it without running it \
+                 unless its attempt limit is higher. Use {} to run it once more",
+                self.command("retry", row, " --reset-attempts").of(service)
+            )
+        } else {
+            let diagnose = command!("stream blocked {}", row.message_id).of(service);
+            format!("an instance will run it unless its stream is stuck (check with {diagnose})")
         }
     }
 
     /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
     fn command(&self, verb: &str, row: &WorkRow, flags: &str) -> Command {
         let id = row.message_id;
-        let several = self
-            .work
-            .iter()
-            .filter(|other| other.message_id == id)
-            .count()
-            > 1;
-
-        let table = if several {
+        let rows_with_id = self.work.iter().filter(|other| other.message_id == id);
+        let table = if rows_with_id.count() > 1 {
             format!(" --table {}", row.table.name())
         } else {
             String::new()
@@ -242,7 +207,7 @@ impl MessageTrace {
     }
 }
 
-fn place(row: &WorkRow) -> String {
+fn describe_work_row(row: &WorkRow) -> String {
     let state = if row.was_refused() {
         "refused"
     } else if row.processed_at.is_some() {
@@ -253,7 +218,7 @@ fn place(row: &WorkRow) -> String {
         "waiting for an earlier event"
     } else if row.instance_id.is_some() {
         "leased"
-    } else if row.status.contains(MessageStatus::FAILED) {
+    } else if row.status.is_failed() {
         "failed, waiting for a retry"
     } else {
         "waiting"
@@ -266,12 +231,12 @@ fn place(row: &WorkRow) -> String {
 
     format!(
         "{} ({state}, {}{failures})",
-        name(row),
+        queue_name(row),
         count(row.attempts, "attempt")
     )
 }
 
-fn name(row: &WorkRow) -> String {
+fn queue_name(row: &WorkRow) -> String {
     match &row.perspective_name {
         Some(perspective) => format!("projection {perspective}"),
         None => row.table.to_string(),

@@ -94,7 +94,7 @@ pub struct Cursor {
     pub rewinding: bool,
 }
 
-/// What one of our own operations did to the message.
+/// What a whizbang operation did to the message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OperationItem {
     pub operation_id: Uuid,
@@ -136,7 +136,7 @@ pub struct MessageTrace {
     pub receptors: Vec<ReceptorRun>,
     /// Projections of its stream.
     pub cursors: Vec<Cursor>,
-    /// Our operations on it, oldest first.
+    /// whizbang's operations on it, oldest first.
     pub operations: Vec<OperationItem>,
     /// The live instances. They are only fetched if a work row is leased.
     pub live: BTreeSet<Uuid>,
@@ -173,26 +173,28 @@ impl MessageTrace {
     /// Its type, from the first place that knows it.
     pub fn message_type(&self) -> Option<&str> {
         let work = self.work.iter().find_map(|row| row.message_type.as_deref());
-        let dead = self.dead.iter().map(|row| row.letter.message_type.as_str());
-        work.or_else(|| self.event.as_ref().map(|event| event.event_type.as_str()))
-            .or_else(|| {
-                let mut named = dead.filter(|name| *name != "perspective_event");
-                named.next()
-            })
+        let event = self.event.as_ref().map(|event| event.event_type.as_str());
+        let dead = self
+            .dead
+            .iter()
+            .map(|row| row.letter.message_type.as_str())
+            .find(|name| *name != "perspective_event");
+        work.or(event).or(dead)
     }
 
     /// Its stream, from the first place that knows it.
     pub fn stream_id(&self) -> Option<Uuid> {
         let work = self.work.iter().find_map(|row| row.stream_id);
         let dead = self.dead.iter().find_map(|row| row.letter.stream_id);
-        work.or(dead)
-            .or_else(|| self.event.as_ref().map(|event| event.stream_id))
+        let event = self.event.as_ref().map(|event| event.stream_id);
+        work.or(dead).or(event)
     }
 
     /// The id of the message's own event, or of the one that it refers to.
     pub fn event_id(&self) -> Option<Uuid> {
         let work = self.work.iter().find_map(|row| row.event_id);
-        work.or_else(|| self.dead.iter().find_map(|row| row.event_id))
-            .or_else(|| self.event.as_ref().map(|event| event.event_id))
+        let dead = self.dead.iter().find_map(|row| row.event_id);
+        let event = self.event.as_ref().map(|event| event.event_id);
+        work.or(dead).or(event)
     }
 }

@@ -2,12 +2,12 @@
 
 use uuid::Uuid;
 
-use super::MessageTrace;
+use super::{Cursor, MessageTrace, OperationItem, ReceptorRun, Schedule, ScheduleRun, StoredEvent};
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
-use crate::domain::dead_letter::Next;
+use crate::domain::dead_letter::{DeadLetter, Next};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::tables::SourceTable;
+use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkRow;
 
 /// One thing that happened, or will.
@@ -25,18 +25,18 @@ pub struct Entry {
 impl Entry {
     fn new(
         time: impl Into<Option<Instant>>,
-        what: &'static str,
+        label: &'static str,
         detail: impl Into<String>,
     ) -> Self {
         Self {
             time: time.into(),
-            what,
+            what: label,
             detail: detail.into(),
             id: None,
         }
     }
 
-    fn of(self, id: impl Into<Option<Uuid>>) -> Self {
+    fn about(self, id: impl Into<Option<Uuid>>) -> Self {
         Self {
             id: id.into(),
             ..self
@@ -48,93 +48,46 @@ impl MessageTrace {
     /// Past and planned entries, oldest first. Entries without a time come first.
     pub fn timeline(&self) -> Vec<Entry> {
         let mut entries = Vec::new();
-        self.arrival(&mut entries);
-        self.work.iter().for_each(|row| work_row(row, &mut entries));
-        self.dead
-            .iter()
-            .for_each(|row| self.dead_letter(row, &mut entries));
-        self.schedules(&mut entries);
-        self.consumers(&mut entries);
-        self.operations(&mut entries);
-        entries.sort_by_key(|entry| entry.time);
-        entries
-    }
-
-    fn arrival(&self, entries: &mut Vec<Entry>) {
-        if let Some(seen) = &self.deduplication {
-            let detail = match seen.observation_count {
+        if let Some(receipt) = &self.deduplication {
+            let detail = match receipt.observation_count {
                 Some(1) => "by deduplication, once".to_owned(),
                 Some(count) => format!("by deduplication, {count} times so far"),
                 None => "by deduplication".to_owned(),
             };
-            entries.push(Entry::new(seen.first_seen_at, "first seen", detail));
+            entries.push(Entry::new(receipt.first_seen_at, "first seen", detail));
         }
-
-        if let Some(event) = &self.event {
-            let place = event.version.map_or_else(String::new, |version| {
-                format!("version {version} of its stream, ")
-            });
-            let stamp = match event.commit_sequence {
-                Some(sequence) => format!("commit {sequence}"),
-                None => "no commit sequence, so projections can't see it".to_owned(),
-            };
-            let body = match (event.has_body, event.ephemeral()) {
-                (true, _) => "body stored",
-                (false, true) => "body deleted, which is normal for an ephemeral event",
-                (false, false) => "BODY MISSING",
-            };
-            let entry = Entry::new(
-                event.created_at,
-                "event stored",
-                format!("{place}{stamp}, {body}"),
-            );
-
-            entries.push(entry.of(event.event_id));
+        entries.extend(self.event.as_ref().map(event_entry));
+        for row in &self.work {
+            add_work_row(row, &mut entries);
         }
+        for row in &self.dead {
+            self.add_dead_letter(row, &mut entries);
+        }
+        entries.extend(self.runs.iter().map(schedule_run_entry));
+        entries.extend(self.schedule.as_ref().map(schedule_entry));
+        for receptor in &self.receptors {
+            add_receptor(receptor, &mut entries);
+        }
+        for cursor in &self.cursors {
+            entries.push(cursor_entry(cursor, self.event_id()));
+        }
+        entries.extend(self.operations.iter().map(operation_entry));
+
+        // The sort is stable, so entries with the same time keep the order above.
+        entries.sort_by_key(|entry| entry.time);
+        entries
     }
 
-    fn dead_letter(&self, row: &Incarnation, entries: &mut Vec<Entry>) {
+    fn add_dead_letter(&self, row: &Incarnation, entries: &mut Vec<Entry>) {
         let letter = &row.letter;
         let id = letter.dead_letter_id;
-        let table = SourceTable::from_wh_name(&letter.source_table)
-            .map_or_else(|| letter.source_table.clone(), |table| table.to_string());
-        let what = match &letter.perspective_name {
-            Some(perspective) => format!("{table} of {perspective}"),
-            None => table,
-        };
-        let by = match letter.dead_lettered_by {
-            Some(instance) => format!(" by instance {instance}"),
-            None => String::new(),
-        };
-        let error = letter
-            .error_text
-            .as_deref()
-            .map(first_line)
-            .unwrap_or("no error text");
-        entries.push(
-            Entry::new(
-                letter.dead_lettered_at,
-                "dead-lettered",
-                format!(
-                    "from {what}, {} (attempts: {}){by}, generation {}: {error}",
-                    letter.failure_reason, letter.attempts, letter.generation
-                ),
-            )
-            .of(id),
-        );
+        entries.push(dead_lettered_entry(letter));
 
-        if let Some(time) = row
-            .last_recovery_at
-            .filter(|time| Some(*time) != letter.recovered_at)
+        if let Some(time) = row.last_recovery_at
+            && row.last_recovery_at != letter.recovered_at
         {
-            entries.push(
-                Entry::new(
-                    time,
-                    "recovery began",
-                    format!("attempt {}", letter.recovery_attempts),
-                )
-                .of(id),
-            );
+            let detail = format!("attempt {}", letter.recovery_attempts);
+            entries.push(Entry::new(time, "recovery began", detail).about(id));
         }
 
         if let Some(time) = letter.recovered_at {
@@ -143,156 +96,175 @@ impl MessageTrace {
             } else {
                 format!("requeued by recovery attempt {}", letter.recovery_attempts)
             };
-            entries.push(Entry::new(time, "recovered", detail).of(id));
+            entries.push(Entry::new(time, "recovered", detail).about(id));
         }
 
         let next = letter.next(self.recovery);
         if let Next::Service(at) = next {
-            let detail = letter.outlook(next, None);
-            entries.push(Entry::new(at.unwrap_or(letter.dead_lettered_at), "due", detail).of(id));
-        }
-    }
-
-    fn schedules(&self, entries: &mut Vec<Entry>) {
-        for run in &self.runs {
-            let status = match run.status {
-                0 => "succeeded".to_owned(),
-                1 => "failed".to_owned(),
-                2 => "was skipped".to_owned(),
-                3 => "was triggered early".to_owned(),
-                other => format!("has status {other}"),
-            };
-
-            let error = run
-                .error
-                .as_deref()
-                .map(|error| format!(": {}", first_line(error)))
-                .unwrap_or_default();
-            let detail = format!("run {} of the schedule {status}{error}", run.run_id);
-            entries.push(Entry::new(run.fired_at, "schedule fired", detail).of(run.schedule_id));
-        }
-
-        if let Some(schedule) = &self.schedule {
-            let paused = if schedule.status == 1 {
-                ", but it is paused"
-            } else {
-                ""
-            };
-            let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
-
-            entries.push(
-                Entry::new(schedule.next_fire_at, "schedule fires", detail)
-                    .of(schedule.schedule_id),
-            );
-        }
-    }
-
-    fn consumers(&self, entries: &mut Vec<Entry>) {
-        for receptor in &self.receptors {
-            let error = receptor
-                .error
-                .as_deref()
-                .map(|error| format!(": {}", first_line(error)))
-                .unwrap_or_default();
-            let detail = format!(
-                "{}, status {}, attempt {}{error}",
-                receptor.receptor_name, receptor.status, receptor.attempts
-            );
-            entries.push(Entry::new(receptor.started_at, "receptor started", detail));
-
-            if let Some(time) = receptor.completed_at {
-                entries.push(Entry::new(
-                    time,
-                    "receptor done",
-                    receptor.receptor_name.clone(),
-                ));
-            }
-        }
-
-        for cursor in &self.cursors {
-            let place = match (cursor.last_event_id, self.event_id()) {
-                (None, _) => "hasn't applied any events from the stream",
-                (Some(last), Some(event)) if last == event => "is at this event",
-                (Some(last), Some(event)) if last > event => "is past this event",
-                (Some(_), Some(_)) => "hasn't reached this event",
-                (Some(_), None) => "is at an unknown position relative to this event",
-            };
-
-            let rewinding = if cursor.rewinding {
-                ", flagged for rewind"
-            } else {
-                ""
-            };
-            let error = cursor
-                .error
-                .as_deref()
-                .map(|error| format!(": {}", first_line(error)))
-                .unwrap_or_default();
-            let detail = format!("{} {place}{rewinding}{error}", cursor.perspective_name);
-
-            entries.push(
-                Entry::new(cursor.processed_at, "projection moved", detail)
-                    .of(cursor.last_event_id),
-            );
-        }
-    }
-
-    fn operations(&self, entries: &mut Vec<Entry>) {
-        for item in &self.operations {
-            let ticket = item
-                .ticket
-                .as_deref()
-                .map(|ticket| format!(" [{ticket}]"))
-                .unwrap_or_default();
-            let outcome = item
-                .message
-                .as_deref()
-                .map(|message| format!(" ({message})"))
-                .unwrap_or_default();
-            let detail = format!(
-                "{} {} by {}: {}{ticket}{outcome}",
-                item.action, item.result, item.actor, item.reason
-            );
-
-            entries.push(Entry::new(item.started_at, "operator", detail).of(item.operation_id));
+            let time = at.unwrap_or(letter.dead_lettered_at);
+            entries.push(Entry::new(time, "due", letter.outlook(next, None)).about(id));
         }
     }
 }
 
-fn work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
-    let place = match (&row.destination, &row.handler_name, &row.perspective_name) {
+fn event_entry(event: &StoredEvent) -> Entry {
+    let position = match event.version {
+        Some(version) => format!("version {version} of its stream, "),
+        None => String::new(),
+    };
+    let stamp = match event.commit_sequence {
+        Some(sequence) => format!("commit {sequence}"),
+        None => "no commit sequence, so projections can't see it".to_owned(),
+    };
+    let body = if event.has_body {
+        "body stored"
+    } else if event.ephemeral() {
+        "body deleted, which is normal for an ephemeral event"
+    } else {
+        "BODY MISSING"
+    };
+
+    let detail = format!("{position}{stamp}, {body}");
+    Entry::new(event.created_at, "event stored", detail).about(event.event_id)
+}
+
+fn dead_lettered_entry(letter: &DeadLetter) -> Entry {
+    let table = table_name(&letter.source_table);
+    let source = match &letter.perspective_name {
+        Some(perspective) => format!("{table} of {perspective}"),
+        None => table,
+    };
+    let by_instance = match letter.dead_lettered_by {
+        Some(instance) => format!(" by instance {instance}"),
+        None => String::new(),
+    };
+    let error = letter
+        .error_text
+        .as_deref()
+        .map_or("no error text", first_line);
+
+    let detail = format!(
+        "from {source}, {} (attempts: {}){by_instance}, generation {}: {error}",
+        letter.failure_reason, letter.attempts, letter.generation
+    );
+    Entry::new(letter.dead_lettered_at, "dead-lettered", detail).about(letter.dead_letter_id)
+}
+
+fn schedule_run_entry(run: &ScheduleRun) -> Entry {
+    let status = match run.status {
+        0 => "succeeded".to_owned(),
+        1 => "failed".to_owned(),
+        2 => "was skipped".to_owned(),
+        3 => "was triggered early".to_owned(),
+        other => format!("has status {other}"),
+    };
+    let error = error_suffix(run.error.as_deref());
+
+    let detail = format!("run {} of the schedule {status}{error}", run.run_id);
+    Entry::new(run.fired_at, "schedule fired", detail).about(run.schedule_id)
+}
+
+fn schedule_entry(schedule: &Schedule) -> Entry {
+    let paused = if schedule.status == 1 {
+        ", but it is paused"
+    } else {
+        ""
+    };
+
+    let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
+    Entry::new(schedule.next_fire_at, "schedule fires", detail).about(schedule.schedule_id)
+}
+
+fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<Entry>) {
+    let name = &receptor.receptor_name;
+    let error = error_suffix(receptor.error.as_deref());
+    let detail = format!(
+        "{name}, status {}, attempt {}{error}",
+        receptor.status, receptor.attempts
+    );
+    entries.push(Entry::new(receptor.started_at, "receptor started", detail));
+
+    if let Some(time) = receptor.completed_at {
+        entries.push(Entry::new(time, "receptor done", name));
+    }
+}
+
+fn cursor_entry(cursor: &Cursor, event_id: Option<Uuid>) -> Entry {
+    let position = match (cursor.last_event_id, event_id) {
+        (None, _) => "hasn't applied any events from the stream",
+        (Some(last), Some(event)) if last == event => "is at this event",
+        (Some(last), Some(event)) if last > event => "is past this event",
+        (Some(_), Some(_)) => "hasn't reached this event",
+        (Some(_), None) => "is at an unknown position relative to this event",
+    };
+    let rewinding = if cursor.rewinding {
+        ", flagged for rewind"
+    } else {
+        ""
+    };
+    let error = error_suffix(cursor.error.as_deref());
+
+    let detail = format!("{} {position}{rewinding}{error}", cursor.perspective_name);
+    Entry::new(cursor.processed_at, "projection moved", detail).about(cursor.last_event_id)
+}
+
+fn operation_entry(item: &OperationItem) -> Entry {
+    let mut detail = format!(
+        "{} {} by {}: {}",
+        item.action, item.result, item.actor, item.reason
+    );
+    if let Some(ticket) = &item.ticket {
+        detail.push_str(&format!(" [{ticket}]"));
+    }
+    if let Some(message) = &item.message {
+        detail.push_str(&format!(" ({message})"));
+    }
+
+    Entry::new(item.started_at, "operator", detail).about(item.operation_id)
+}
+
+/// A colon and the first line of the error, or nothing if there is none.
+fn error_suffix(error: Option<&str>) -> String {
+    match error {
+        Some(error) => format!(": {}", first_line(error)),
+        None => String::new(),
+    }
+}
+
+fn add_work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
+    let queue = match (&row.destination, &row.handler_name, &row.perspective_name) {
         (Some(destination), _, _) => format!("outbox, to {destination}"),
         (None, Some(handler), _) => format!("inbox, for {handler}"),
         (None, None, Some(perspective)) => format!("projection {perspective}"),
         (None, None, None) => row.table.to_string(),
     };
 
-    let what = if row.table == crate::domain::tables::WorkTable::Inbox {
+    let label = if row.table == WorkTable::Inbox {
         "received"
     } else {
         "queued"
     };
-    entries.push(Entry::new(row.created_at, what, place.clone()).of(row.message_id));
+    entries.push(Entry::new(row.created_at, label, queue.clone()).about(row.message_id));
 
     if let Some(time) = row.lease_expiry {
-        entries.push(Entry::new(time, "lease ends", place.clone()).of(row.instance_id));
+        entries.push(Entry::new(time, "lease ends", queue.clone()).about(row.instance_id));
     }
 
     if let Some(time) = row.scheduled_for {
-        let what = if time == Instant::Infinity {
+        let label = if time == Instant::Infinity {
             "parked"
         } else {
             "not before"
         };
-        entries.push(Entry::new(time, what, place.clone()).of(row.message_id));
+        entries.push(Entry::new(time, label, queue.clone()).about(row.message_id));
     }
 
     if let Some(time) = row.processed_at {
-        let what = if row.was_refused() {
+        let label = if row.was_refused() {
             "refused"
         } else {
             "processed"
         };
-        entries.push(Entry::new(time, what, place).of(row.message_id));
+        entries.push(Entry::new(time, label, queue).about(row.message_id));
     }
 }

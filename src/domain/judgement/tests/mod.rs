@@ -25,7 +25,7 @@ fn reason(number: i32, error: &'static str, attempts: i32) -> Case<'static> {
 }
 
 #[track_caller]
-fn decides(case: &Case<'_>, verdict: Verdict, rule: &str) {
+fn assert_decision(case: &Case<'_>, verdict: Verdict, rule: &str) {
     let judgement = Judge::default().judge(case).unwrap();
     assert_eq!(
         (judgement.verdict, judgement.rule.as_str()),
@@ -43,7 +43,7 @@ fn status(status: u16) -> String {
 }
 
 #[test]
-fn an_error_is_classified_as_the_lesson_on_sagas_does_it() {
+fn a_status_is_classified_by_its_code_attempts_and_deadline() {
     let later = NOW.saturating_add(std::time::Duration::from_secs(600));
     for (code, attempts, deadline, verdict, rule) in [
         // A decline is compensated at once, however often it was tried.
@@ -71,14 +71,11 @@ fn an_error_is_classified_as_the_lesson_on_sagas_does_it() {
         (504, 2, None, Verdict::Retry, "transient"),
     ] {
         let text = status(code);
-        decides(
-            &Case {
-                deadline,
-                ..case(&text, attempts)
-            },
-            verdict,
-            rule,
-        );
+        let case = Case {
+            deadline,
+            ..case(&text, attempts)
+        };
+        assert_decision(&case, verdict, rule);
     }
 }
 
@@ -115,27 +112,20 @@ fn the_verdict_after_the_deadline_depends_on_the_type() {
     assert_eq!(
         judge.limits_for(Some("Payments.Capture")).same_error,
         5,
-        "what is not said stays"
+        "a limit that is not overridden keeps its default"
     );
 }
 
 #[test]
 fn exhausted_attempts_do_not_change_the_verdict() {
-    let own = Rule {
-        statuses: vec!["404".parse().unwrap()],
-        ..rule(Verdict::Retry)
-    };
-    let judge = Judge {
-        rules: vec![own],
-        ..Judge::default()
-    };
+    let judge = judge_with_rule_for_404(Verdict::Retry);
 
     for code in [503, 404] {
         let text = status(code);
         for (attempts, used_up) in [(7, false), (8, true), (100, true)] {
-            let found = judge.judge(&case(&text, attempts)).unwrap();
+            let judgement = judge.judge(&case(&text, attempts)).unwrap();
             assert_eq!(
-                (found.verdict, found.attempts_used_up),
+                (judgement.verdict, judgement.attempts_used_up),
                 (Verdict::Retry, used_up),
                 "{code} {attempts}"
             );
@@ -144,7 +134,7 @@ fn exhausted_attempts_do_not_change_the_verdict() {
 }
 
 #[test]
-fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
+fn the_reason_decides_if_there_is_no_status() {
     for (case, verdict, rule) in [
         (reason(3, "boom", 1), Verdict::Quarantine, "unreadable"),
         (reason(4, "", 1), Verdict::Quarantine, "unreadable"),
@@ -172,6 +162,14 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
             "out-of-attempts",
         ),
         (reason(0, "", 1), Verdict::Page, "unknown"),
+    ] {
+        assert_decision(&case, verdict, rule);
+    }
+}
+
+#[test]
+fn the_exception_decides_if_there_is_no_status() {
+    for (case, verdict, rule) in [
         (
             case(
                 "FluentValidation.ValidationException: Validation failed:",
@@ -239,7 +237,7 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
         ),
         (case("boom", 4), Verdict::Page, "unknown"),
     ] {
-        decides(&case, verdict, rule);
+        assert_decision(&case, verdict, rule);
     }
 }
 
@@ -251,21 +249,14 @@ fn a_duplicate_is_never_poison() {
         "Shop.DuplicateMessageException: seen before",
     ] {
         for attempts in [1, 5, 100] {
-            decides(&case(error, attempts), Verdict::Probe, "duplicate");
+            assert_decision(&case(error, attempts), Verdict::Probe, "duplicate");
         }
     }
 }
 
 #[test]
 fn an_at_most_once_message_is_never_retried() {
-    let own = Rule {
-        statuses: vec!["404".parse().unwrap()],
-        ..rule(Verdict::Retry)
-    };
-    let judge = Judge {
-        rules: vec![own],
-        ..Judge::default()
-    };
+    let judge = judge_with_rule_for_404(Verdict::Retry);
 
     for (code, verdict) in [
         (503, Verdict::Probe),
@@ -286,14 +277,11 @@ fn an_at_most_once_message_is_never_retried() {
 #[test]
 fn a_status_outranks_the_exception_and_the_reason() {
     let text = status(422);
-    decides(
-        &Case {
-            reason: Some(FailureReason::TRANSPORT_EXCEPTION),
-            ..case(&text, 1)
-        },
-        Verdict::Compensate,
-        "rejected",
-    );
+    let case = Case {
+        reason: Some(FailureReason::TRANSPORT_EXCEPTION),
+        ..case(&text, 1)
+    };
+    assert_decision(&case, Verdict::Compensate, "rejected");
 }
 
 #[test]
@@ -313,20 +301,17 @@ fn a_breaker_decides_only_on_known_state() {
         ),
         (Breaker::Open(at(90)), None, Verdict::Retry, "transient"),
     ] {
-        decides(
-            &Case {
-                breaker: Some(breaker),
-                deadline,
-                ..case(&text, 1)
-            },
-            verdict,
-            rule,
-        );
+        let case = Case {
+            breaker: Some(breaker),
+            deadline,
+            ..case(&text, 1)
+        };
+        assert_decision(&case, verdict, rule);
     }
 }
 
 #[test]
-fn what_has_not_failed_is_not_judged() {
+fn a_message_that_has_not_failed_is_not_judged() {
     let judge = Judge::default();
     let quiet = |attempts| Case {
         attempts: Some(attempts),
@@ -335,24 +320,21 @@ fn what_has_not_failed_is_not_judged() {
     assert_eq!(judge.judge(&quiet(7)), None);
     assert!(judge.tried(&quiet(7)).is_empty());
 
-    decides(&quiet(8), Verdict::Probe, "no-outcome");
+    assert_decision(&quiet(8), Verdict::Probe, "no-outcome");
     assert_eq!(
         judge.judge(&Case {
             reason: Some(FailureReason::UNKNOWN),
             ..quiet(1)
         }),
         None,
-        "99 is a row's first value"
+        "99 is the column's default"
     );
 
-    decides(
-        &Case {
-            dead: true,
-            ..quiet(0)
-        },
-        Verdict::Page,
-        "unknown",
-    );
+    let dead = Case {
+        dead: true,
+        ..quiet(0)
+    };
+    assert_decision(&dead, Verdict::Page, "unknown");
 }
 
 #[test]
@@ -372,16 +354,16 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
         (None, true)
     );
 
-    let passing = status(503);
+    let transient = status(503);
     assert_eq!(
-        judge.turns_at(&case(&passing, 1)),
+        judge.turns_at(&case(&transient, 1)),
         None,
-        "a transient one is no poison however often it came"
+        "a transient error never becomes poison"
     );
     assert_eq!(
         judge.turns_at(&reason(0, "", 1)),
         None,
-        "without a text nothing is the same"
+        "errors without a text are not counted as repeats"
     );
 }
 
@@ -399,160 +381,85 @@ fn rule(verdict: Verdict) -> Rule {
     }
 }
 
-#[test]
-fn rules_of_the_configuration_come_first_and_all_their_conditions_hold() {
-    let text = status(503);
-    let own = || rule(Verdict::Page);
-    let with = |rule: Rule, case: &Case<'_>| {
-        let judge = Judge {
-            rules: vec![rule],
-            ..Judge::default()
-        };
-        judge.judge(case).unwrap().rule == "own"
+fn judge_with_rule_for_404(verdict: Verdict) -> Judge {
+    let rule = Rule {
+        statuses: parse_all(&["404"]),
+        ..rule(verdict)
     };
+    Judge {
+        rules: vec![rule],
+        ..Judge::default()
+    }
+}
 
-    let payments = Case {
+fn parse_all<T: FromStr<Err: fmt::Debug>>(texts: &[&str]) -> Vec<T> {
+    texts.iter().map(|text| text.parse().unwrap()).collect()
+}
+
+/// Whether a configured rule with these conditions decides on a throttled `Payments.Capture` that
+/// failed with status 503.
+fn rule_decides(set_conditions: impl FnOnce(&mut Rule)) -> bool {
+    let mut rule = rule(Verdict::Page);
+    set_conditions(&mut rule);
+    assert!(!rule.is_empty());
+
+    let text = status(503);
+    let case = Case {
         message_type: Some("Payments.Capture"),
         reason: Some(FailureReason::THROTTLED),
         ..case(&text, 1)
     };
-    let signature = payments.signature.unwrap();
-    for (rule, holds) in [
-        (
-            Rule {
-                message_types: vec!["Payments.*".parse().unwrap()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                message_types: vec!["Orders.*".parse().unwrap()],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                statuses: vec!["503".parse().unwrap()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                statuses: vec!["4xx".parse().unwrap(), "5xx".parse().unwrap()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                statuses: vec!["4xx".parse().unwrap()],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                reasons: vec![FailureReason::THROTTLED],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                reasons: vec![FailureReason::NONE],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                exceptions: vec!["HttpRequest*".parse().unwrap()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                exceptions: vec!["System.Net.Http.*".parse().unwrap()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                exceptions: vec!["Shop.*".parse().unwrap()],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                error_contains: vec!["indicate".to_owned()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                error_contains: vec!["Indicate".to_owned()],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                error_matches: vec![r"success: 5\d\d".parse().unwrap()],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                error_matches: vec!["^success".parse().unwrap()],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                signatures: vec![signature],
-                ..own()
-            },
-            true,
-        ),
-        (
-            Rule {
-                signatures: vec!["0000000000000000".parse().unwrap()],
-                ..own()
-            },
-            false,
-        ),
-        (
-            Rule {
-                statuses: vec!["503".parse().unwrap()],
-                reasons: vec![FailureReason::NONE],
-                ..own()
-            },
-            false,
-        ),
-    ] {
-        assert!(!rule.is_empty());
-        assert_eq!(with(rule.clone(), &payments), holds, "{rule:?}");
-    }
+    let judge = Judge {
+        rules: vec![rule],
+        ..Judge::default()
+    };
+    judge.judge(&case).unwrap().rule == "own"
 }
 
 #[test]
-fn a_rule_that_says_retry_ends_at_the_deadline() {
-    let judge = Judge {
-        rules: vec![Rule {
-            statuses: vec!["404".parse().unwrap()],
-            ..rule(Verdict::Retry)
-        }],
-        ..Judge::default()
-    };
+fn a_configured_rule_comes_first_if_any_value_of_its_condition_matches() {
+    let message_types = |globs| rule_decides(|rule| rule.message_types = parse_all(globs));
+    assert!(message_types(&["Payments.*"]));
+    assert!(!message_types(&["Orders.*"]));
+
+    let statuses = |statuses| rule_decides(|rule| rule.statuses = parse_all(statuses));
+    assert!(statuses(&["503"]));
+    assert!(statuses(&["4xx", "5xx"]));
+    assert!(!statuses(&["4xx"]));
+
+    let reason = |reason| rule_decides(|rule| rule.reasons = vec![reason]);
+    assert!(reason(FailureReason::THROTTLED));
+    assert!(!reason(FailureReason::NONE));
+
+    let exceptions = |names| rule_decides(|rule| rule.exceptions = parse_all(names));
+    assert!(exceptions(&["HttpRequest*"]));
+    assert!(exceptions(&["System.Net.Http.*"]));
+    assert!(!exceptions(&["Shop.*"]));
+
+    let contains = |parts| rule_decides(|rule| rule.error_contains = parse_all(parts));
+    assert!(contains(&["indicate"]));
+    assert!(!contains(&["Indicate"]));
+
+    let matches = |patterns| rule_decides(|rule| rule.error_matches = parse_all(patterns));
+    assert!(matches(&[r"success: 5\d\d"]));
+    assert!(!matches(&["^success"]));
+
+    let signature = |signature| rule_decides(|rule| rule.signatures = vec![signature]);
+    assert!(signature(case(&status(503), 1).signature.unwrap()));
+    assert!(!signature("0000000000000000".parse().unwrap()));
+}
+
+#[test]
+fn a_configured_rule_needs_all_its_conditions_to_match() {
+    assert!(!rule_decides(|rule| {
+        rule.statuses = parse_all(&["503"]);
+        rule.reasons = vec![FailureReason::NONE];
+    }));
+}
+
+#[test]
+fn a_configured_retry_ends_at_the_deadline() {
+    let judge = judge_with_rule_for_404(Verdict::Retry);
 
     let text = status(404);
     let late = Case {
@@ -564,13 +471,7 @@ fn a_rule_that_says_retry_ends_at_the_deadline() {
 
 #[test]
 fn rules_are_listed_up_to_the_deciding_one() {
-    let judge = Judge {
-        rules: vec![Rule {
-            statuses: vec!["404".parse().unwrap()],
-            ..rule(Verdict::Page)
-        }],
-        ..Judge::default()
-    };
+    let judge = judge_with_rule_for_404(Verdict::Page);
 
     let text = status(503);
     let tried = judge.tried(&case(&text, 1));
@@ -649,17 +550,29 @@ fn verdict_names_parse_and_rule_names_are_unique() {
 
 proptest! {
     #[test]
-    fn any_text_is_judged(text in "((\n| |   at |---> |status |HTTP |[45][0-9]{2}|é|\\(|23505: \
-                                   |Npgsql.PostgresException|: ){0,20})", number: i32, attempts: i32, before in 0_i64..100) {
-        let case = Case { reason: Some(FailureReason::from_i32(number)), before, dead: true, ..case(&text, attempts) };
+    fn any_text_is_judged(
+        text in "((\n| |   at |---> |status |HTTP |[45][0-9]{2}|é|\\(|23505: \
+                 |Npgsql.PostgresException|: ){0,20})",
+        number: i32,
+        attempts: i32,
+        before in 0_i64..100,
+    ) {
+        let case = Case {
+            reason: Some(FailureReason::from_i32(number)),
+            before,
+            dead: true,
+            ..case(&text, attempts)
+        };
         let judge = Judge::default();
         prop_assert!(judge.judge(&case).is_some());
+
         // The verdict changes at exactly the predicted count.
         if let Some(more) = judge.turns_at(&case) {
-            let often = Case { before: case.before + more, ..case.clone() };
-            prop_assert_ne!(judge.judge(&often), judge.judge(&case));
-            let not_yet = Case { before: case.before + more - 1, ..case.clone() };
-            prop_assert_eq!(judge.judge(&not_yet).map(|found| found.rule), judge.judge(&case).map(|found| found.rule));
+            prop_assert_ne!(judge.judge(&case.with_more_repeats(more)), judge.judge(&case));
+            prop_assert_eq!(
+                judge.judge(&case.with_more_repeats(more - 1)).map(|judgement| judgement.rule),
+                judge.judge(&case).map(|judgement| judgement.rule)
+            );
         }
     }
 }
@@ -702,9 +615,9 @@ fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
 }
 
 fn first_built_in(case: &Case<'_>) -> (Verdict, String) {
-    let found = rules::RULES
+    let judgement = rules::RULES
         .iter()
         .find_map(|rule| rule.tried(case, Limits::default()).judgement)
         .unwrap();
-    (found.verdict, found.rule)
+    (judgement.verdict, judgement.rule)
 }

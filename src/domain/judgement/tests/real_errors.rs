@@ -3,7 +3,7 @@
 
 use super::*;
 
-const PRINTED: &[(Verdict, &[&str])] = &[
+const ERRORS_BY_VERDICT: &[(Verdict, &[&str])] = &[
     (
         Verdict::Retry,
         &[
@@ -139,15 +139,19 @@ const PRINTED: &[(Verdict, &[&str])] = &[
 
 #[test]
 fn printed_errors_get_the_expected_verdicts() {
-    let wrong: Vec<String> = PRINTED
-        .iter()
-        .flat_map(|(verdict, texts)| texts.iter().map(move |text| (verdict, text)))
-        .filter_map(|(verdict, text)| {
+    let mut wrong = Vec::new();
+    for (verdict, texts) in ERRORS_BY_VERDICT {
+        for text in *texts {
             // Each error is judged as if it had occurred ten times.
-            let found = Judge::default().judge(&case(text, 10))?;
-            (found.verdict != *verdict)
-                .then(|| format!("{verdict} is {} by {}: {text}", found.verdict, found.rule))
-        })
-        .collect();
+            if let Some(actual) = Judge::default().judge(&case(text, 10))
+                && actual.verdict != *verdict
+            {
+                wrong.push(format!(
+                    "{verdict} is {} by {}: {text}",
+                    actual.verdict, actual.rule
+                ));
+            }
+        }
+    }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

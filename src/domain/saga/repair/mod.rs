@@ -222,8 +222,8 @@ pub const NOTHING_LEFT: &str = "it has ended, and the probes found nothing left 
 impl Definition {
     /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they
     /// cannot collide.
-    pub fn own_invariant(&self, what: &str) -> String {
-        format!("{}:{what}", self.name)
+    pub fn own_invariant(&self, name: &str) -> String {
+        format!("{}:{name}", self.name)
     }
 
     /// Whether there is too little data to tell if a saga is past its deadline.
@@ -253,78 +253,88 @@ impl Definition {
         policy: RepairPolicy,
         standing: Standing,
         overdue: bool,
-        replies: &[ParticipantAnswer],
+        answers: &[ParticipantAnswer],
     ) -> Proposal {
-        let human = |why: &str| Proposal::Human(why.to_owned());
         match standing {
             Standing::CompensationFailed => {
                 return human("its compensation failed and must be finished manually");
             }
             Standing::Unknown => return human("can't tell whether it has ended"),
-            _ if replies.is_empty() => {
+            _ if answers.is_empty() => {
                 return human("it has no probes, so nothing can be verified");
             }
             _ => {}
         }
 
-        let silent = replies.iter().find_map(|reply| {
-            let why = reply.answer.why()?;
-            Some(Proposal::Wait(format!(
-                "{} is inconclusive: {why}",
-                reply.probe
-            )))
+        let wait_for_answer = answers.iter().find_map(|participant| {
+            let why = participant.answer.why()?;
+            Some(format!("{} is inconclusive: {why}", participant.probe))
         });
 
-        let nothing_left = replies
-            .iter()
-            .all(|reply| reply.answer == Answer::NotDurable);
-
         // A second compensation while the saga's own is running could undo things twice.
-        match (standing, &silent) {
-            (Standing::Compensating, Some(silent)) => return silent.clone(),
-            (Standing::Compensating, None) if !overdue => {
+        if standing == Standing::Compensating {
+            if let Some(why) = wait_for_answer {
+                return Proposal::Wait(why);
+            }
+            if !overdue {
                 return Proposal::Wait("the service is compensating it".to_owned());
             }
-            (Standing::Compensating, None) if !nothing_left => return Proposal::NotUndone,
-            _ => {}
-        }
-
-        if policy == RepairPolicy::Human {
-            return human("the policy requires a manual decision");
-        }
-        if let Some(silent) = silent {
-            return silent;
-        }
-
-        let compensate = || match self.compensate {
-            _ if standing.terminal() == Some(true) && nothing_left => human(NOTHING_LEFT),
-            Some(_) => Proposal::Make(Repair::Compensate),
-            None => human("no compensation is configured for it"),
-        };
-
-        match policy {
-            RepairPolicy::Human | RepairPolicy::Compensate => compensate(),
-            RepairPolicy::ProbeAndComplete if standing.terminal() == Some(true) => {
-                human("it has already ended and can't be completed")
+            if !is_nothing_left(answers) {
+                return Proposal::NotUndone;
             }
-            RepairPolicy::ProbeAndComplete => match unproved(replies) {
-                None if self.complete.is_some() => Proposal::Make(Repair::Complete),
-                None => human("all of its steps are done, but no completion is configured for it"),
-                Some(Answer::NotDurable) => compensate(),
-                Some(_) => human("an effect was, or may have been, applied more than once"),
-            },
+        }
+
+        match (policy, wait_for_answer) {
+            (RepairPolicy::Human, _) => human("the policy requires a manual decision"),
+            (_, Some(why)) => Proposal::Wait(why),
+            (RepairPolicy::Compensate, None) => self.propose_compensation(standing, answers),
+            (RepairPolicy::ProbeAndComplete, None) => self.propose_completion(standing, answers),
+        }
+    }
+
+    fn propose_compensation(&self, standing: Standing, answers: &[ParticipantAnswer]) -> Proposal {
+        if standing.terminal() == Some(true) && is_nothing_left(answers) {
+            human(NOTHING_LEFT)
+        } else if self.compensate.is_some() {
+            Proposal::Make(Repair::Compensate)
+        } else {
+            human("no compensation is configured for it")
+        }
+    }
+
+    /// Falls back to a compensation if an effect is missing.
+    fn propose_completion(&self, standing: Standing, answers: &[ParticipantAnswer]) -> Proposal {
+        if standing.terminal() == Some(true) {
+            return human("it has already ended and can't be completed");
+        }
+
+        match unproved(answers) {
+            None if self.complete.is_some() => Proposal::Make(Repair::Complete),
+            None => human("all of its steps are done, but no completion is configured for it"),
+            Some(Answer::NotDurable) => self.propose_compensation(standing, answers),
+            Some(_) => human("an effect was, or may have been, applied more than once"),
         }
     }
 }
 
+fn human(why: &str) -> Proposal {
+    Proposal::Human(why.to_owned())
+}
+
+fn is_nothing_left(answers: &[ParticipantAnswer]) -> bool {
+    answers
+        .iter()
+        .all(|participant| participant.answer == Answer::NotDurable)
+}
+
 /// The first answer that does not prove a durable, unique effect. Missing effects come before
 /// doubtful ones.
-pub fn unproved(replies: &[ParticipantAnswer]) -> Option<&Answer> {
-    let answers = || replies.iter().map(|reply| &reply.answer);
-    let doubtful = |answer: &&Answer| **answer != Answer::Durable { unique: true };
-    answers()
+pub fn unproved(answers: &[ParticipantAnswer]) -> Option<&Answer> {
+    let mut answers = answers.iter().map(|participant| &participant.answer);
+    answers
+        .clone()
         .find(|answer| **answer == Answer::NotDurable)
-        .or_else(|| answers().find(doubtful))
+        .or_else(|| answers.find(|answer| **answer != Answer::Durable { unique: true }))
 }
 
 /// The result of a repair's call, before any probe.
@@ -355,26 +365,25 @@ pub fn judge(
     repair: Repair,
     effect: &Effect,
     standing: Option<Standing>,
-    replies: &[ParticipantAnswer],
+    answers: &[ParticipantAnswer],
     late: bool,
 ) -> Result {
-    let is_expected = |reply: &&ParticipantAnswer| match repair {
-        Repair::Compensate => reply.answer == Answer::NotDurable,
-        Repair::Complete => reply.answer == Answer::Durable { unique: true },
+    let expected = match repair {
+        Repair::Compensate => Answer::NotDurable,
+        Repair::Complete => Answer::Durable { unique: true },
     };
 
-    let names = |replies: Vec<&ParticipantAnswer>| {
-        replies
-            .into_iter()
-            .map(|reply| reply.probe.clone())
-            .collect::<Vec<_>>()
-    };
-
-    let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) =
-        replies.iter().partition(is_expected);
-    let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
-    let undone = names(good);
-    let mut remains = names(bad);
+    let mut undone = Vec::new();
+    let mut remains = Vec::new();
+    let mut is_known_wrong = false;
+    for ParticipantAnswer { probe, answer } in answers {
+        if *answer == expected {
+            undone.push(probe.clone());
+        } else {
+            remains.push(probe.clone());
+            is_known_wrong |= answer.why().is_none();
+        }
+    }
 
     // Whatever the participants say, the repair is not done while the saga itself still runs, or
     // has ended the other way.
@@ -382,17 +391,16 @@ pub fn judge(
         Repair::Compensate => Standing::Succeeded,
         Repair::Complete => Standing::Failed,
     };
-
     match standing {
         Some(standing) if standing.terminal() == Some(false) || standing == contrary => {
-            known = true;
+            is_known_wrong = true;
             remains.push(format!("the saga itself, which is {standing}"));
         }
         Some(_) => {}
         None => remains.push("the saga itself, which cannot be read".to_owned()),
     }
 
-    if remains.is_empty() && !replies.is_empty() {
+    if remains.is_empty() && !answers.is_empty() {
         return Result {
             state: State::Done,
             undone,
@@ -409,7 +417,7 @@ pub fn judge(
         Effect::Failed(why) => (failed, why.clone()),
         // A late repair has only failed if something is known to be wrong. A missing answer proves
         // nothing.
-        _ if late && known => (failed, "it did not take effect in time".to_owned()),
+        _ if late && is_known_wrong => (failed, "it did not take effect in time".to_owned()),
         Effect::Made => (State::Made, "it is not confirmed yet".to_owned()),
         Effect::Unknown(why) => (State::Unknown, why.clone()),
     };

@@ -10,14 +10,14 @@ fn replies(answers: &[Answer]) -> Vec<ParticipantAnswer> {
     answers.iter().enumerate().map(reply).collect()
 }
 
-const THERE: Answer = Answer::Durable { unique: true };
+const PRESENT: Answer = Answer::Durable { unique: true };
 const GONE: Answer = Answer::NotDurable;
 
-fn silent() -> Answer {
+fn inconclusive() -> Answer {
     Answer::Unknown("no answer".to_owned())
 }
 
-fn whole() -> Definition {
+fn with_both_repairs() -> Definition {
     let call = || {
         Some(Call {
             what: Callee::Sql(String::new()),
@@ -33,30 +33,36 @@ fn whole() -> Definition {
 }
 
 fn proposal(policy: RepairPolicy, standing: Standing, answers: &[Answer]) -> Proposal {
-    whole().propose(policy, standing, true, &replies(answers))
+    with_both_repairs().propose(policy, standing, true, &replies(answers))
 }
 
 #[test]
 fn a_saga_is_completed_only_where_every_effect_is_proved_durable_and_unique() {
     let by_probes =
         |answers: &[Answer]| proposal(RepairPolicy::ProbeAndComplete, Standing::Running, answers);
-    assert_eq!(by_probes(&[THERE, THERE]), Proposal::Make(Repair::Complete));
     assert_eq!(
-        by_probes(&[THERE, GONE]),
+        by_probes(&[PRESENT, PRESENT]),
+        Proposal::Make(Repair::Complete)
+    );
+    assert_eq!(
+        by_probes(&[PRESENT, GONE]),
         Proposal::Make(Repair::Compensate)
     );
     assert_eq!(by_probes(&[GONE, GONE]), Proposal::Make(Repair::Compensate));
 
     for doubtful in [Answer::Durable { unique: false }, Answer::Repeated] {
-        assert!(matches!(by_probes(&[THERE, doubtful]), Proposal::Human(_)));
+        assert!(matches!(
+            by_probes(&[PRESENT, doubtful]),
+            Proposal::Human(_)
+        ));
     }
 
     assert!(
         matches!(by_probes(&[]), Proposal::Human(_)),
-        "nothing proves nothing"
+        "a saga without probes needs a person"
     );
 
-    let done = proposal(RepairPolicy::ProbeAndComplete, Standing::Failed, &[THERE]);
+    let done = proposal(RepairPolicy::ProbeAndComplete, Standing::Failed, &[PRESENT]);
     assert!(matches!(done, Proposal::Human(_)));
 }
 
@@ -64,7 +70,7 @@ fn a_saga_is_completed_only_where_every_effect_is_proved_durable_and_unique() {
 fn an_unknown_answer_never_leads_to_a_repair() {
     for policy in RepairPolicy::ALL {
         for standing in [Standing::Running, Standing::Compensating, Standing::Failed] {
-            let answers = [THERE, silent(), GONE];
+            let answers = [PRESENT, inconclusive(), GONE];
             let proposed = proposal(policy, standing, &answers);
             assert!(
                 matches!(proposed, Proposal::Wait(_) | Proposal::Human(_)),
@@ -82,15 +88,15 @@ fn an_unknown_answer_never_leads_to_a_repair() {
 #[test]
 fn a_compensation_under_way_gets_no_second_one() {
     let propose = |overdue, answer| {
-        whole().propose(
+        with_both_repairs().propose(
             RepairPolicy::Compensate,
             Standing::Compensating,
             overdue,
             &replies(&[answer]),
         )
     };
-    assert!(matches!(propose(false, THERE), Proposal::Wait(_)));
-    assert_eq!(propose(true, THERE), Proposal::NotUndone);
+    assert!(matches!(propose(false, PRESENT), Proposal::Wait(_)));
+    assert_eq!(propose(true, PRESENT), Proposal::NotUndone);
 
     // Nothing is left that could be undone twice.
     assert_eq!(propose(true, GONE), Proposal::Make(Repair::Compensate));
@@ -103,132 +109,105 @@ fn a_compensation_under_way_gets_no_second_one() {
     assert!(matches!(failed, Proposal::Human(_)));
 }
 
-#[test]
-fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
-    use State::{CompensationFailed, Done, Failed, Made, Unknown};
+/// A repair to judge. `late` means that its settle time has passed.
+struct RepairCase {
+    repair: Repair,
+    late: bool,
+}
 
-    let failed = || Effect::Failed("exit 1".to_owned());
-    let unknown = || Effect::Unknown("killed".to_owned());
-    let end = Standing::Failed;
-    let running = Standing::Running;
-    for (repair, effect, standing, answers, late, expected) in [
-        (
-            Repair::Compensate,
-            Effect::Made,
-            end,
-            vec![GONE, GONE],
-            false,
-            Done,
-        ),
-        (Repair::Compensate, unknown(), end, vec![GONE], false, Done),
-        (Repair::Compensate, failed(), end, vec![GONE], false, Done),
-        (
-            Repair::Compensate,
-            Effect::Made,
-            end,
-            vec![GONE, THERE],
-            false,
-            Made,
-        ),
-        (
-            Repair::Compensate,
-            Effect::Made,
-            running,
-            vec![GONE],
-            false,
-            Made,
-        ),
-        (Repair::Compensate, Effect::Made, end, vec![], false, Made),
-        (
-            Repair::Compensate,
-            unknown(),
-            end,
-            vec![THERE],
-            false,
-            Unknown,
-        ),
-        (
-            Repair::Compensate,
-            failed(),
-            end,
-            vec![GONE, THERE],
-            false,
-            CompensationFailed,
-        ),
-        (
-            Repair::Compensate,
-            Effect::Made,
-            end,
-            vec![THERE],
-            true,
-            CompensationFailed,
-        ),
-        (
-            Repair::Compensate,
-            unknown(),
-            running,
-            vec![GONE],
-            true,
-            CompensationFailed,
-        ),
-        // Time alone proves nothing.
-        (
-            Repair::Compensate,
-            Effect::Made,
-            end,
-            vec![silent()],
-            true,
-            Made,
-        ),
-        (
-            Repair::Complete,
-            Effect::Made,
-            Standing::Succeeded,
-            vec![THERE],
-            false,
-            Done,
-        ),
-        (
-            Repair::Complete,
-            Effect::Made,
-            running,
-            vec![THERE],
-            false,
-            Made,
-        ),
-        (
-            Repair::Complete,
-            failed(),
-            running,
-            vec![THERE],
-            false,
-            Failed,
-        ),
-        // Meanwhile somebody else ended the saga the opposite way.
-        (
-            Repair::Compensate,
-            Effect::Made,
-            Standing::Succeeded,
-            vec![GONE],
-            true,
-            CompensationFailed,
-        ),
-        (
-            Repair::Complete,
-            Effect::Made,
-            end,
-            vec![THERE],
-            true,
-            Failed,
-        ),
-    ] {
-        let result = judge(repair, &effect, Some(standing), &replies(&answers), late);
-        assert_eq!(
-            result.state, expected,
-            "{repair} {effect:?} {standing} {answers:?} {late}"
+impl RepairCase {
+    #[track_caller]
+    fn state(&self, effect: Effect, standing: Standing, answers: &[Answer]) -> State {
+        let result = judge(
+            self.repair,
+            &effect,
+            Some(standing),
+            &replies(answers),
+            self.late,
         );
-        assert_eq!(result.why.is_none(), expected == Done);
+        assert_eq!(result.why.is_none(), result.state == State::Done);
+        result.state
     }
+}
+
+fn failed() -> Effect {
+    Effect::Failed("exit 1".to_owned())
+}
+
+fn unknown() -> Effect {
+    Effect::Unknown("killed".to_owned())
+}
+
+#[test]
+fn only_probes_and_the_end_of_the_saga_make_a_compensation_done() {
+    let case = RepairCase {
+        repair: Repair::Compensate,
+        late: false,
+    };
+    let ended = |effect, answers: &[Answer]| case.state(effect, Standing::Failed, answers);
+
+    assert_eq!(ended(Effect::Made, &[GONE, GONE]), State::Done);
+    assert_eq!(ended(unknown(), &[GONE]), State::Done);
+    assert_eq!(ended(failed(), &[GONE]), State::Done);
+
+    assert_eq!(ended(Effect::Made, &[GONE, PRESENT]), State::Made);
+    assert_eq!(ended(Effect::Made, &[]), State::Made);
+    assert_eq!(ended(unknown(), &[PRESENT]), State::Unknown);
+    assert_eq!(ended(failed(), &[GONE, PRESENT]), State::CompensationFailed);
+    assert_eq!(
+        case.state(Effect::Made, Standing::Running, &[GONE]),
+        State::Made
+    );
+}
+
+#[test]
+fn a_late_compensation_has_only_failed_if_something_is_known_to_be_wrong() {
+    let case = RepairCase {
+        repair: Repair::Compensate,
+        late: true,
+    };
+
+    assert_eq!(
+        case.state(Effect::Made, Standing::Failed, &[PRESENT]),
+        State::CompensationFailed
+    );
+    assert_eq!(
+        case.state(unknown(), Standing::Running, &[GONE]),
+        State::CompensationFailed
+    );
+
+    // Time alone proves nothing.
+    assert_eq!(
+        case.state(Effect::Made, Standing::Failed, &[inconclusive()]),
+        State::Made
+    );
+}
+
+#[test]
+fn only_probes_and_the_end_of_the_saga_make_a_completion_done() {
+    let case = RepairCase {
+        repair: Repair::Complete,
+        late: false,
+    };
+    let state = |effect, standing| case.state(effect, standing, &[PRESENT]);
+
+    assert_eq!(state(Effect::Made, Standing::Succeeded), State::Done);
+    assert_eq!(state(Effect::Made, Standing::Running), State::Made);
+    assert_eq!(state(failed(), Standing::Running), State::Failed);
+}
+
+#[test]
+fn a_late_repair_has_failed_if_the_saga_ended_the_opposite_way() {
+    let late = |repair| RepairCase { repair, late: true };
+
+    assert_eq!(
+        late(Repair::Compensate).state(Effect::Made, Standing::Succeeded, &[GONE]),
+        State::CompensationFailed
+    );
+    assert_eq!(
+        late(Repair::Complete).state(Effect::Made, Standing::Failed, &[PRESENT]),
+        State::Failed
+    );
 }
 
 #[test]
@@ -252,7 +231,7 @@ fn a_failed_compensation_says_what_was_undone_and_what_remains() {
         Repair::Compensate,
         &effect,
         Some(Standing::Running),
-        &replies(&[GONE, THERE]),
+        &replies(&[GONE, PRESENT]),
         false,
     );
     assert_eq!(result.undone, ["p0"]);
@@ -273,15 +252,15 @@ fn a_repair_key_is_stable_and_unique() {
         }
         .id()
     };
-    let one = key("checkout", "7", Repair::Compensate);
-    assert_eq!(one, key("checkout", "7", Repair::Compensate));
-    assert_ne!(one, key("checkout", "7", Repair::Complete));
+    let compensation = key("checkout", "7", Repair::Compensate);
+    assert_eq!(compensation, key("checkout", "7", Repair::Compensate));
+    assert_ne!(compensation, key("checkout", "7", Repair::Complete));
     assert_ne!(
-        one,
+        compensation,
         key("checkout7", "", Repair::Compensate),
         "parts do not run into each other"
     );
-    assert_eq!(one.get_version_num(), 8);
+    assert_eq!(compensation.get_version_num(), 8);
 }
 
 #[test]

@@ -1,0 +1,343 @@
+//! Explains why a message does not run, naming the instance, lock or operator that is responsible.
+
+use uuid::Uuid;
+
+use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
+use super::circumstances::{Circumstances, Cursor, RowFacts};
+use super::lane::blocks;
+use super::service::{LATE_GROUPING, late_to_be_grouped};
+use super::wording::{describe_expiry, never_tried};
+use crate::base::duration::coarse;
+use crate::base::instant::Instant;
+use crate::domain::backoff;
+
+/// Explains why the message does not run, and names the culprit.
+pub(super) fn why(facts: &RowFacts, cause: &Cause, circumstances: &Circumstances) -> String {
+    let row = &facts.row;
+    let now = circumstances.now();
+    match cause {
+        Cause::RetryScheduled(at) => {
+            let wait =
+                backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+            let again = if never_tried(facts) { "" } else { " again" };
+            let why =
+                describe_parking(facts, now).unwrap_or_else(|| wait.sentence(row.tries(), now));
+            format!("it can run{again} {}: {why}", at.relative_exactly(now))
+        }
+        Cause::Parked => describe_parking(facts, now)
+            .unwrap_or_else(|| "scheduled_for is infinity, but whizbang didn't park it".to_owned()),
+        Cause::AtMostOnce(schedule) => at_most_once_reason(facts, schedule, now),
+        Cause::LiveLease {
+            instance_id,
+            expires,
+        } => {
+            let since = facts
+                .claimed_at
+                .map_or_else(String::new, |at| format!(" (claimed {})", at.ago(now)));
+            format!(
+                "instance {instance_id}{} is processing it{since}; the lease {}",
+                at_host(circumstances, *instance_id),
+                describe_expiry(*expires, now)
+            )
+        }
+        Cause::DeadLease(dead) => dead_lease_reason(facts, dead, circumstances),
+        Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, circumstances),
+        Cause::InstanceStopped {
+            instance_id,
+            freed_by,
+        } => takeover(*instance_id, *freed_by, circumstances),
+        Cause::AwaitsStreamHead => {
+            "the message is fine; the service stores received events in order, and an earlier one \
+             isn't stored yet"
+                .to_owned()
+        }
+        Cause::AwaitsSequence { .. } => {
+            "the message is fine, but the commit stamper is late; the service publishes events in \
+             stream order, and only once they have a commit sequence"
+                .to_owned()
+        }
+        Cause::Coalescing(group) => {
+            let behind = if blocks(row, circumstances) {
+                "in this Whizbang version it blocks later messages in the stream until the group \
+                 is sent"
+            } else {
+                "it isn't blocking other messages"
+            };
+
+            let late = if late_to_be_grouped(row, now) {
+                format!("; it should have been sent by now, so {LATE_GROUPING}")
+            } else {
+                String::new()
+            };
+            format!("it belongs to coalescing group '{group}', and {behind}{late}")
+        }
+        Cause::NeverClaimable(never) => never_reason(facts, never, circumstances),
+        Cause::FinishedButScheduled(_) => {
+            "a projection item that is scheduled for later blocks the items behind it, even if it \
+             is finished"
+                .to_owned()
+        }
+        Cause::NotBlocked => "an instance will claim it on its next poll".to_owned(),
+        Cause::Unknown => "check the row's columns".to_owned(),
+    }
+}
+
+/// Who parked the row, when and why, if whizbang did.
+fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
+    let parked_by = facts.parked_by.as_ref()?;
+    Some(format!(
+        "{} parked it {}: {}",
+        parked_by.actor,
+        parked_by.at.ago(now),
+        parked_by.reason
+    ))
+}
+
+fn at_host(circumstances: &Circumstances, instance: Uuid) -> String {
+    match circumstances.instance(instance) {
+        Some(instance) => format!(" at {}", instance.host_name),
+        None => String::new(),
+    }
+}
+
+/// `instance 0198.. at orders-7d9c has sent no heartbeat for 40s`.
+fn describe_silence(instance: Uuid, circumstances: &Circumstances) -> String {
+    let silence = circumstances
+        .instance(instance)
+        .and_then(|registered| circumstances.now().since(registered.last_heartbeat_at));
+    let state = match silence {
+        Some(silence) => format!("has sent no heartbeat for {}", coarse(silence)),
+        None => "is no longer registered".to_owned(),
+    };
+
+    format!(
+        "instance {instance}{} {state}",
+        at_host(circumstances, instance)
+    )
+}
+
+/// What becomes of the work of an instance that stopped.
+pub(super) fn takeover(instance: Uuid, freed_by: Instant, circumstances: &Circumstances) -> String {
+    let latest = freed_by.relative_to(circumstances.now());
+    format!(
+        "{}; another instance will take over its streams {latest} at the latest",
+        describe_silence(instance, circumstances)
+    )
+}
+
+fn at_most_once_reason(facts: &RowFacts, schedule: &str, now: Instant) -> String {
+    let mut text = format!(
+        "the service parked it after a failure because it is an at-most-once message from schedule \
+         {schedule}"
+    );
+    let Some(occurrence) = &facts.occurrence else {
+        return text;
+    };
+
+    if let Some(key) = &occurrence.schedule_key {
+        text.push_str(&format!(" ('{key}')"));
+    }
+    if let Some(fired) = occurrence.fired_at {
+        text.push_str(&format!(", fired {}", fired.ago(now)));
+    }
+    if let Some(next) = occurrence.next_fire_at {
+        let fires = if next > now {
+            "next due"
+        } else {
+            "was due to fire again"
+        };
+        text.push_str(&format!(", {fires} {}", next.relative_to(now)));
+    }
+    if let Some(later) = occurrence.later_occurrences.filter(|later| *later > 0) {
+        let (noun, verb) = if later == 1 {
+            ("message", "is waiting")
+        } else {
+            ("messages", "are waiting")
+        };
+
+        text.push_str(&format!(
+            "; {later} later {noun} from this schedule {verb} behind it"
+        ));
+    }
+
+    text
+}
+
+fn dead_lease_reason(facts: &RowFacts, dead: &DeadLease, circumstances: &Circumstances) -> String {
+    let now = circumstances.now();
+    match dead {
+        DeadLease::InstanceGone {
+            instance_id,
+            expires,
+        } => {
+            let until = match circumstances.freed_by(*instance_id) {
+                Some(freed_by) if freed_by < *expires => {
+                    format!("which happens {} at the latest", freed_by.relative_to(now))
+                }
+                _ => format!("and the lease {}", describe_expiry(*expires, now)),
+            };
+
+            format!(
+                "{}; no other instance can claim the message until the lease ends, {until}",
+                describe_silence(*instance_id, circumstances)
+            )
+        }
+        DeadLease::NotReclaimed { instance_id, .. } => {
+            let takeover = match circumstances.claimers(facts).as_slice() {
+                [] => "no other instance can take over the message".to_owned(),
+                claimers => {
+                    format!(
+                        "{} can take over the message, but that hasn't happened yet",
+                        join_ids(claimers)
+                    )
+                }
+            };
+
+            format!(
+                "{}; {takeover}",
+                describe_silence(*instance_id, circumstances)
+            )
+        }
+        DeadLease::InstanceAlive { instance_id, .. } => format!(
+            "instance {instance_id}{} is live but didn't finish in time, so it is either slow or \
+             hung",
+            at_host(circumstances, *instance_id)
+        ),
+    }
+}
+
+fn unclaimed_reason(
+    facts: &RowFacts,
+    unclaimed: &Unclaimed,
+    circumstances: &Circumstances,
+) -> String {
+    let partition = facts.row.partition_number.unwrap_or_default();
+    match unclaimed {
+        Unclaimed::NoInstance => "only the service can run it, so start an instance".to_owned(),
+        Unclaimed::AllIdle => circumstances
+            .all_instances_idle()
+            .map(|problem| problem.detail)
+            .unwrap_or_default(),
+        Unclaimed::OwnerIdle { instance_id } => circumstances
+            .describe_idle(*instance_id)
+            .unwrap_or_default(),
+        Unclaimed::NoValidMap => {
+            "partition_ownership_mode is 'map', and the map is missing or has expired".to_owned()
+        }
+        Unclaimed::Owned {
+            instance_id,
+            live: true,
+        } => {
+            format!(
+                "instance {instance_id}{} owns the stream and is live, so it is either busy or \
+                 hung; check its log",
+                at_host(circumstances, *instance_id)
+            )
+        }
+        Unclaimed::Owned {
+            instance_id,
+            live: false,
+        } => match circumstances.removal(*instance_id) {
+            Some(removal) => format!(
+                "{} and still owns the stream; another instance should have removed it {}",
+                describe_silence(*instance_id, circumstances),
+                removal.relative_to(circumstances.now())
+            ),
+            None => format!(
+                "{}, but is still connected and owns the stream; no other instance can claim the \
+                 message until that changes",
+                describe_silence(*instance_id, circumstances)
+            ),
+        },
+        Unclaimed::NoPartitionOwner {
+            instance_id: Some(owner),
+            ..
+        } => {
+            format!(
+                "partition {partition} belongs to an instance that stopped: {}",
+                describe_silence(*owner, circumstances)
+            )
+        }
+        Unclaimed::NoPartitionOwner {
+            instance_id: None, ..
+        } => {
+            format!("partition {partition} has no owner")
+        }
+        Unclaimed::HandoverOverdue { instance_id, .. } => {
+            let owner = match instance_id {
+                Some(owner) => format!("instance {owner}"),
+                None => "no instance".to_owned(),
+            };
+            format!("partition {partition} still belongs to {owner}")
+        }
+        Unclaimed::NotTaken(claimers) => format!("{} can claim it", join_ids(claimers)),
+    }
+}
+
+fn never_reason(facts: &RowFacts, never: &NeverClaimable, circumstances: &Circumstances) -> String {
+    let row = &facts.row;
+    match never {
+        NeverClaimable::NoStream => {
+            let holders: Vec<Uuid> = circumstances.stream_holders.iter().copied().collect();
+            format!("streams are owned by {}", join_ids(&holders))
+        }
+        NeverClaimable::StateMissing => "a retry creates the missing row".to_owned(),
+        NeverClaimable::NoPartition => {
+            "partition_number is null and the stream has no owner".to_owned()
+        }
+        NeverClaimable::EventMissing | NeverClaimable::EventUnstamped => {
+            let event = row
+                .event_id
+                .map_or_else(|| "unknown".to_owned(), |id| id.to_string());
+            format!(
+                "the message for event {event} keeps being claimed without reporting an error \
+                 (claims so far: {})",
+                row.attempts
+            )
+        }
+        NeverClaimable::EventBodyMissing => {
+            let event = row.event_id.unwrap_or_default();
+            format!(
+                "the body of event {event} is missing (claims so far: {})",
+                row.attempts
+            )
+        }
+        NeverClaimable::CursorLocked { .. }
+        | NeverClaimable::CursorRewinding
+        | NeverClaimable::RewindOverdue => match &facts.cursor {
+            Some(cursor) => describe_cursor(cursor, circumstances.now()),
+            None => String::new(),
+        },
+        NeverClaimable::LeaseWithoutEnd { instance_id } => {
+            format!(
+                "it is leased to instance {instance_id} and lease_expiry is null, so no other \
+                 instance will take over"
+            )
+        }
+    }
+}
+
+/// Says who has locked a cursor and why, and whether a rewind is pending.
+fn describe_cursor(cursor: &Cursor, now: Instant) -> String {
+    let mut clauses = Vec::new();
+    match (cursor.lock_instance_id, &cursor.lock_reason) {
+        (Some(id), Some(reason)) => clauses.push(format!("{id} holds its lock for {reason}")),
+        (Some(id), None) => clauses.push(format!("{id} holds its lock")),
+        (None, Some(reason)) => clauses.push(format!("it is locked for {reason}")),
+        (None, None) => {}
+    }
+
+    if cursor.rewinding {
+        clauses.push(match cursor.rewind_flagged_at {
+            Some(at) => format!("a rewind was requested {}", at.ago(now)),
+            None => "a rewind was requested".to_owned(),
+        });
+    }
+
+    clauses.join("; ")
+}
+
+fn join_ids(ids: &[Uuid]) -> String {
+    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+    ids.join(", ")
+}

@@ -1,0 +1,240 @@
+//! Which rows block their lane, and which of them is the head.
+
+use super::*;
+
+#[test]
+fn an_outbox_row_without_stream_blocks_nothing() {
+    let alone = with(row(Outbox, 5), |f| {
+        f.row.stream_id = None;
+        f.row.scheduled_for = Some(Instant::Infinity);
+    });
+    assert!(!blocks(&alone.row, &circumstances()));
+    assert_eq!(
+        diagnose_lane(Outbox, vec![alone], Counts::default()).standing,
+        Standing::Stalled
+    );
+}
+
+#[test]
+fn outbox_blocks_by_schedule_alone() {
+    let blocking =
+        |change: fn(&mut RowFacts)| blocks(&with(row(Outbox, 5), change).row, &circumstances());
+    assert!(blocking(|f| f.row.scheduled_for = Some(ahead(1))));
+    assert!(blocking(|f| f.row.scheduled_for = Some(Instant::Infinity)));
+    assert!(!blocking(|f| f.row.scheduled_for = Some(ago(1))));
+    assert!(!blocking(|f| {
+        f.row.instance_id = Some(OWN);
+        f.row.lease_expiry = Some(ahead(1));
+    }));
+    assert!(!blocking(|f| {
+        f.row.scheduled_for = Some(ahead(1));
+        f.row.coalesce_group = Some("g".to_owned());
+    }));
+    assert!(!blocking(|f| {
+        f.row.scheduled_for = Some(ahead(1));
+        f.row.processed_at = Some(ago(1));
+    }));
+}
+
+#[test]
+fn perspective_blocks_by_lease_or_schedule_even_when_finished() {
+    let blocking = |change: fn(&mut RowFacts)| {
+        blocks(&with(row(Perspective, 5), change).row, &circumstances())
+    };
+    assert!(blocking(|f| {
+        f.row.instance_id = Some(OWN);
+        f.row.lease_expiry = Some(ahead(1));
+    }));
+    assert!(!blocking(|f| {
+        f.row.instance_id = Some(OWN);
+        f.row.lease_expiry = Some(ago(1));
+    }));
+    assert!(blocking(|f| {
+        f.row.scheduled_for = Some(ahead(1));
+        f.row.processed_at = Some(ago(1));
+    }));
+}
+
+#[test]
+fn other_inbox_messages_bypass_a_parked_one() {
+    let parked = scheduled(Inbox, 9, Instant::Infinity);
+    assert!(!blocks(&parked.row, &circumstances()));
+
+    let lane = diagnose_lane(Inbox, vec![row(Inbox, 5), parked.clone()], waiting(2));
+    assert!(!lane.blocks);
+    assert_eq!(lane.subject.as_ref().unwrap().0, parked);
+    assert!(
+        lane.verdict.contains("other messages bypass"),
+        "{}",
+        lane.verdict
+    );
+}
+
+#[test]
+fn the_head_is_the_earliest_row_that_blocks() {
+    let head = scheduled(Outbox, 8, ahead(1));
+    let next = scheduled(Outbox, 3, Instant::Infinity);
+
+    let counts = Counts {
+        waiting: Some(5),
+        blockers: 2,
+        followers: Some(3),
+        freed: Some(1),
+        oldest_follower_at: Some(ago(6)),
+        ahead: Some(1),
+    };
+
+    let lane = diagnose_lane(
+        Outbox,
+        vec![next.clone(), row(Outbox, 6), row(Outbox, 9), head.clone()],
+        counts,
+    );
+    assert_eq!(lane.standing, Standing::Blocked);
+    assert_eq!(lane.subject.as_ref().unwrap().0, head);
+    assert_eq!(lane.further.len(), 1);
+    assert_eq!(lane.further[0].0, next);
+    assert!(
+        lane.notes[0].starts_with("1 message ahead of it is not blocked"),
+        "{:?}",
+        lane.notes
+    );
+
+    let remedies: Vec<_> = lane
+        .remedies
+        .iter()
+        .map(|remedy| {
+            (
+                remedy.name,
+                remedy.claimable,
+                remedy.still_blocked_by,
+                remedy.command.is_some(),
+            )
+        })
+        .collect();
+    assert_eq!(
+        remedies,
+        [
+            ("wait", Some(2), 1, false),
+            ("retry", Some(2), 1, true),
+            ("promote", Some(1), 1, true),
+            ("park", Some(0), 2, true),
+            ("release", Some(0), 2, false),
+        ]
+    );
+    assert!(
+        lane.remedies[2]
+            .effect
+            .ends_with("1 more is still blocking"),
+        "{}",
+        lane.remedies[2].effect
+    );
+}
+
+#[test]
+fn projection_items_are_ordered_by_event_and_not_by_time() {
+    // This row was stored earlier, but its event is later.
+    let late = with(row(Perspective, 9), |f| f.row.event_id = Some(Uuid::max()));
+    let late = with(late, |f| f.row.scheduled_for = Some(ahead(1)));
+    let head = scheduled(Perspective, 5, ahead(1));
+    let lane = diagnose_lane(Perspective, vec![late, head.clone()], Counts::default());
+    assert_eq!(lane.subject.unwrap().0, head);
+}
+
+#[test]
+fn other_blockers_are_a_lower_bound_for_uncounted_followers() {
+    let head = scheduled(Outbox, 8, Instant::Infinity);
+    let lane = diagnose_lane(Outbox, vec![head], blockers(4));
+    assert_eq!(lane.followers(), (3, false));
+    assert!(
+        lane.verdict.contains("at least 3 messages"),
+        "{}",
+        lane.verdict
+    );
+
+    let promote = remedy(&lane, "promote");
+    assert_eq!(promote.claimable, None);
+}
+
+#[test]
+fn a_lane_that_could_not_be_searched_has_an_unknown_status() {
+    let lane = diagnose_lane(Outbox, Vec::new(), Counts::default());
+    assert_eq!(lane.standing, Standing::Unknown);
+}
+
+#[test]
+fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
+    let head = with(row(Outbox, 8), |f| {
+        f.row.coalesce_group = Some("daily".to_owned());
+        f.row.scheduled_for = Some(ahead(4));
+    });
+
+    for grouped_rows_block in [true, false] {
+        let circumstances = Circumstances {
+            grouped_rows_block,
+            ..circumstances()
+        };
+
+        let facts = lane_facts(Outbox, vec![head.clone(), row(Outbox, 5)], waiting(1));
+        let lane = diagnose(facts, &circumstances, None);
+        assert_eq!(
+            lane.standing == Standing::Blocked,
+            grouped_rows_block,
+            "{}",
+            lane.verdict
+        );
+
+        // The schedule belongs to the group, so the row needs no parking and resumes by itself.
+        let parks = lane
+            .remedies
+            .iter()
+            .any(|remedy| remedy.name == "park" && remedy.command.is_some());
+        assert!(!grouped_rows_block || !parks, "{:?}", lane.remedies);
+        assert!(
+            !lane.verdict.contains("needs attention"),
+            "{}",
+            lane.verdict
+        );
+    }
+}
+
+#[test]
+fn an_event_without_a_commit_sequence_delays_its_followers() {
+    let held = with(row(Outbox, 8), |f| {
+        // A worker takes it again and again meanwhile.
+        f.row.instance_id = Some(OWN);
+        f.row.lease_expiry = Some(ahead(1));
+        f.row.attempts = 7;
+        f.held_until = Some(ahead(30));
+    });
+
+    let lane = diagnose_lane(
+        Outbox,
+        vec![row(Outbox, 9), held, row(Outbox, 5), row(Outbox, 4)],
+        waiting(4),
+    );
+    assert_eq!(
+        (lane.standing, lane.followers()),
+        (Standing::Blocked, (2, true))
+    );
+    assert_eq!(
+        lane.subject.as_ref().unwrap().1.name(),
+        "awaits-commit-sequence"
+    );
+
+    // The message is healthy and needs no remedy.
+    assert_eq!(remedy_names(&lane), ["wait"]);
+    assert!(
+        lane.remedies[0]
+            .effect
+            .contains("2 messages behind it can run"),
+        "{:?}",
+        lane.remedies
+    );
+
+    let young = with(row(Outbox, 0), |f| f.held_until = Some(ahead(30)));
+    assert_eq!(
+        cause_name(&young, &circumstances()),
+        "not-blocked",
+        "a stamp takes a moment"
+    );
+}

@@ -1,0 +1,164 @@
+//! Fixtures for the tests of every cause and every table's rule, which need no database.
+#![allow(clippy::unwrap_used)]
+
+mod blocking;
+mod causes;
+mod ownership;
+mod remedies;
+mod wording;
+
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::*;
+use crate::base::instant::Instant;
+use crate::domain::judgement::Verdict;
+use crate::domain::status::MessageStatus;
+use crate::domain::tables::WorkTable::{self, Inbox, Outbox, Perspective};
+use crate::domain::work_row::WorkRow;
+
+const OWN: Uuid = Uuid::from_u128(1);
+const OTHER: Uuid = Uuid::from_u128(2);
+const GONE: Uuid = Uuid::from_u128(9);
+
+fn now() -> Instant {
+    Instant::from_unix_micros(1_764_000_000_000_000)
+}
+
+fn ago(minutes: u64) -> Instant {
+    now().saturating_sub(Duration::from_secs(minutes * 60))
+}
+
+fn ahead(minutes: u64) -> Instant {
+    now().saturating_add(Duration::from_secs(minutes * 60))
+}
+
+fn instance(id: Uuid, live: bool) -> InstanceFacts {
+    InstanceFacts {
+        instance_id: id,
+        host_name: "h".to_owned(),
+        live,
+        started_at: ago(120),
+        last_heartbeat_at: if live { now() } else { ago(60) },
+        liveness_window_seconds: 30,
+    }
+}
+
+/// One instance that is alive, one that is not.
+fn circumstances() -> Circumstances {
+    Circumstances {
+        now: Some(now()),
+        instances: vec![instance(OWN, true), instance(GONE, false)],
+        perspective_partitions: true,
+        ..Circumstances::default()
+    }
+}
+
+/// An unleased row stored `minutes` ago. Newer rows have greater ids.
+fn row(table: WorkTable, minutes: u64) -> RowFacts {
+    let id = Uuid::from_u128(0x1000 - u128::from(minutes));
+    let perspective = table == WorkTable::Perspective;
+    RowFacts {
+        in_several_tables: false,
+        row: WorkRow {
+            table,
+            message_id: id,
+            stream_id: Some(Uuid::from_u128(0xf1)),
+            message_type: (!perspective).then(|| "Shop.OrderPlaced, Shop".to_owned()),
+            destination: None,
+            handler_name: None,
+            perspective_name: perspective.then(|| "Orders".to_owned()),
+            event_id: perspective.then_some(id),
+            status: MessageStatus::from_bits(1),
+            attempts: 0,
+            failures: None,
+            error: None,
+            failure_reason: None,
+            instance_id: None,
+            lease_expiry: None,
+            scheduled_for: None,
+            created_at: ago(minutes),
+            processed_at: None,
+            partition_number: Some(0),
+            coalesce_group: None,
+            at_most_once: None,
+            state_missing: false,
+            is_unstored: false,
+        },
+        claimed_at: None,
+        owner: None,
+        partition: None,
+        held_until: None,
+        event: if perspective {
+            EventState::Present
+        } else {
+            EventState::None
+        },
+        cursor: None,
+        occurrence: None,
+        parked_by: None,
+    }
+}
+
+fn with(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
+    change(&mut facts);
+    facts
+}
+
+fn owned_by(id: Uuid, lease: Option<Instant>) -> Option<Owner> {
+    Some(Owner {
+        instance_id: id,
+        lease_expiry: lease,
+        connected: false,
+    })
+}
+
+fn cause_name(facts: &RowFacts, circumstances: &Circumstances) -> &'static str {
+    cause(facts, circumstances).name()
+}
+
+fn scheduled(table: WorkTable, minutes: u64, at: Instant) -> RowFacts {
+    with(row(table, minutes), |f| f.row.scheduled_for = Some(at))
+}
+
+fn blockers(blockers: i64) -> Counts {
+    Counts {
+        blockers,
+        ..Counts::default()
+    }
+}
+
+fn waiting(rows: i64) -> Counts {
+    Counts {
+        waiting: Some(rows),
+        ..Counts::default()
+    }
+}
+
+fn lane_facts(table: WorkTable, rows: Vec<RowFacts>, counts: Counts) -> LaneFacts {
+    let perspective = rows
+        .first()
+        .and_then(|facts| facts.row.perspective_name.clone());
+    LaneFacts {
+        lane: Lane { table, perspective },
+        rows,
+        counts,
+        asked: None,
+    }
+}
+
+fn diagnose_lane(table: WorkTable, rows: Vec<RowFacts>, counts: Counts) -> Diagnosed {
+    diagnose(lane_facts(table, rows, counts), &circumstances(), None)
+}
+
+fn remedy<'a>(lane: &'a Diagnosed, name: &str) -> &'a Remedy {
+    lane.remedies
+        .iter()
+        .find(|remedy| remedy.name == name)
+        .unwrap()
+}
+
+fn remedy_names(lane: &Diagnosed) -> Vec<&'static str> {
+    lane.remedies.iter().map(|remedy| remedy.name).collect()
+}

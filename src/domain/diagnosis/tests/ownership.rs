@@ -1,0 +1,242 @@
+//! Which instances may claim a row, and what happens when its owner stops.
+
+use super::*;
+
+#[test]
+fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
+    let facts = with(row(Inbox, 5), |f| f.row.stream_id = None);
+    let mut circumstances = Circumstances {
+        split_inbox: true,
+        ..circumstances()
+    };
+    circumstances.stream_holders = [OWN].into();
+    assert_eq!(
+        cause_name(&facts, &circumstances),
+        "unclaimed",
+        "an instance's own streams do not block it"
+    );
+
+    // Partition 0 is the share of the first instance, and the second owns a stream.
+    circumstances.instances.push(instance(OTHER, true));
+    circumstances.stream_holders = [OTHER].into();
+    assert_eq!(cause_name(&facts, &circumstances), "never-no-stream");
+
+    circumstances.split_inbox = false;
+    assert_eq!(cause_name(&facts, &circumstances), "unclaimed");
+}
+
+#[test]
+fn a_stream_lease_excludes_others_from_outbox_and_inbox_until_it_expires() {
+    let mut circumstances = circumstances();
+    circumstances.instances.push(instance(OTHER, true));
+    let claimers =
+        |lease| circumstances.claimers(&with(row(Outbox, 5), |f| f.owner = owned_by(OTHER, lease)));
+    assert_eq!(claimers(Some(ahead(1))), [OTHER]);
+    assert_eq!(
+        claimers(Some(ago(1))),
+        [OWN, OTHER],
+        "the owner, and whoever has the partition"
+    );
+    assert_eq!(
+        claimers(None),
+        [OWN, OTHER],
+        "no lease is written before September 2026"
+    );
+
+    let perspective = with(row(Perspective, 5), |f| f.owner = owned_by(OTHER, None));
+    assert_eq!(
+        circumstances.claimers(&perspective),
+        [OTHER],
+        "ownership of projections ignores the lease"
+    );
+}
+
+fn stopped_instance(id: Uuid, at: Instant) -> InstanceFacts {
+    InstanceFacts {
+        last_heartbeat_at: at,
+        ..instance(id, false)
+    }
+}
+
+/// Diagnoses a projection lane of three rows whose stream belongs to [`GONE`].
+fn lane_owned_by_gone(
+    circumstances: &Circumstances,
+    change: impl FnOnce(&mut RowFacts),
+) -> Diagnosed {
+    let facts = with(row(Perspective, 5), |f| f.owner = owned_by(GONE, None));
+    let facts = lane_facts(Perspective, vec![with(facts, change)], waiting(3));
+    diagnose(facts, circumstances, None)
+}
+
+#[test]
+fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
+    let at = |heartbeat, window| {
+        let gone = InstanceFacts {
+            liveness_window_seconds: window,
+            ..stopped_instance(GONE, heartbeat)
+        };
+
+        Circumstances {
+            instances: vec![instance(OWN, true), gone],
+            ..circumstances()
+        }
+    };
+
+    // After 5 silent minutes an instance always counts as stopped, and maintenance runs within
+    // another 10.
+    for (heartbeat, window, freed) in [
+        (ago(1), 30, Some(ahead(14))),
+        (ago(14), 150, Some(ahead(1))),
+        (ago(16), 150, None),
+        (ago(16), 300, Some(ahead(4))),
+    ] {
+        let circumstances = at(heartbeat, window);
+        let lane = lane_owned_by_gone(&circumstances, |_| {});
+        let (_, cause) = lane.subject.as_ref().unwrap();
+        assert_eq!(
+            (cause.next_at(), cause.stalls()),
+            (freed, freed.is_none()),
+            "{heartbeat:?} {window}"
+        );
+        assert_eq!(
+            cause.name(),
+            if freed.is_some() {
+                "instance-stopped"
+            } else {
+                "unclaimed-owned-by-another"
+            }
+        );
+        assert_eq!(
+            remedy_names(&lane),
+            ["wait"],
+            "a healthy message is not offered for promotion"
+        );
+        assert_eq!(
+            circumstances
+                .instances_needing_no_operator()
+                .contains(&GONE),
+            freed.is_some()
+        );
+    }
+
+    let lane = lane_owned_by_gone(&at(ago(1), 30), |_| {});
+    assert_eq!(
+        lane.why.unwrap(),
+        format!(
+            "instance {GONE} at h has sent no heartbeat for 1m; another instance will take over \
+             its streams in 14m at the latest"
+        )
+    );
+    assert_eq!(lane.remedies[0].claimable, Some(3));
+
+    // Removing the instance frees its leases.
+    let lane = lane_owned_by_gone(&at(ago(6), 30), |f| {
+        f.row.instance_id = Some(GONE);
+        f.row.lease_expiry = Some(ago(1));
+    });
+    assert_eq!(lane.subject.unwrap().1.name(), "instance-stopped");
+}
+
+#[test]
+fn a_new_instance_gets_time_to_remove_the_stopped_ones() {
+    let young = InstanceFacts {
+        started_at: ago(2),
+        ..instance(OWN, true)
+    };
+    let circumstances = Circumstances {
+        instances: vec![young, stopped_instance(GONE, ago(600))],
+        ..circumstances()
+    };
+    assert_eq!(circumstances.freed_by(GONE), Some(ahead(8)));
+    assert_eq!(circumstances.freed_by(OWN), None);
+    assert_eq!(circumstances.freed_by(OTHER), None, "it is not registered");
+}
+
+#[test]
+fn without_live_instances_the_advice_is_to_start_the_service() {
+    let nobody = Circumstances {
+        instances: vec![stopped_instance(GONE, ago(600))],
+        ..circumstances()
+    };
+    let leased = |f: &mut RowFacts| {
+        f.row.instance_id = Some(GONE);
+        f.row.lease_expiry = Some(ahead(1));
+        f.row.attempts = 1;
+    };
+
+    for lane in [
+        lane_owned_by_gone(&nobody, |_| {}),
+        lane_owned_by_gone(&nobody, leased),
+    ] {
+        let (_, cause) = lane.subject.as_ref().unwrap();
+        assert_eq!(
+            (cause.name(), cause.stalls()),
+            ("unclaimed-no-instance", false)
+        );
+        assert_eq!(remedy_names(&lane), ["wait"]);
+        assert!(
+            lane.remedies[0].effect.contains("start an instance"),
+            "{:?}",
+            lane.remedies
+        );
+    }
+
+    assert_eq!(nobody.instances_needing_no_operator(), [GONE]);
+    assert!(nobody.stopped().is_empty());
+
+    let suspect = lane_owned_by_gone(&nobody, |f| {
+        leased(f);
+        f.row.attempts = 5;
+    });
+    assert!(
+        remedy_names(&suspect).contains(&"promote"),
+        "the message may be what crashes the instances"
+    );
+}
+
+#[test]
+fn the_partition_map_overrides_other_ownership() {
+    let cause_with = |instance_id, handover_deadline| {
+        let facts = with(row(Outbox, 5), |f| {
+            f.owner = owned_by(OWN, Some(ahead(5)));
+            f.partition = Some(PartitionOwner {
+                instance_id,
+                handover_deadline,
+            });
+        });
+        let cause = cause(&facts, &circumstances());
+
+        (cause.name(), cause.stalls())
+    };
+    assert_eq!(cause_with(Some(OWN), None), ("unclaimed", false));
+    assert_eq!(
+        cause_with(Some(OWN), Some(ago(2))),
+        ("partition-handover-overdue", true)
+    );
+    assert_eq!(
+        cause_with(Some(GONE), None),
+        ("partition-without-owner", true)
+    );
+    assert_eq!(cause_with(None, None), ("partition-without-owner", true));
+
+    let owned = |instance_id, overdue| Partitions {
+        instance_id,
+        count: 3,
+        first: 7,
+        overdue,
+    };
+
+    let hindrances = |partitions| {
+        Circumstances {
+            partitions,
+            ..circumstances()
+        }
+        .hindrances(None)
+    };
+    assert!(hindrances(vec![owned(Some(OWN), 0)]).is_empty());
+    assert!(
+        hindrances(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
+            .starts_with("3 partitions (starting with 7) have no live owner")
+    );
+    assert!(hindrances(vec![owned(Some(OWN), 1)])[0].contains("is late handing over 1 partition"));
+}

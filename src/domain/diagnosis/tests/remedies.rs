@@ -1,0 +1,224 @@
+//! Which remedies are offered, and in which order.
+
+use super::*;
+
+#[test]
+fn remedies_are_complete_commands() {
+    let head = with(row(Outbox, 8), |f| {
+        f.row.scheduled_for = Some(Instant::Infinity);
+        f.row.at_most_once = Some("s".to_owned());
+        f.row.attempts = 10;
+    });
+    let id = head.row.message_id;
+
+    let facts = lane_facts(
+        Outbox,
+        vec![head],
+        Counts {
+            blockers: 1,
+            followers: Some(0),
+            freed: Some(0),
+            ..Counts::default()
+        },
+    );
+    let lane = diagnose(facts, &circumstances(), None);
+    let commands: Vec<_> = lane
+        .remedies
+        .into_iter()
+        .filter_map(|remedy| remedy.command)
+        .collect();
+    assert_eq!(
+        commands,
+        [
+            format!("whizbang retry {id} --reset-attempts --break-at-most-once --reason '..'"),
+            format!("whizbang promote {id} --reason '..'"),
+        ]
+    );
+}
+
+#[test]
+fn a_live_lease_needs_the_steal_flag_whatever_the_cause() {
+    let lane_with = |schedule, expiry| {
+        let head = with(row(Outbox, 8), |f| {
+            f.row.scheduled_for = schedule;
+            f.row.instance_id = Some(OWN);
+            f.row.lease_expiry = expiry;
+        });
+
+        diagnose_lane(Outbox, vec![head], blockers(1))
+    };
+
+    for (schedule, expiry) in [
+        (Some(Instant::Infinity), Some(ahead(1))),
+        (Some(ahead(9)), Some(ahead(1))),
+        (None, None),
+    ] {
+        let lane = lane_with(schedule, expiry);
+        for command in lane
+            .remedies
+            .iter()
+            .filter_map(|remedy| remedy.command.as_ref())
+        {
+            assert!(command.contains(" --steal"), "{command}");
+        }
+
+        let release = remedy(&lane, "release");
+        assert_eq!(
+            release.effect == "refused: it is leased to a live instance",
+            expiry.is_some(),
+            "{release:?}"
+        );
+    }
+
+    let expired = lane_with(Some(Instant::Infinity), Some(ago(1)));
+    assert!(expired.remedies.iter().all(|remedy| {
+        remedy
+            .command
+            .as_ref()
+            .is_none_or(|command| !command.contains("--steal"))
+    }));
+}
+
+#[test]
+fn parking_a_row_without_a_stream_freezes_nothing() {
+    let head = with(row(Outbox, 8), |f| {
+        f.row.stream_id = None;
+        f.row.scheduled_for = Some(ahead(9));
+    });
+    let lane = diagnose_lane(Outbox, vec![head], blockers(1));
+
+    let park = remedy(&lane, "park");
+    assert_eq!(
+        park.effect,
+        "it waits until you unpark it; it blocks no other messages"
+    );
+}
+
+#[test]
+fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
+    let facts = with(row(Perspective, 5), |f| f.event = EventState::Missing);
+    let lane = diagnose_lane(Perspective, vec![facts], waiting(1));
+    assert_eq!(lane.standing, Standing::Stalled);
+
+    let with_command: Vec<_> = lane
+        .remedies
+        .iter()
+        .filter(|remedy| remedy.command.is_some())
+        .map(|remedy| remedy.name)
+        .collect();
+    assert_eq!(with_command, ["promote", "park"]);
+}
+
+#[test]
+fn a_finished_row_gets_no_command() {
+    let facts = with(row(Perspective, 5), |f| {
+        f.row.processed_at = Some(ago(1));
+        f.row.scheduled_for = Some(Instant::Infinity);
+    });
+    let lane = diagnose_lane(Perspective, vec![facts], blockers(1));
+    assert_eq!(lane.remedies.len(), 1);
+    assert!(lane.remedies[0].command.is_none());
+}
+
+#[test]
+fn a_lane_that_moves_needs_no_remedy() {
+    let lane = diagnose_lane(Outbox, vec![row(Outbox, 0)], waiting(1));
+    assert_eq!(lane.standing, Standing::Moving);
+    assert!(lane.remedies.is_empty());
+    assert_eq!(lane.verdict.split(':').next(), Some("outbox is not stuck"));
+}
+
+#[test]
+fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
+    let head = with(row(Outbox, 8), |f| {
+        f.row.scheduled_for = Some(ahead(4));
+        f.row.attempts = 11;
+    });
+    let advice_for = |promotion| {
+        let facts = lane_facts(
+            Outbox,
+            vec![head.clone()],
+            Counts {
+                blockers: 1,
+                followers: Some(9),
+                freed: Some(9),
+                ..Counts::default()
+            },
+        );
+        let circumstances = Circumstances {
+            promotion,
+            ..circumstances()
+        };
+        let lane = diagnose(facts, &circumstances, None);
+
+        let wait = remedy(&lane, "wait").clone();
+
+        (
+            lane.notes.join("; ").contains("dead-letter"),
+            wait.claimable,
+            wait.effect,
+        )
+    };
+    let (noted, claimable, effect) = advice_for(Promotion::Ready);
+    assert_eq!((noted, claimable), (true, Some(9)));
+    assert_eq!(
+        effect,
+        "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 \
+         messages behind it can run"
+    );
+
+    let (noted, claimable, effect) = advice_for(Promotion::Impossible);
+    assert_eq!((noted, claimable), (false, Some(10)));
+    assert!(effect.starts_with("it runs in 4m"), "{effect}");
+}
+
+#[test]
+fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
+    let first = |schedule, verdict| {
+        let head = with(row(Outbox, 8), |f| {
+            f.row.scheduled_for = Some(schedule);
+            f.row.status = MessageStatus::FAILED;
+        });
+        let mut lane = diagnose_lane(Outbox, vec![head], blockers(1));
+        lane.advise(verdict);
+        lane.remedies[0].name
+    };
+
+    for (schedule, verdict, expected) in [
+        (ahead(4), Some(Verdict::Retry), "wait"),
+        (ahead(4), Some(Verdict::Quarantine), "promote"),
+        (ahead(4), None, "wait"),
+        (Instant::Infinity, Some(Verdict::Retry), "retry"),
+        (Instant::Infinity, Some(Verdict::Compensate), "promote"),
+        (Instant::Infinity, None, "retry"),
+    ] {
+        assert_eq!(
+            first(schedule, verdict),
+            expected,
+            "{schedule:?} {verdict:?}"
+        );
+    }
+}
+
+#[test]
+fn no_retry_is_promised_after_the_last_attempt() {
+    let spent = with(row(Outbox, 8), |f| f.row.attempts = 11);
+    let facts = lane_facts(Outbox, vec![spent], blockers(1));
+    let circumstances = Circumstances {
+        promotion: Promotion::Ready,
+        ..circumstances()
+    };
+    let lane = diagnose(facts, &circumstances, None);
+    assert!(
+        lane.verdict.contains("has no attempts left"),
+        "{}",
+        lane.verdict
+    );
+    assert!(!lane.verdict.contains("is ready"), "{}", lane.verdict);
+
+    let retry = remedy(&lane, "retry");
+    assert!(
+        retry.command.as_ref().unwrap().contains("--reset-attempts"),
+        "{retry:?}"
+    );
+}

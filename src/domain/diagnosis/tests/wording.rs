@@ -1,0 +1,135 @@
+//! The sentences of a diagnosis.
+
+use super::*;
+
+#[test]
+fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
+    let leased = |id| {
+        with(row(Perspective, 5), |f| {
+            f.row.instance_id = Some(id);
+            f.row.lease_expiry = Some(Instant::Infinity);
+        })
+    };
+
+    let locked = with(row(Perspective, 5), |f| {
+        f.cursor = Some(Cursor {
+            lock_instance_id: Some(OTHER),
+            lock_expiry: Some(Instant::Infinity),
+            ..Cursor::default()
+        });
+    });
+
+    for (facts, stalls) in [(leased(OWN), false), (leased(GONE), true), (locked, false)] {
+        let lane = diagnose_lane(Perspective, vec![facts], Counts::default());
+        let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
+        let texts: Vec<String> = effects.chain(lane.why).chain([lane.verdict]).collect();
+        let text = texts.join("; ");
+        assert!(
+            text.contains("never expires") && !text.contains("expires never"),
+            "{text}"
+        );
+
+        let (_, cause) = lane.subject.unwrap();
+        assert_eq!(cause.stalls(), stalls, "{text}");
+    }
+}
+
+#[test]
+fn a_locked_cursor_names_its_holder_and_reason() {
+    let why = |cursor: Cursor| {
+        let facts = with(row(Perspective, 5), |f| f.cursor = Some(cursor));
+        diagnose_lane(Perspective, vec![facts], Counts::default())
+            .why
+            .unwrap()
+    };
+
+    let held = Cursor {
+        lock_instance_id: Some(OTHER),
+        lock_expiry: Some(ahead(1)),
+        lock_reason: Some("rewind".to_owned()),
+        rewinding: true,
+        rewind_flagged_at: None,
+    };
+    assert_eq!(
+        why(held.clone()),
+        format!("{OTHER} holds its lock for rewind; a rewind was requested")
+    );
+
+    let rewinding = Cursor {
+        rewinding: true,
+        rewind_flagged_at: Some(ago(5)),
+        ..Cursor::default()
+    };
+    assert_eq!(why(rewinding), "a rewind was requested 5m ago");
+}
+
+#[test]
+fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
+    let why = |next| {
+        let facts = with(row(Outbox, 5), |f| {
+            f.row.scheduled_for = Some(Instant::Infinity);
+            f.row.at_most_once = Some("s".to_owned());
+            f.row.status = MessageStatus::FAILED;
+            f.occurrence = Some(Occurrence {
+                next_fire_at: Some(next),
+                ..Occurrence::default()
+            });
+        });
+
+        diagnose_lane(Outbox, vec![facts], blockers(1)).why.unwrap()
+    };
+    assert!(
+        why(ahead(3)).ends_with("next due in 3m"),
+        "{}",
+        why(ahead(3))
+    );
+    assert!(
+        why(ago(3)).ends_with("was due to fire again 3m ago"),
+        "{}",
+        why(ago(3))
+    );
+}
+
+#[test]
+fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
+    let owned = with(row(Outbox, 5), |f| f.owner = owned_by(OWN, Some(ahead(5))));
+    let free = row(Outbox, 5);
+    for facts in [owned, free] {
+        let verdict = diagnose_lane(Outbox, vec![facts], waiting(1)).verdict;
+        assert!(
+            !["does not", "won't", "will claim it"]
+                .iter()
+                .any(|words| verdict.contains(words)),
+            "{verdict}"
+        );
+    }
+}
+
+#[test]
+fn the_requested_message_is_described_when_it_is_not_first() {
+    let head = scheduled(Outbox, 8, Instant::Infinity);
+    let first = head.row.message_id;
+    let requested = row(Outbox, 5);
+    let id = requested.row.message_id;
+
+    let counts = Counts {
+        followers: Some(1),
+        ..blockers(1)
+    };
+    let answer_for = |requested_id| {
+        let facts = LaneFacts {
+            asked: Some(requested_id),
+            ..lane_facts(Outbox, vec![head.clone(), requested.clone()], counts)
+        };
+
+        diagnose(facts, &circumstances(), None).asked
+    };
+    assert_eq!(
+        answer_for(id),
+        Some(format!(
+            "{id} (OrderPlaced) is waiting behind {first} and can run once that message no longer \
+             blocks it"
+        ))
+    );
+    assert_eq!(answer_for(first), None);
+}

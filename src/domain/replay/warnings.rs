@@ -1,0 +1,179 @@
+//! Warnings about a replay, which don't prevent it.
+
+use super::facts::{Body, Details, Facts};
+use super::objections::{Rules, describe_letter};
+use super::order::Cursor;
+use super::placement::Place;
+use super::restore::Restoration;
+use crate::base::instant::Instant;
+use crate::domain::tables::WorkTable;
+use crate::invocation::suggest::command;
+
+/// The number of redeliveries at which the service's poison detector may act (facts §1.12).
+const MANY_OBSERVATIONS: i32 = 3;
+
+/// Warnings to show before the replay.
+pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
+    let details = &facts.details;
+    let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
+    let mut warnings = Vec::new();
+
+    if let Some(holder) = &details.held
+        && !holder.imported
+    {
+        warnings.push(holder.sentence.clone());
+    }
+    if is_kind_assumed {
+        warnings.push(assumed_kind(facts));
+    }
+    warnings.extend(closed_dead_letters(facts));
+    warnings.extend(changed_position(facts));
+    warnings.extend(former_delay(details, rules));
+
+    match facts.table {
+        Some(WorkTable::Outbox) => warnings.extend(unpublishable_id(facts)),
+        Some(WorkTable::Inbox) => warnings.extend(missing_stream(facts, rules)),
+        Some(WorkTable::Perspective) => warnings.extend(projection_warnings(details)),
+        None => {}
+    }
+
+    if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
+        let warning = "its dead letter has no body, so the body comes from the event store";
+        warnings.push(warning.to_owned());
+    }
+    warnings.extend(many_observations(details, rules));
+    warnings.extend(unrecovered_copies(facts));
+    warnings.extend(appended_event(facts, rules));
+    if restoration.inferred.contains(&"flags") && !is_kind_assumed {
+        let warning = "assuming that it has the same flags as other events of its type";
+        warnings.push(warning.to_owned());
+    }
+
+    warnings
+}
+
+fn assumed_kind(facts: &Facts) -> String {
+    let kind = if facts.habits.is_event == Some(true) {
+        "an event"
+    } else {
+        "a command"
+    };
+    format!("assuming that it is {kind}, like other messages of its type")
+}
+
+fn closed_dead_letters(facts: &Facts) -> Option<String> {
+    let closed = &facts.choice.given_up;
+    if closed.is_empty() {
+        return None;
+    }
+
+    let others: Vec<String> = closed
+        .iter()
+        .map(|letter| describe_letter(letter))
+        .collect();
+    Some(format!(
+        "the message's other dead letters are closed and will stay closed: {}",
+        others.join(", ")
+    ))
+}
+
+fn changed_position(facts: &Facts) -> Option<String> {
+    match facts.place {
+        Place::Tail(..) | Place::Among(_) if facts.table == Some(WorkTable::Outbox) => {
+            Some(format!("it will be placed {}", facts.place.phrase()))
+        }
+        _ => None,
+    }
+}
+
+/// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
+fn former_delay(details: &Details, rules: Rules) -> Option<String> {
+    let delay = match details.scheduled_for {
+        _ if details.coalescing => "it was waiting to be grouped".to_owned(),
+        Some(Instant::Infinity) => "it was parked".to_owned(),
+        Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
+        _ => return None,
+    };
+
+    Some(format!(
+        "{delay} before it failed; after a replay it can run immediately"
+    ))
+}
+
+fn unpublishable_id(facts: &Facts) -> Option<String> {
+    let letter = &facts.choice.chosen.letter;
+    if letter.source_id.get_version_num() == 7 {
+        return None;
+    }
+
+    let edit = command!("dlq edit {}", letter.dead_letter_id);
+    Some(format!(
+        "the service publishes only UUIDv7 message ids; {edit} sends a copy with a new id"
+    ))
+}
+
+fn missing_stream(facts: &Facts, rules: Rules) -> Option<String> {
+    let may_starve = facts.stream_id.is_none()
+        && rules.split_inbox
+        && (facts.handed_over || !rules.follows_message);
+    if !may_starve {
+        return None;
+    }
+
+    let warning = "it has no stream, so it won't be claimed while another instance owns any \
+                   stream; if that continues, it will be deleted";
+    Some(warning.to_owned())
+}
+
+fn projection_warnings(details: &Details) -> Vec<String> {
+    let mut warnings = Vec::new();
+    match details.cursor {
+        Cursor::Past => {
+            warnings.push("its projection is already past this event and will rewind to it")
+        }
+        Cursor::On => warnings.push("its projection's cursor is already at this event"),
+        Cursor::Before | Cursor::Missing => {}
+    }
+    if details.event.is_some_and(|event| !event.stamped) {
+        warnings.push("the projection can't apply its event until the event is stamped");
+    }
+
+    warnings.into_iter().map(str::to_owned).collect()
+}
+
+fn many_observations(details: &Details, rules: Rules) -> Option<String> {
+    let count = details.observations?;
+    if count < MANY_OBSERVATIONS || rules.reset_observations {
+        return None;
+    }
+
+    Some(format!(
+        "it was seen {count} times, so the service may treat it as poison; `--reset-observations` \
+         resets the count"
+    ))
+}
+
+fn unrecovered_copies(facts: &Facts) -> Option<String> {
+    let schemas = &facts.choice.chosen.copies;
+    if schemas.is_empty() {
+        return None;
+    }
+
+    Some(format!(
+        "an unrecovered copy of this dead letter exists in {}, so a service that reads it may also \
+         run the message",
+        schemas.join(", ")
+    ))
+}
+
+fn appended_event(facts: &Facts, rules: Rules) -> Option<String> {
+    let will_be_appended = rules.follows_message
+        && facts.details.saved_is_event == Some(true)
+        && facts.details.event.is_none()
+        && facts.stream_id.is_some();
+    if !will_be_appended {
+        return None;
+    }
+
+    Some("the service will add its event to the event store, which can't be undone".to_owned())
+}
