@@ -180,7 +180,7 @@ impl Command {
         }
     }
 
-    /// Whether a part of a very large table can answer the command. This is never so for a change.
+    /// Whether a partial read of a very large table can answer the command. Never true of a change.
     fn may_read_a_part(&self) -> bool {
         use commands::{dlq, stream};
 
@@ -262,14 +262,16 @@ mod tests {
                     .any(|argument| argument.get_id() == "reason");
                 assert!(
                     catalog::find(path).is_some(),
-                    "`{path}` is missing in domain/catalog.rs"
+                    "`{path}` is missing from catalog::TOPICS"
                 );
                 assert_eq!(catalog::is_change(path), takes_reason, "{path}");
             }
 
-            for below in command.get_subcommands() {
-                for name in std::iter::once(below.get_name()).chain(below.get_visible_aliases()) {
-                    check(below, format!("{path} {name}").trim_start());
+            for subcommand in command.get_subcommands() {
+                for name in
+                    std::iter::once(subcommand.get_name()).chain(subcommand.get_visible_aliases())
+                {
+                    check(subcommand, format!("{path} {name}").trim_start());
                 }
             }
         }

@@ -16,7 +16,8 @@ use crate::output::terminal::Console;
 use crate::session::fleet::Fleet;
 use crate::session::launch::Launch;
 
-/// `path` names the command, such as `dlq list`.
+/// Runs a command on each service of the fleet `name`. `path` names the command, such as
+/// `dlq list`.
 pub(super) fn run(
     name: &str,
     command: Command,
@@ -31,10 +32,10 @@ pub(super) fn run(
         Command::Check(check) => return check.run_fleet(&mut fleet),
         Command::Metrics(metrics) => metrics.run_fleet(&mut fleet),
         Command::Report(report) => {
-            let ended = report.run_fleet(&mut fleet)?;
+            let conclusion = report.run_fleet(&mut fleet)?;
             return Ok(Conclusion {
-                status: fleet.conclude(ended.status),
-                ..ended
+                status: fleet.conclude(conclusion.status),
+                ..conclusion
             });
         }
         Command::Dlq(dlq::Command::Groups(groups)) => groups.run_fleet(&mut fleet),
@@ -43,7 +44,7 @@ pub(super) fn run(
             let refusal =
                 Error::usage("importing one file into each service would duplicate its messages")
                     .hint("choose the service that the file belongs to");
-            Err(fleet.offer_each(refusal, &suggest::Command::new(typed(&argv, &[]).join(" "))))
+            Err(offer_each(&mut fleet, refusal, &argv))
         }
         Command::Reconcile(_) => {
             let refusal = Error::usage(
@@ -53,8 +54,7 @@ pub(super) fn run(
                 "{} shows which services have stuck sagas",
                 command!("saga stuck")
             ));
-
-            Err(fleet.offer_each(refusal, &suggest::Command::new(typed(&argv, &[]).join(" "))))
+            Err(offer_each(&mut fleet, refusal, &argv))
         }
         _ if is_change(path) => propose(&mut fleet, &argv),
         _ => {
@@ -68,12 +68,20 @@ pub(super) fn run(
     Ok(fleet.conclude(status).into())
 }
 
+/// Adds to `refusal` the same command line for each service of the fleet.
+fn offer_each(fleet: &mut Fleet<'_>, refusal: Error, argv: &[String]) -> Error {
+    let command = suggest::Command::new(words_for_one_service(argv, &[]).join(" "));
+    fleet.offer_each(refusal, &command)
+}
+
 /// The report to merge, if the command runs unchanged on each database.
 fn merged_report(path: &str) -> Option<Outline> {
-    let report = catalog::find(if path.is_empty() { "overview" } else { path })?.fleet_report?;
+    let path = if path.is_empty() { "overview" } else { path };
+    let report = catalog::find(path)?.fleet_report?;
     kinds().into_iter().find(|kind| kind.name == report)
 }
 
+/// Previews a change on each service, and prints the commands that would apply it.
 fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     // After `--`, a `--dry-run` would be read as an id, and the change would be made.
     if argv.iter().any(|word| word == "--") {
@@ -88,13 +96,12 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     dry_run.push("--dry-run".to_owned());
 
     let command = |previewed: Previewed| {
-        let mut words = typed(argv, &["--dry-run"]);
+        let mut words = words_for_one_service(argv, &["--dry-run"]);
         // By the time the command is pasted, another change may be the last one.
-        if let Some((id, at)) = previewed
-            .last_change
-            .zip(words.iter().position(|word| word == "undo"))
+        if let Some(id) = previewed.last_change
+            && let Some(undo) = words.iter().position(|word| word == "undo")
         {
-            words.insert(at + 1, id.to_string());
+            words.insert(undo + 1, id.to_string());
         }
 
         suggest::Command::new(words.join(" "))
@@ -102,8 +109,8 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     let status = fleet.propose(command, async |context| run_line(&dry_run, context).await)?;
 
     // As for one database, a dry run succeeds whatever it finds.
-    let only_asks = argv.iter().any(|word| word == "--dry-run");
-    Ok(if only_asks && status != ExitStatus::Empty {
+    let is_dry_run = argv.iter().any(|word| word == "--dry-run");
+    Ok(if is_dry_run && status != ExitStatus::Empty {
         ExitStatus::Ok
     } else {
         status
@@ -112,7 +119,7 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
 
 /// The quoted words to repeat for one service: without `switches`, and without the options of scope
 /// and output.
-fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
+fn words_for_one_service(argv: &[String], switches: &[&str]) -> Vec<String> {
     let mut words = without(
         &argv[1..],
         switches,
@@ -121,10 +128,11 @@ fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
 
     // A printed command begins with its name, so flags that were typed before it go to the end.
     let cli = Cli::command();
-    let is_actor = |at: usize| words[..at].last().is_some_and(|word| word == "--actor");
-    let name =
-        (0..words.len()).find(|&at| !is_actor(at) && cli.find_subcommand(&words[at]).is_some());
-    words.rotate_left(name.unwrap_or(0));
+    let is_actor_name = |index: usize| index > 0 && words[index - 1] == "--actor";
+    let command_start = (0..words.len())
+        .find(|&index| !is_actor_name(index) && cli.find_subcommand(&words[index]).is_some());
+    words.rotate_left(command_start.unwrap_or(0));
+
     words.iter().map(|word| quote_argument(word)).collect()
 }
 
@@ -133,6 +141,7 @@ fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> 
     let mut words = argv.iter();
     let mut kept = Vec::new();
     while let Some(word) = words.next() {
+        // `--option=value` or `-ovalue`.
         let is_joined = |option: &&str| {
             word.strip_prefix(option)
                 .is_some_and(|value| value.starts_with('=') || !option.starts_with("--"))
@@ -167,14 +176,14 @@ mod tests {
     #[test]
     fn a_repeated_command_begins_with_its_name() {
         let argv = ["whizbang", "stream", "--utc", "park", "1"].map(str::to_owned);
-        assert_eq!(typed(&argv, &[]), argv[1..]);
+        assert_eq!(words_for_one_service(&argv, &[]), argv[1..]);
 
         let argv = [
             "whizbang", "--fleet", "a", "--actor", "undo", "dlq", "hold", "--all",
         ]
         .map(str::to_owned);
         assert_eq!(
-            typed(&argv, &[]),
+            words_for_one_service(&argv, &[]),
             ["dlq", "hold", "--all", "--actor", "undo"]
         );
     }

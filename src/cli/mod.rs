@@ -34,11 +34,12 @@ use crate::session::launch::{Clock, Launch};
 use crate::settings::{ASKS_FOR_COMPLETIONS, ConnectTarget, Env, Origin};
 
 /// Runs one command line. All state is passed in, except the connection flags of suggested commands
-/// (`domain/printed.rs`).
+/// (see `invocation::suggest`).
 ///
 /// `check` uses only monitoring plugin exit codes, so any failure, even a panic, becomes UNKNOWN.
 pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
     started_as(argv.first());
+
     if let Some(shell) = env.var(ASKS_FOR_COMPLETIONS).map(str::to_owned) {
         let answer = completions::answer(&shell, Cli::whole(), &argv, env);
         // Ignore errors, because the shell may have gone away.
@@ -52,7 +53,7 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
     // A panic has its own exit code. The hook has already printed the message.
     let run = AssertUnwindSafe(|| run_command(&argv, env, streams));
     catch_unwind(run).unwrap_or_else(|_| {
-        if names_check(&argv) {
+        if is_check(&argv) {
             ExitStatus::CHECK_UNKNOWN
         } else {
             ExitStatus::Bug
@@ -61,15 +62,14 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
 }
 
 fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
-    let short_ids = ShortIds::among(
-        argv,
-        streams.stdin_is_terminal && streams.stderr_is_terminal,
-    );
+    let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
+    let short_ids = ShortIds::among(argv, on_terminal);
     let cli = match Cli::try_parse_from(short_ids.with_placeholders(argv)) {
         Ok(cli) => cli,
-        Err(error) => return answer(error, argv, &env, streams),
+        Err(error) => return handle_parse_error(error, argv, &env, streams),
     };
-    let unreachable = cli.command.as_ref().and_then(unreachable);
+
+    let if_unreachable = cli.command.as_ref().and_then(state_if_unreachable);
     let env = env.with_terminal(streams.stderr_is_terminal);
     let clock = Clock::of(&env);
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
@@ -80,19 +80,20 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
         streams.stderr_is_terminal,
     );
     let mut console = Console::new(streams, layout, cli.globals.output.quiet, colour_notes);
+
     cli.globals.connection.printed().adopt();
     set_interactive(console.interactive());
-    let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock));
 
-    result.unwrap_or_else(|error| fail(&mut console, &error, unreachable, argv))
+    clock
+        .and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock))
+        .unwrap_or_else(|error| fail(&mut console, &error, if_unreachable, argv))
 }
 
 /// The state that `check` reports if it can't reach the server. It is `None` for other commands.
-fn unreachable(command: &Command) -> Option<State> {
-    if let Command::Check(check) = command {
-        Some(check.unreachable())
-    } else {
-        None
+fn state_if_unreachable(command: &Command) -> Option<State> {
+    match command {
+        Command::Check(check) => Some(check.unreachable()),
+        _ => None,
     }
 }
 
@@ -100,13 +101,13 @@ fn unreachable(command: &Command) -> Option<State> {
 fn fail(
     console: &mut Console,
     error: &Error,
-    unreachable: Option<State>,
+    if_unreachable: Option<State>,
     argv: &[OsString],
 ) -> ExitStatus {
-    match unreachable {
-        Some(unreachable) => check::unknown(console, error, unreachable),
+    match if_unreachable {
+        Some(state) => check::unknown(console, error, state),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
-        None if is_closed_pipe(error) && only_shows(argv) => ExitStatus::Ok,
+        None if is_closed_pipe(error) && only_displays(argv) => ExitStatus::Ok,
         None => {
             if !is_closed_pipe(error) {
                 console.error(error);
@@ -117,17 +118,20 @@ fn fail(
 }
 
 /// Whether a command neither changes anything nor answers by its exit code.
-fn only_shows(argv: &[OsString]) -> bool {
-    matches!(catalog::effect(&named(argv)), Effect::Reads | Effect::Local)
+fn only_displays(argv: &[OsString]) -> bool {
+    matches!(
+        catalog::effect(&command_path(argv)),
+        Effect::Reads | Effect::Local
+    )
 }
 
 /// Whether the command is `check`, even if its arguments are invalid.
-fn names_check(argv: &[OsString]) -> bool {
-    named(argv) == "check"
+fn is_check(argv: &[OsString]) -> bool {
+    command_path(argv) == "check"
 }
 
 /// The command's name, such as `dlq list`, even if its arguments are invalid.
-fn named(argv: &[OsString]) -> String {
+fn command_path(argv: &[OsString]) -> String {
     let matches = Cli::command()
         .ignore_errors(true)
         .try_get_matches_from(argv)
@@ -151,7 +155,6 @@ fn execute(
         command,
         Command::Help(_) | Command::Config(config::Command::Check(_))
     );
-
     if (ignores_fleet || globals.connection.fleet.is_none())
         && let Some(status) = command.run_alone(console, &globals, &env)?
     {
@@ -160,39 +163,43 @@ fn execute(
 
     runbook::stop_with_parent(&env);
     init_logging(globals.output.verbose);
+
     let hard_limit = match &command {
         Command::Check(check) => check.limit(),
         _ => None,
     };
-    let words = argv
-        .iter()
-        .map(|word| word.to_string_lossy().into_owned())
-        .collect();
     let launch = Launch {
         globals,
         env,
-        argv: words,
+        argv: lossy_words(argv),
         clock,
         hard_limit,
     };
     let notification = notification(&command).map(|request| (request, launch.clone()));
-    let unreachable = unreachable(&command);
+    let if_unreachable = state_if_unreachable(&command);
+
     let result = match (launch.globals.connection.fleet.clone(), command) {
-        (Some(name), command) => fleet::run(&name, command, &named(argv), launch, console),
-        (None, Command::Runner(flags)) => runner::run(&flags, launch, console),
+        (Some(name), command) => fleet::run(&name, command, &command_path(argv), launch, console),
+        (None, Command::Runner(args)) => runner::run(&args, launch, console),
         (None, command) => run_on_database(command, launch, console, argv, short_ids),
     };
 
     // Print the result before posting it, which may take a while.
-    let status = result.as_ref().map_or_else(
-        |error| fail(console, error, unreachable, argv),
-        |ended| ended.status,
-    );
-    notification
-        .iter()
-        .for_each(|(request, launch)| notify::send(request, &result, launch, console));
+    let status = match &result {
+        Ok(conclusion) => conclusion.status,
+        Err(error) => fail(console, error, if_unreachable, argv),
+    };
+    if let Some((request, launch)) = &notification {
+        notify::send(request, &result, launch, console);
+    }
 
     Ok(status)
+}
+
+fn lossy_words(argv: &[OsString]) -> Vec<String> {
+    argv.iter()
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect()
 }
 
 /// What the command's `--notify` asks for.
@@ -226,8 +233,9 @@ fn run_on_database(
     let is_overview = matches!(command, Command::Overview(_));
     let is_change = match &command {
         Command::Check(check) => check.acknowledges(),
-        _ => catalog::is_change(&named(argv)),
+        _ => catalog::is_change(&command_path(argv)),
     };
+
     let run = async |context: &mut Context<'_>| {
         let expanded = if short_ids.is_empty() {
             None
@@ -245,11 +253,11 @@ fn run_on_database(
     };
 
     launch.run(console, async |context| match run(context).await {
-        Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
+        Err(error) if is_overview => Err(with_first_run_hints(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
-        Ok(ended) if !is_doctor => {
+        Ok(conclusion) if !is_doctor => {
             context.warn_of_schema();
-            Ok(ended)
+            Ok(conclusion)
         }
         result => result,
     })
@@ -262,20 +270,18 @@ async fn run_line(
 ) -> Result<Conclusion> {
     let cli =
         Cli::try_parse_from(argv.to_vec()).map_err(|error| help::explain(&Cli::whole(), &error))?;
-    Box::pin(
-        cli.command
-            .unwrap_or(Command::Overview(Overview::default()))
-            .run(context),
-    )
-    .await
+    let command = cli
+        .command
+        .unwrap_or(Command::Overview(Overview::default()));
+    Box::pin(command.run(context)).await
 }
 
 /// Adds first-run hints if no database was specified and the default one is unavailable.
-fn welcome(error: Error, target: &ConnectTarget) -> Error {
-    let named = |origin: &Origin| !matches!(origin, Origin::Default | Origin::Derived(_));
+fn with_first_run_hints(error: Error, target: &ConnectTarget) -> Error {
+    let is_configured = |origin: &Origin| !matches!(origin, Origin::Default | Origin::Derived(_));
     if error.status() != ExitStatus::Unavailable
-        || named(&target.server.host.origin)
-        || named(&target.database.origin)
+        || is_configured(&target.server.host.origin)
+        || is_configured(&target.database.origin)
     {
         return error;
     }
@@ -316,13 +322,18 @@ fn init_logging(verbose: u8) {
 }
 
 /// Handles help, version and usage errors. For `check`, a usage error becomes the plugin's result.
-fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) -> ExitStatus {
+fn handle_parse_error(
+    error: clap::Error,
+    argv: &[OsString],
+    env: &Env,
+    streams: Streams,
+) -> ExitStatus {
     let is_help = matches!(
         error.kind(),
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion
     );
     if error.kind() == ErrorKind::DisplayVersion {
-        return show(&error, is_help, streams);
+        return print_page(&error, is_help, streams);
     }
 
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
@@ -337,10 +348,22 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
         // The process is about to end, and freeing the whole command tree would take a quarter of
         // its time.
         std::mem::forget(program);
-        return show(&shown, is_help, streams);
+        return print_page(&shown, is_help, streams);
     }
 
-    let colour_notes = colour(false, env, streams.stderr_is_terminal);
+    report_usage_error(&error, argv, env, streams)
+}
+
+fn report_usage_error(
+    error: &clap::Error,
+    argv: &[OsString],
+    env: &Env,
+    streams: Streams,
+) -> ExitStatus {
+    // The output flags couldn't be parsed, so the defaults apply.
+    let no_color = false;
+    let quiet = false;
+    let colour_notes = colour(no_color, env, streams.stderr_is_terminal);
     let layout = Layout {
         format: Format::Table,
         columns: None,
@@ -354,9 +377,11 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
         several_services: false,
         now: Instant::Infinity,
     };
-    let mut console = Console::new(streams, layout, false, colour_notes);
-    let error = lost_quotes(&error, argv).unwrap_or_else(|| help::explain(&Cli::whole(), &error));
-    if named(argv) == "check" {
+    let mut console = Console::new(streams, layout, quiet, colour_notes);
+
+    let error =
+        unquoted_reason_error(error, argv).unwrap_or_else(|| help::explain(&Cli::whole(), error));
+    if is_check(argv) {
         return check::unknown(&mut console, &error, State::Unknown);
     }
 
@@ -365,40 +390,36 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
 }
 
 /// Detects an error caused by a multi-word reason without quotes.
-fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
-    let argv: Vec<String> = argv
-        .iter()
-        .map(|word| word.to_string_lossy().into_owned())
-        .collect();
-
-    unquoted_reason::reason(&argv, |word| {
-        let named =
-            [ContextKind::InvalidArg, ContextKind::InvalidValue].map(|kind| error.get(kind));
-        named
+fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
+    unquoted_reason::reason(&lossy_words(argv), |word| {
+        [ContextKind::InvalidArg, ContextKind::InvalidValue]
             .into_iter()
-            .flatten()
+            .filter_map(|kind| error.get(kind))
             .any(|value| matches!(value, ContextValue::String(text) if text == word))
     })
 }
 
 /// Prints help to standard output if it was requested, and to standard error if arguments were
 /// missing.
-fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
-    let (out, terminal) = if asked {
+fn print_page(page: &clap::Error, was_requested: bool, mut streams: Streams) -> ExitStatus {
+    let (out, terminal) = if was_requested {
         (&mut streams.stdout, streams.stdout_is_terminal)
     } else {
         (&mut streams.stderr, streams.stderr_is_terminal)
     };
-    let text = page.render();
-    let text = named_page(&if terminal {
-        text.ansi().to_string()
+
+    let styled = page.render();
+    let text = if terminal {
+        named_page(&styled.ansi().to_string())
     } else {
-        text.to_string()
-    });
+        named_page(&styled.to_string())
+    };
 
     match writeln!(out, "{}", text.trim_end()).and_then(|()| out.flush()) {
-        Ok(()) if asked => ExitStatus::Ok,
-        Err(error) if asked && error.kind() == std::io::ErrorKind::BrokenPipe => ExitStatus::Ok,
+        Ok(()) if was_requested => ExitStatus::Ok,
+        Err(error) if was_requested && error.kind() == std::io::ErrorKind::BrokenPipe => {
+            ExitStatus::Ok
+        }
         _ => ExitStatus::Usage,
     }
 }
@@ -410,7 +431,11 @@ fn layout(globals: &Globals, env: &Env, streams: &Streams, now: Instant) -> Layo
         columns: output.columns.clone(),
         wide: output.wide,
         exact: output.exact,
-        width: streams.stdout_columns.filter(|_| !output.wide),
+        width: if output.wide {
+            None
+        } else {
+            streams.stdout_columns
+        },
         height: streams.stdout_rows,
         // Choosing a time zone implies absolute times.
         absolute: output.wide || output.utc || output.local,
@@ -423,9 +448,9 @@ fn layout(globals: &Globals, env: &Env, streams: &Streams, now: Instant) -> Layo
 
 /// NO_COLOR and --no-color win over CLICOLOR_FORCE, which wins over the kind of stream.
 fn colour(no_color: bool, env: &Env, terminal: bool) -> bool {
-    let set = |name: &str| env.var(name).is_some_and(|value| !value.is_empty());
-    let forced = set("CLICOLOR_FORCE") && env.var("CLICOLOR_FORCE") != Some("0");
-    !no_color && !set("NO_COLOR") && (forced || terminal)
+    let is_set = |name: &str| env.var(name).is_some_and(|value| !value.is_empty());
+    let forced = is_set("CLICOLOR_FORCE") && env.var("CLICOLOR_FORCE") != Some("0");
+    !no_color && !is_set("NO_COLOR") && (forced || terminal)
 }
 
 #[cfg(test)]
@@ -433,9 +458,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_whose_exit_code_says_something_does_not_only_show() {
+    fn a_command_with_a_meaningful_exit_code_does_more_than_display() {
         let shows =
-            |line: &str| only_shows(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
+            |line: &str| only_displays(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
         for line in [
             "whizbang",
             "whizbang --wide dlq list --limit 5",

@@ -21,6 +21,7 @@ use crate::store::operator::requests;
 
 /// These flags act on the requester's side.
 const LOCAL_FLAGS: [&str; 4] = ["--yes", "--follow", "--report", "--dry-run"];
+/// These flags need direct access to the database.
 const DIRECT_FLAGS: [&str; 2] = ["--break-glass", "--reserve"];
 /// An approver's decision must come from their own database role, and needs no write privilege.
 const DECISIONS: [&str; 2] = ["operation approve", "operation reject"];
@@ -41,20 +42,20 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
         .await?;
     context.adopt_server_clock();
 
-    let parts = parts(argv, context.now())?;
-    let is_dry = parts.has("--dry-run") || parts.path == "reconcile" && !parts.has("--apply");
-    match requested(parts.clone()) {
-        Err(_) if is_dry || DECISIONS.contains(&parts.path.as_str()) => return Ok(()),
-        Ok(_) if runners.alive == 0 && !is_dry && parts.path != "operation cancel" => {
+    let parts = parse_parts(argv, context.now())?;
+    let is_dry_run = parts.has("--dry-run") || (parts.path == "reconcile" && !parts.has("--apply"));
+    match to_request(parts.clone()) {
+        Err(_) if is_dry_run || DECISIONS.contains(&parts.path.as_str()) => return Ok(()),
+        Err(error) => return Err(error),
+        Ok(_) if runners.alive == 0 && !is_dry_run && parts.path != "operation cancel" => {
             return Err(no_runner());
         }
-        requested => context.route = Route::ToRunner(requested?),
+        Ok(request) => context.route = Route::ToRunner(request),
     }
 
     // Prompt as for production if the runner says that it is.
-    if let Some(environment) = runners
-        .environment
-        .filter(|_| !context.settings.is_production())
+    if let Some(environment) = runners.environment
+        && !context.settings.is_production()
     {
         context.settings.environment =
             Some(Sourced::new(environment, Origin::Derived("the runner")));
@@ -65,95 +66,103 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
 
 /// The part of a command that a runner executes. Fails with forbidden (9) if it needs direct
 /// access.
-pub(super) fn requested(mut parts: CommandParts) -> Result<CommandParts> {
-    let is_known = catalog::find(&parts.path).is_some_and(|command| command.can_be_requested);
-    let is_allowed = is_known && (parts.path != "check" || parts.has("--ack"));
-    let direct = if is_allowed {
-        DIRECT_FLAGS.into_iter().find(|flag| parts.has(flag))
-    } else {
-        Some(if parts.path == "reconcile" {
-            "reconcile --apply"
-        } else {
-            parts.path.as_str()
-        })
-    };
-
-    if let Some(what) = direct {
-        return Err(Error::new(
-            ExitStatus::Forbidden,
-            format!("`{what}` can't be sent to a runner"),
-        )
-        .hint("use a role with direct access"));
+pub(super) fn to_request(mut parts: CommandParts) -> Result<CommandParts> {
+    if let Some(what) = needs_direct_access(&parts) {
+        let message = format!("`{what}` can't be sent to a runner");
+        return Err(
+            Error::new(ExitStatus::Forbidden, message).hint("use a role with direct access")
+        );
     }
 
     parts
         .options
         .retain(|option| !LOCAL_FLAGS.contains(&option.as_str()));
-
     Ok(parts)
 }
 
+/// The command or flag that a runner won't execute, if there is one.
+fn needs_direct_access(parts: &CommandParts) -> Option<&str> {
+    let can_be_requested = catalog::find(&parts.path)
+        .is_some_and(|command| command.can_be_requested)
+        && (parts.path != "check" || parts.has("--ack"));
+
+    if can_be_requested {
+        DIRECT_FLAGS.into_iter().find(|flag| parts.has(flag))
+    } else if parts.path == "reconcile" {
+        Some("reconcile --apply")
+    } else {
+        Some(&parts.path)
+    }
+}
+
 /// Parses a command line, and returns its own arguments without the global flags.
-pub(super) fn parts(argv: &[impl Into<OsString> + Clone], now: Instant) -> Result<CommandParts> {
+pub(super) fn parse_parts(
+    argv: &[impl Into<OsString> + Clone],
+    now: Instant,
+) -> Result<CommandParts> {
     let mut program = Cli::whole();
-    let matches = program
+    let all_matches = program
         .try_get_matches_from_mut(argv.to_vec())
         .map_err(|error| help::explain(&Cli::whole(), &error))?;
-    let (path, given) = innermost_command(&matches);
+    let (path, matches) = innermost_command(&all_matches);
     let command = path
         .split(' ')
-        .try_fold(&program, |above, name| above.find_subcommand(name));
+        .try_fold(&program, |parent, name| parent.find_subcommand(name));
+
     let mut parts = CommandParts {
         path,
         ..CommandParts::default()
     };
-    let is_given = |argument: &&Arg| {
-        given.value_source(argument.get_id().as_str()) == Some(ValueSource::CommandLine)
+    let Some(command) = command else {
+        return Ok(parts);
     };
-    let own = command
-        .into_iter()
-        .flat_map(clap::Command::get_arguments)
-        .filter(|argument| !argument.is_global_set());
 
-    for argument in own
-        .filter(|argument| !["help", "version"].contains(&argument.get_id().as_str()))
-        .filter(is_given)
-    {
-        let long = argument.get_long().map(|long| format!("--{long}"));
-        match long.or(argument.get_short().map(|short| format!("-{short}"))) {
-            None => parts.positionals.extend(values(argument, given, now)),
+    for argument in command.get_arguments() {
+        let id = argument.get_id().as_str();
+        if argument.is_global_set()
+            || matches!(id, "help" | "version")
+            || matches.value_source(id) != Some(ValueSource::CommandLine)
+        {
+            continue;
+        }
+
+        match flag_name(argument) {
+            None => parts.positionals.extend(values(argument, matches, now)),
             Some(flag) if !argument.get_action().takes_values() => parts.options.push(flag),
-            Some(flag) => parts
-                .options
-                .extend(values(argument, given, now).map(|value| format!("{flag}={value}"))),
+            Some(flag) => {
+                for value in values(argument, matches, now) {
+                    parts.options.push(format!("{flag}={value}"));
+                }
+            }
         }
     }
 
     Ok(parts)
 }
 
+/// The argument's flag, preferably the long one. A positional argument has none.
+fn flag_name(argument: &Arg) -> Option<String> {
+    match argument.get_long() {
+        Some(long) => Some(format!("--{long}")),
+        None => argument.get_short().map(|short| format!("-{short}")),
+    }
+}
+
 /// The values of an argument. Local times get an offset, because the runner may be in another time
 /// zone.
-fn values<'m>(
-    argument: &'m Arg,
-    given: &'m ArgMatches,
-    now: Instant,
-) -> impl Iterator<Item = String> + 'm {
-    let day = match argument
-        .get_value_names()
-        .and_then(<[_]>::first)
-        .map(clap::builder::Str::as_str)
-    {
+fn values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<String> {
+    let value_name = argument.get_value_names().and_then(|names| names.first());
+    let day = match value_name.map(|name| name.as_str()) {
         Some("TIME") => Some(Day::Next),
         Some("TIME|DURATION") => Some(Day::Last),
         _ => None,
     };
+    let Some(raw_values) = matches.get_raw(argument.get_id().as_str()) else {
+        return Vec::new();
+    };
 
-    given
-        .get_raw(argument.get_id().as_str())
-        .into_iter()
-        .flatten()
-        .map(move |value| {
+    raw_values
+        .map(|value| {
             let value = value.to_string_lossy().into_owned();
             match (day, value.parse()) {
                 (Some(day), Ok(time @ TypedTime::Local(..))) => {
@@ -162,4 +171,5 @@ fn values<'m>(
                 _ => value,
             }
         })
+        .collect()
 }

@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 use clap::ValueEnum;
 use uuid::Uuid;
 
-use super::requester::{parts, requested};
+use super::requester::{parse_parts, to_request};
 use super::run_line;
 use crate::base::ids::parse_uuid;
 use crate::changes::requests::{interrupted_repair, report_earlier_attempt};
-use crate::commands::runner::Runner as Flags;
+use crate::commands::runner::Runner as RunnerArgs;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
@@ -32,48 +32,56 @@ use crate::settings::{Origin, Sourced};
 use crate::store::operator::bulk::{self, Operation};
 use crate::store::operator::requests::{Claimed, Runner};
 
-const POLL: Duration = Duration::from_millis(500);
-/// How long a runner counts as alive after a heartbeat. poll.sql hands its requests to others after
-/// the same time.
-const LIFETIME: Duration = Duration::from_secs(10);
-const RECONNECT: Duration = Duration::from_secs(2);
-const HOUSEKEEPING: Duration = Duration::from_secs(3600);
-const MOST_AT_ONCE: usize = 8;
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long a runner counts as alive after a heartbeat. `Store::poll_requests` hands its requests
+/// to other runners after the same time.
+const HEARTBEAT_LIFETIME: Duration = Duration::from_secs(10);
+const RECONNECT_DELAY: Duration = Duration::from_secs(2);
+const CLEANUP_INTERVAL: Duration = Duration::from_secs(3600);
+const MAX_CONCURRENT_REQUESTS: usize = 8;
 /// How long requests get to commit or roll back after SIGTERM. Kubernetes waits 30 seconds.
-const GRACE: Duration = Duration::from_secs(20);
+const GRACE_PERIOD: Duration = Duration::from_secs(20);
+
+/// The flags that `operation resume` needs again. It finds the others in the plan.
+const RESUMED_FLAGS: [&str; 5] = [
+    "--reason",
+    "--ticket",
+    "--chunk",
+    "--no-canary",
+    "--allow-unknown-schema",
+];
 
 /// The threads of the running requests. Each ends with a line for the log.
-type Threads = BTreeMap<Uuid, JoinHandle<String>>;
+type RequestThreads = BTreeMap<Uuid, JoinHandle<String>>;
 
-pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Result<Conclusion> {
+pub(super) fn run(args: &RunnerArgs, launch: Launch, console: &mut Console) -> Result<Conclusion> {
     let launch = Launch {
         env: launch.env.with_terminal(false),
         ..launch
     };
     let id = Uuid::now_v7();
-    let mut threads = Threads::new();
+    let mut threads = RequestThreads::new();
     let result = launch.clone().run(console, async |context| {
-        serve(id, flags, &launch, context, &mut threads).await
+        serve(id, args, &launch, context, &mut threads).await
     });
 
     // The threads have received the signal too. Another runner continues what they leave
     // unfinished.
-    let begun = Instant::now();
-    while !threads.is_empty() && begun.elapsed() < GRACE {
+    let stopped_at = Instant::now();
+    while !threads.is_empty() && stopped_at.elapsed() < GRACE_PERIOD {
         log_finished(&mut threads, console);
         thread::sleep(Duration::from_millis(20));
     }
 
     match result {
         Err(error) if error.status() != ExitStatus::Interrupted => return Err(error),
-        Err(_) if !flags.once => {
+        Err(_) if !args.once => {
             // If this fails, the heartbeat expires a few seconds later.
             let launch = Launch {
                 clock: Clock::of(&launch.env)?,
-                hard_limit: Some(RECONNECT),
+                hard_limit: Some(RECONNECT_DELAY),
                 ..launch
             };
-
             let _ = launch.run(console, async |context| {
                 context.store.retire_runner(id).await
             });
@@ -86,46 +94,13 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
 
 async fn serve(
     id: Uuid,
-    flags: &Flags,
+    args: &RunnerArgs,
     launch: &Launch,
     context: &mut Context<'_>,
-    threads: &mut Threads,
+    threads: &mut RequestThreads,
 ) -> Result<()> {
-    context
-        .settings
-        .sagas
-        .known("which sagas and repairs the runner supports")?;
-
-    let found = context
-        .store
-        .read(async |tx| Ok(tx.capabilities().clone()))
-        .await?;
-    let runner = Runner {
-        id,
-        service: found.service,
-        host: context.actor()?.host,
-        environment: context.settings.environment_name(),
-        lifetime: if flags.once {
-            flags.interval.saturating_add(LIFETIME)
-        } else {
-            LIFETIME
-        },
-    };
-
-    context
-        .store
-        .poll_requests(&runner, Vec::new(), 0)
-        .await
-        .map_err(|error| match error.status() {
-            ExitStatus::Forbidden => Error::new(error.status(), error.with_causes()).hint(format!(
-                "use a role with the grants from {}",
-                command!("migrate grants --role NAME --runner")
-            )),
-            ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
-            _ => error,
-        })?;
-
-    if !flags.once {
+    let runner = register(id, args, context).await?;
+    if !args.once {
         let environment = runner.environment.as_deref().unwrap_or("none");
         context.console.note(&format!(
             "waiting for requests for {} on {} (environment: {environment})",
@@ -133,76 +108,115 @@ async fn serve(
         ));
     }
 
-    let mut tidied = None::<Instant>;
+    let mut last_cleanup: Option<Instant> = None;
     let mut is_failing = false;
     loop {
         log_finished(threads, context.console);
-        match context
+
+        let running = threads.keys().copied().collect();
+        let capacity = MAX_CONCURRENT_REQUESTS.saturating_sub(threads.len());
+        let claimed = match context
             .store
-            .poll_requests(
-                &runner,
-                threads.keys().copied().collect(),
-                MOST_AT_ONCE.saturating_sub(threads.len()),
-            )
+            .poll_requests(&runner, running, capacity)
             .await
         {
-            Ok(claimed) => {
-                if std::mem::take(&mut is_failing) {
-                    context.console.note("polling works again");
-                }
-                for request in claimed {
-                    start(request, &runner, launch, context, threads);
-                }
-            }
-            Err(error) if flags.once && threads.is_empty() => return Err(error),
+            Ok(claimed) => claimed,
+            Err(error) if args.once && threads.is_empty() => return Err(error),
             Err(error) => {
-                if !std::mem::replace(&mut is_failing, true) {
+                if !is_failing {
                     context
                         .console
                         .warn(&format!("{}; retrying", error.with_causes()));
+                    is_failing = true;
                 }
 
                 // After a failover, the primary is another of the configured servers.
                 context.store.forget_connection();
-                tokio::time::sleep(RECONNECT).await;
+                tokio::time::sleep(RECONNECT_DELAY).await;
                 continue;
+            }
+        };
+        if is_failing {
+            context.console.note("polling works again");
+            is_failing = false;
+        }
+
+        for request in claimed {
+            start(request, &runner, launch, context, threads);
+        }
+
+        if last_cleanup.is_none_or(|time| time.elapsed() > CLEANUP_INTERVAL) {
+            let cleanup = context.store.forget_old_requests(&runner.service).await;
+            if cleanup.is_ok() {
+                last_cleanup = Some(Instant::now());
             }
         }
 
-        if tidied.is_none_or(|at| at.elapsed() > HOUSEKEEPING)
-            && context
-                .store
-                .forget_old_requests(&runner.service)
-                .await
-                .is_ok()
-        {
-            tidied = Some(Instant::now());
-        }
-
-        if flags.once && threads.is_empty() {
+        if args.once && threads.is_empty() {
             return Ok(());
         }
-
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn log_finished(threads: &mut Threads, console: &mut Console) {
+/// Sends the first heartbeat without claiming a request. This also checks the schema and grants.
+async fn register(id: Uuid, args: &RunnerArgs, context: &mut Context<'_>) -> Result<Runner> {
+    context
+        .settings
+        .sagas
+        .known("which sagas and repairs the runner supports")?;
+
+    let capabilities = context
+        .store
+        .read(async |tx| Ok(tx.capabilities().clone()))
+        .await?;
+    let lifetime = if args.once {
+        args.interval.saturating_add(HEARTBEAT_LIFETIME)
+    } else {
+        HEARTBEAT_LIFETIME
+    };
+    let runner = Runner {
+        id,
+        service: capabilities.service,
+        host: context.actor()?.host,
+        environment: context.settings.environment_name(),
+        lifetime,
+    };
+
+    context
+        .store
+        .poll_requests(&runner, Vec::new(), 0)
+        .await
+        .map_err(with_setup_hint)?;
+    Ok(runner)
+}
+
+fn with_setup_hint(error: Error) -> Error {
+    match error.status() {
+        ExitStatus::Forbidden => Error::new(error.status(), error.with_causes()).hint(format!(
+            "use a role with the grants from {}",
+            command!("migrate grants --role NAME --runner")
+        )),
+        ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
+        _ => error,
+    }
+}
+
+fn log_finished(threads: &mut RequestThreads, console: &mut Console) {
     for (id, thread) in threads.extract_if(.., |_, thread| thread.is_finished()) {
-        console.note(&format!(
-            "request {id} {}",
-            thread.join().unwrap_or_else(|_| "panicked".to_owned())
-        ));
+        let summary = thread.join().unwrap_or_else(|_| "panicked".to_owned());
+        console.note(&format!("request {id} {summary}"));
     }
 }
 
-/// A request that gets no reply, for whatever reason, is claimed again by a later poll.
+/// Starts the thread of a request. A request that gets no reply, for whatever reason, is claimed
+/// again by a later poll.
 fn start(
     request: Claimed,
     runner: &Runner,
     launch: &Launch,
     context: &mut Context<'_>,
-    threads: &mut Threads,
+    threads: &mut RequestThreads,
 ) {
     let id = request.request_id;
     let runner_id = runner.id;
@@ -210,43 +224,45 @@ fn start(
     let mut launch = launch.clone();
     launch.globals.connection.schemas = vec![runner.service.clone()];
 
-    match thread::Builder::new()
+    let spawned = thread::Builder::new()
         .stack_size(STACK)
-        .spawn(move || handle(&request, runner_id, launch, layout))
-    {
-        Ok(thread) => drop(threads.insert(id, thread)),
+        .spawn(move || handle(&request, runner_id, launch, layout));
+    match spawned {
+        Ok(thread) => {
+            threads.insert(id, thread);
+        }
         Err(error) => context
             .console
             .warn(&format!("could not start request {id}: {error}")),
     }
 }
 
-fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -> String {
+/// Executes a request and stores its reply. Returns a line for the log.
+fn handle(request: &Claimed, runner_id: Uuid, mut launch: Launch, layout: Layout) -> String {
     // JSON of another shape has no command, and is refused below.
     let submission: Submission = serde_json::from_str(&request.command).unwrap_or_default();
-    let shown = &submission.presentation;
+    let presentation = &submission.presentation;
     let layout = Layout {
-        format: Format::from_str(&shown.format, false).unwrap_or_default(),
-        columns: shown.columns.clone(),
-        width: shown.width.map(usize::from),
-        wide: shown.wide,
-        exact: shown.exact,
-        absolute: shown.absolute,
+        format: Format::from_str(&presentation.format, false).unwrap_or_default(),
+        columns: presentation.columns.clone(),
+        width: presentation.width.map(usize::from),
+        wide: presentation.wide,
+        exact: presentation.exact,
+        absolute: presentation.absolute,
         colour: false,
         ..layout
     };
 
-    launch.globals.output.fail_if_empty = shown.fail_if_empty;
-    shown.connection.clone().adopt();
+    launch.globals.output.fail_if_empty = presentation.fail_if_empty;
+    presentation.connection.clone().adopt();
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
+
     let result = launch.run(&mut console, async |context| {
         let id = request.request_id;
-        let confirmed = submission.confirmed.clone();
-        let is_takeover = request.attempts > 1;
         context.route = Route::OnRunner(Box::new(Requested {
             id,
-            confirmed,
-            is_takeover,
+            confirmed: submission.confirmed.clone(),
+            is_takeover: request.attempts > 1,
             transcript: Transcript::default(),
         }));
 
@@ -254,24 +270,16 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
             Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
             result => reply(context, result),
         };
-        let summary = format!(
-            "exit code {}{}",
-            reply.exit_code,
-            reply
-                .error
-                .as_ref()
-                .map(|error| format!(": {error}"))
-                .unwrap_or_default()
-        );
+        let summary = match &reply.error {
+            Some(error) => format!("exit code {}: {error}", reply.exit_code),
+            None => format!("exit code {}", reply.exit_code),
+        };
 
-        context
-            .store
-            .finish_request(id, runner, reply)
-            .await
-            .map(|()| summary)
+        context.store.finish_request(id, runner_id, reply).await?;
+        Ok(summary)
     });
-    let summary = result.unwrap_or_else(|error| format!("not finished: {}", error.with_causes()));
 
+    let summary = result.unwrap_or_else(|error| format!("not finished: {}", error.with_causes()));
     format!("of role {}: {summary}", request.database_role)
 }
 
@@ -281,23 +289,25 @@ async fn execute(
     context: &mut Context<'_>,
 ) -> Result<Conclusion> {
     let id = request.request_id;
-    let started = operation(context, id).await?;
+    let started = read_operation(context, id).await?;
 
     // Relative times count from now, not from the runner's start.
     context.adopt_server_clock();
     let mut command = validate(&submission.words, context)?;
+
     let actor = submission
         .actor
         .clone()
         .unwrap_or_else(|| request.database_role.clone());
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
-    context.argv = redact_argv(&argv(&command), &context.settings.redactor());
+    context.argv = redact_argv(&with_program(command.words()), &context.settings.redactor());
 
     if catalog::effect(&command.path) == Effect::Continues {
         let (id, operation) = own_operation(request, &command, context).await?;
         if context.is_takeover() && command.path != "operation cancel" {
             if !operation.is_open() {
-                return report_earlier_attempt(context, id, &operation, false).await;
+                let is_plan_only = false;
+                return report_earlier_attempt(context, id, &operation, is_plan_only).await;
             }
             if operation.action().is_some_and(Action::is_repair) {
                 return Err(interrupted_repair(id, &operation));
@@ -313,34 +323,31 @@ async fn execute(
             return report_earlier_attempt(context, id, &operation, is_plan_only).await;
         }
 
-        command.options.retain(|option| {
-            RESUMED_FLAGS
-                .iter()
-                .any(|flag| option.split('=').next() == Some(flag))
-        });
-        (command.path, command.positionals) = ("operation resume".to_owned(), vec![id.to_string()]);
+        command = resume_command(command, id);
     }
 
-    command
-        .options
-        .extend((!is_plan_only).then(|| "--yes".to_owned()));
-    run_line(&argv(&command), context).await
+    if !is_plan_only {
+        command.options.push("--yes".to_owned());
+    }
+    run_line(&with_program(command.words()), context).await
 }
 
-/// The flags that `operation resume` needs again. It finds the others in the plan.
-const RESUMED_FLAGS: [&str; 5] = [
-    "--reason",
-    "--ticket",
-    "--chunk",
-    "--no-canary",
-    "--allow-unknown-schema",
-];
+/// Turns the command that started an operation into the one that resumes it.
+fn resume_command(mut command: CommandParts, id: Uuid) -> CommandParts {
+    command.path = "operation resume".to_owned();
+    command.positionals = vec![id.to_string()];
+    command.options.retain(|option| {
+        option
+            .split('=')
+            .next()
+            .is_some_and(|flag| RESUMED_FLAGS.contains(&flag))
+    });
+    command
+}
 
-fn argv(command: &CommandParts) -> Vec<String> {
-    [program().to_owned()]
-        .into_iter()
-        .chain(command.words())
-        .collect()
+fn with_program(mut words: Vec<String>) -> Vec<String> {
+    words.insert(0, program().to_owned());
+    words
 }
 
 fn forbidden(why: &str) -> Error {
@@ -353,34 +360,27 @@ fn forbidden(why: &str) -> Error {
 /// Accepts only what a requester's whizbang would send: a command that can be requested, without
 /// global flags or files.
 fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
-    let line: Vec<String> = [program().to_owned()]
-        .into_iter()
-        .chain(words.iter().cloned())
-        .collect();
-    let parsed = parts(&line, context.now())
+    let parsed = parse_parts(&with_program(words.to_vec()), context.now())
         .map_err(|error| error.hint("the runner may be an older version of whizbang"))?;
-    let command = requested(parsed)?;
+    let command = to_request(parsed)?;
 
-    // The order of options doesn't matter, but every word must be one that `parts` kept.
-    let sorted = |mut words: Vec<String>| {
-        words.sort_unstable();
-        words
-    };
-
-    if sorted(command.words()) != sorted(words.to_vec()) {
+    // The order of options doesn't matter, but every word must be one that `parse_parts` kept.
+    let mut kept = command.words();
+    let mut received = words.to_vec();
+    kept.sort_unstable();
+    received.sort_unstable();
+    if kept != received {
         return Err(forbidden(
             "it has global flags, or options that are not written as `--name=value`",
         ));
     }
 
-    let notes = usize::from(command.path == "dlq note");
-    if command
-        .positionals
-        .iter()
-        .rev()
-        .skip(notes)
-        .any(|word| word.starts_with('@'))
-    {
+    // The last argument of `dlq note` is free text, which may start with `@`.
+    let ids = match command.positionals.as_slice() {
+        [ids @ .., _text] if command.path == "dlq note" => ids,
+        ids => ids,
+    };
+    if ids.iter().any(|word| word.starts_with('@')) {
         return Err(forbidden("it names a file"));
     }
 
@@ -407,25 +407,22 @@ async fn own_operation(
         ));
     }
 
-    match operation(context, id).await? {
-        Some(found)
-            if found.database_role == request.database_role
-                && found.selection.get("runner").is_some() =>
-        {
-            Ok((id, found))
-        }
-        _ => Err(Error::new(
-            ExitStatus::Forbidden,
-            format!(
-                "role {} did not request operation {id}",
-                request.database_role
-            ),
-        )
-        .hint("ask whoever started it, or use a role with direct access")),
+    if let Some(operation) = read_operation(context, id).await?
+        && operation.database_role == request.database_role
+        && operation.selection.get("runner").is_some()
+    {
+        return Ok((id, operation));
     }
+
+    let message = format!(
+        "role {} did not request operation {id}",
+        request.database_role
+    );
+    Err(Error::new(ExitStatus::Forbidden, message)
+        .hint("ask whoever started it, or use a role with direct access"))
 }
 
-async fn operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<Operation>> {
+async fn read_operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<Operation>> {
     context
         .store
         .read(async |tx| bulk::operation(tx, id).await)
@@ -439,9 +436,9 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
     };
 
     let mut reply = match result {
-        Ok(ended) => Reply {
-            exit_code: ended.status as u8,
-            made: ended.made,
+        Ok(conclusion) => Reply {
+            exit_code: conclusion.status as u8,
+            made: conclusion.made,
             ..Reply::default()
         },
         Err(error) => Reply {
@@ -452,22 +449,20 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
         },
     };
 
-    match transcript
+    let rendered = transcript
         .report
-        .map(|report| report.render(context.console.layout()))
-        .transpose()
-    {
+        .map(|report| report.render(context.console.layout()));
+    match rendered.transpose() {
         Ok(report) => reply.output = transcript.text + &report.unwrap_or_default(),
         Err(error) => reply.warnings.push(error.with_causes()),
     }
 
     for (remark, text) in transcript.remarks {
         if remark == Remark::Warning {
-            &mut reply.warnings
+            reply.warnings.push(text);
         } else {
-            &mut reply.notes
+            reply.notes.push(text);
         }
-        .push(text);
     }
 
     reply

@@ -38,10 +38,10 @@ impl ShortIds {
     /// ids first.
     pub fn among(argv: &[OsString], on_terminal: bool) -> Self {
         // Building the whole command tree takes a few milliseconds, so check the words first.
-        if !argv
+        let has_short_id = argv
             .iter()
-            .any(|word| ShortId::parse(value_of(&word.to_string_lossy())).is_some())
-        {
+            .any(|word| ShortId::parse(value_of(&word.to_string_lossy())).is_some());
+        if !has_short_id {
             return Self::default();
         }
 
@@ -50,30 +50,29 @@ impl ShortIds {
             return Self::default();
         };
 
-        let (path, given) = innermost_command(&matches);
+        let (path, command_matches) = innermost_command(&matches);
         let command = path
             .split(' ')
-            .try_fold(&program, |above, name| above.find_subcommand(name));
+            .try_fold(&program, |parent, name| parent.find_subcommand(name));
         let (Some(command), Ok(globals)) = (command, Globals::from_arg_matches(&matches)) else {
             return Self::default();
         };
 
         let is_confirmed = on_terminal
             && globals.output.format == Format::Table
-            && !is_set(given, "yes")
+            && !is_set(command_matches, "yes")
             && !UNCONFIRMED.contains(&path.as_str());
-        let is_safe = !catalog::is_change(&path) || is_set(given, "dry_run") || is_confirmed;
+        let is_safe =
+            !catalog::is_change(&path) || is_set(command_matches, "dry_run") || is_confirmed;
         if !is_safe || globals.connection.fleet.is_some() {
             return Self::default();
         }
 
-        let arguments = command
+        let words = command
             .get_arguments()
-            .filter(|argument| takes_ids(argument));
-        let words = arguments
-            .filter_map(|argument| given.get_many::<String>(argument.get_id().as_str()))
-            .flatten();
-        let words = words
+            .filter(|argument| takes_ids(argument))
+            .filter_map(|argument| command_matches.get_many::<String>(argument.get_id().as_str()))
+            .flatten()
             .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
             .collect();
 
@@ -90,41 +89,41 @@ impl ShortIds {
 
     /// A command line that parses, so that all other mistakes are reported before connecting.
     pub fn with_placeholders(&self, argv: &[OsString]) -> Vec<OsString> {
-        replaced(
-            argv,
-            &self
-                .words
-                .keys()
-                .map(|word| (word.as_str(), Uuid::nil()))
-                .collect(),
-        )
+        let placeholders = self
+            .words
+            .keys()
+            .map(|word| (word.as_str(), Uuid::nil()))
+            .collect();
+        replace_ids(argv, &placeholders)
     }
 
     /// The command line with whole ids. A word that matches nothing stays, and the command reports
     /// it.
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
-        let mut whole = BTreeMap::new();
+        let mut full_ids = BTreeMap::new();
         for (word, short) in &self.words {
             let mut found = match self.path.split(' ').next() {
-                Some("saga") => sagas(context, word, short).await?,
-                _ => search(context, spaces(&self.path), word, short).await?,
+                Some("saga") => search_sagas(context, word, short).await?,
+                _ => search(context, id_spaces(&self.path), word, short).await?,
             };
             found.sort_by_key(|candidate| candidate.id);
             found.dedup_by_key(|candidate| candidate.id);
 
             match found.as_slice() {
                 [] => {}
-                [only] => drop(whole.insert(word.as_str(), only.id)),
+                [only] => {
+                    full_ids.insert(word.as_str(), only.id);
+                }
                 several => return Err(ambiguous(word, several)),
             }
         }
 
-        Ok(replaced(&self.argv, &whole))
+        Ok(replace_ids(&self.argv, &full_ids))
     }
 }
 
 /// What the ids of a command can name.
-fn spaces(path: &str) -> &'static [IdSpace] {
+fn id_spaces(path: &str) -> &'static [IdSpace] {
     match path.split(' ').next() {
         Some("undo" | "operation") => &[IdSpace::Operations],
         Some("finding") => &[IdSpace::Findings],
@@ -144,18 +143,14 @@ async fn search(
     let mut found = Vec::new();
     for &space in spaces {
         let search = async |tx: &mut ReadTx<'_>| {
-            let left = deadline
+            let remaining = deadline
                 .saturating_duration_since(Instant::now())
                 .max(Duration::from_millis(1));
-            short_ids::candidates(tx, space, short, left)
-                .await?
-                .ok_or_else(|| {
-                    Error::new(
-                        ExitStatus::Timeout,
-                        format!("the search for '{word}' timed out"),
-                    )
-                    .hint("use the whole id")
-                })
+            let candidates = short_ids::candidates(tx, space, short, remaining).await?;
+            candidates.ok_or_else(|| {
+                let message = format!("the search for '{word}' timed out");
+                Error::new(ExitStatus::Timeout, message).hint("use the whole id")
+            })
         };
 
         match space {
@@ -173,33 +168,33 @@ async fn search(
 }
 
 /// Saga ids are free text, so a word that is itself the id of a saga is left alone.
-async fn sagas(context: &mut Context<'_>, word: &str, short: &ShortId) -> Result<Vec<Candidate>> {
+async fn search_sagas(
+    context: &mut Context<'_>,
+    word: &str,
+    short: &ShortId,
+) -> Result<Vec<Candidate>> {
     let definitions = SagaFlags::default().definitions(context, None).await?;
-    if !sources::find(context, &definitions, &word.into())
-        .await?
-        .0
-        .is_empty()
-    {
+    let exact_matches = sources::find(context, &definitions, &word.into()).await?;
+    if !exact_matches.sagas.is_empty() {
         return Ok(Vec::new());
     }
 
     let mut found = Vec::new();
-    let search = sources::each(context, &definitions, |definition, saga, _| {
-        let id = parse_uuid(&saga.saga_id)
-            .ok()
-            .filter(|id| short.matches(*id));
-        found.extend(id.map(|id| Candidate {
-            id,
-            kind: format!("saga: {}", definition.name),
-        }));
-    });
+    let status = sources::each(context, &definitions, |definition, saga, _| {
+        if let Ok(id) = parse_uuid(&saga.saga_id)
+            && short.matches(id)
+        {
+            let kind = format!("saga: {}", definition.name);
+            found.push(Candidate { id, kind });
+        }
+    })
+    .await?;
 
     // A query that failed may hide another match.
-    Ok(if search.await? == ExitStatus::Ok {
-        found
-    } else {
-        Vec::new()
-    })
+    if status != ExitStatus::Ok {
+        return Ok(Vec::new());
+    }
+    Ok(found)
 }
 
 fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
@@ -208,14 +203,14 @@ fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
     } else {
         "many".to_owned()
     };
-    let error = Error::usage(format!(
+
+    let mut error = Error::usage(format!(
         "'{word}' matches {count} ids; the last digits of an id vary the most"
     ));
-    let listed = candidates.iter().take(MAX_CANDIDATES);
-
-    listed.fold(error, |error, Candidate { id, kind }| {
-        error.hint(format!("{id} ({kind})"))
-    })
+    for Candidate { id, kind } in candidates.iter().take(MAX_CANDIDATES) {
+        error = error.hint(format!("{id} ({kind})"));
+    }
+    error
 }
 
 fn is_set(matches: &ArgMatches, flag: &str) -> bool {
@@ -248,10 +243,13 @@ fn value_of(word: &str) -> &str {
         .map_or(word, |(_, value)| value)
 }
 
-fn replaced(argv: &[OsString], whole: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
+/// Replaces each value that is a key of `ids`, whether it stands alone or follows `--flag=`.
+fn replace_ids(argv: &[OsString], ids: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
     let replace = |word: &str| {
         let value = value_of(word);
-        Some(format!("{}{}", word.strip_suffix(value)?, whole.get(value)?).into())
+        let flag = word.strip_suffix(value)?;
+        let id = ids.get(value)?;
+        Some(OsString::from(format!("{flag}{id}")))
     };
 
     argv.iter()

@@ -1,117 +1,135 @@
 //! The page of one command.
 
+use std::collections::HashSet;
+
 use clap::{Arg, Command};
 
-use super::examples::examples;
-use super::flags::{everyday, own, section, table};
+use super::examples::{Example, examples};
+use super::flags::{everyday_flags, own_flags, section, table};
 use super::{Length, WIDTH, heading};
 use crate::output::format::wrap;
 
 /// Global flags are listed only on the first page.
-const OF_EVERY_COMMAND: &str = "Global flags (output, connection, timeouts): whizbang --help";
+const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang --help";
 
 /// Renders the page of a command, which must already be built.
 pub(super) fn page(command: &mut Command, length: Length) -> String {
     let usage = command.render_usage().to_string();
-    let usage = format!(
-        "{} {}",
-        heading("Usage"),
-        usage.trim_start_matches("Usage:").trim()
-    );
-    let whole = command
-        .get_bin_name()
-        .unwrap_or_else(|| command.get_name())
-        .to_owned();
-    let path = whole.split_once(' ').map_or("", |(_, path)| path);
-    let mut text = String::new();
+    let usage = usage.trim_start_matches("Usage:").trim();
+    let full_name = command.get_bin_name().unwrap_or_else(|| command.get_name());
+    let path = full_name.split_once(' ').map_or("", |(_, path)| path);
+
+    let mut text = about(command, length);
+    text.push_str(&examples_section(command, path, length));
+    text.push_str(&format!("\n{} {usage}\n", heading("Usage")));
+    text.push_str(&subcommands_section(command));
+
+    let mut other_flags = own_flags(command);
+    let everyday = everyday_flags(path, &other_flags);
+    other_flags.retain(|flag| !everyday.iter().any(|shown| shown.get_id() == flag.get_id()));
+    text.push_str(&section("Flags", &everyday));
+
+    match length {
+        Length::Long => {
+            text.push_str(&by_heading(&other_flags));
+            text.push('\n');
+            text.push_str(&extra_help(command));
+        }
+        Length::Short if other_flags.is_empty() => text.push('\n'),
+        Length::Short => {
+            let count = other_flags.len();
+            text.push_str(&format!("\n{count} more flags: {full_name} --help\n"));
+        }
+    }
+
+    text + GLOBAL_FLAGS_HINT + "\n"
+}
+
+fn about(command: &Command, length: Length) -> String {
     let about = match length {
         Length::Short => command.get_about(),
         Length::Long => command.get_long_about().or(command.get_about()),
     };
+    let about = about.map(ToString::to_string).unwrap_or_default();
 
-    for paragraph in about.map(ToString::to_string).unwrap_or_default().lines() {
-        text.extend(wrap(paragraph, WIDTH).into_iter().map(|line| line + "\n"));
-    }
+    about
+        .lines()
+        .flat_map(|paragraph| wrap(paragraph, WIDTH))
+        .map(|line| line + "\n")
+        .collect()
+}
 
-    let shown = if length == Length::Short {
-        3
+fn examples_section(command: &Command, path: &str, length: Length) -> String {
+    let shown = if command.has_subcommands() {
+        subcommand_examples(path)
     } else {
-        usize::MAX
+        let limit = match length {
+            Length::Short => 3,
+            Length::Long => usize::MAX,
+        };
+        examples()
+            .filter(|example| example.command == path)
+            .take(limit)
+            .collect()
     };
-    let is_noun = command.has_subcommands();
-    let mut shown_of = Vec::new();
-    let examples: String = examples()
-        .filter(|example| match is_noun {
-            // A command with subcommands shows the first example of each, up to two in all.
-            true => {
-                let below = example
-                    .command
-                    .strip_prefix(path)
-                    .is_some_and(|below| below.starts_with(' '));
-                let is_first = !shown_of.contains(&example.command);
-                shown_of.push(example.command);
-                below && is_first
-            }
-            false => example.command == path,
-        })
-        .take(if is_noun { 2 } else { shown })
-        .map(|example| format!("  {}\n    {}\n", example.purpose, example.line))
-        .collect();
-    if !examples.is_empty() {
-        text.push_str(&format!("\n{}\n{examples}", heading("Examples")));
+    if shown.is_empty() {
+        return String::new();
     }
 
-    text.push_str(&format!("\n{usage}\n"));
-    let below: Vec<(String, String)> = command
+    let mut text = format!("\n{}\n", heading("Examples"));
+    for example in shown {
+        text.push_str(&format!("  {}\n    {}\n", example.purpose, example.line));
+    }
+    text
+}
+
+/// The first example of each subcommand of `path`, up to two in all.
+fn subcommand_examples(path: &str) -> Vec<Example> {
+    let prefix = format!("{path} ");
+    let mut seen = HashSet::new();
+    examples()
+        .filter(|example| example.command.starts_with(&prefix) && seen.insert(example.command))
+        .take(2)
+        .collect()
+}
+
+fn subcommands_section(command: &Command) -> String {
+    let lines: Vec<(String, String)> = command
         .get_subcommands()
-        .filter(|below| !below.is_hide_set())
-        .map(|below| {
-            (
-                below.get_name().to_owned(),
-                below
-                    .get_about()
-                    .map(ToString::to_string)
-                    .unwrap_or_default(),
-            )
-        })
+        .filter(|subcommand| !subcommand.is_hide_set())
+        .map(|subcommand| (subcommand.get_name().to_owned(), summary(subcommand)))
         .collect();
-    if !below.is_empty() {
-        text.push_str(&format!("\n{}\n{}", heading("Commands"), table(&below)));
+    if lines.is_empty() {
+        return String::new();
     }
 
-    let own = own(command);
-    let everyday = everyday(path, &own);
-    text.push_str(&section("Flags", &everyday));
+    format!("\n{}\n{}", heading("Commands"), table(&lines))
+}
 
-    let more: Vec<&Arg> = own
-        .iter()
-        .copied()
-        .filter(|arg| !everyday.iter().any(|used| used.get_id() == arg.get_id()))
-        .collect();
-    let rest = match length {
-        Length::Long => by_heading(&more) + "\n",
-        Length::Short if more.is_empty() => "\n".to_owned(),
-        Length::Short => format!("\n{} more flags: {whole} --help\n", more.len()),
+/// The command's description in one line.
+pub(super) fn summary(command: &Command) -> String {
+    command
+        .get_about()
+        .map(ToString::to_string)
+        .unwrap_or_default()
+}
+
+/// The text after the flags, such as a file format. Lines that fit keep their indentation.
+fn extra_help(command: &Command) -> String {
+    let Some(help) = command.get_after_long_help() else {
+        return String::new();
     };
 
-    // Extra help, such as a file format.
-    let after = match length {
-        Length::Short => None,
-        Length::Long => command.get_after_long_help().map(|after| {
-            let lines = after.to_string();
-            let lines = lines.lines().flat_map(|line| {
-                if line.chars().count() > WIDTH {
-                    wrap(line, WIDTH)
-                } else {
-                    vec![line.to_owned()]
-                }
-            });
-
-            lines.map(|line| line + "\n").collect::<String>() + "\n"
-        }),
-    };
-
-    text + &rest + &after.unwrap_or_default() + OF_EVERY_COMMAND + "\n"
+    let mut text = String::new();
+    for line in help.to_string().lines() {
+        if line.chars().count() > WIDTH {
+            text.extend(wrap(line, WIDTH).into_iter().map(|line| line + "\n"));
+        } else {
+            text.push_str(line);
+            text.push('\n');
+        }
+    }
+    text + "\n"
 }
 
 /// Groups flags by heading, in order of first appearance.
@@ -124,14 +142,14 @@ pub(super) fn by_heading(flags: &[&Arg]) -> String {
         }
     }
 
-    let under = |heading: Option<&str>| {
-        let flags: Vec<&Arg> = flags
+    let mut text = String::new();
+    for heading in headings {
+        let group: Vec<&Arg> = flags
             .iter()
             .copied()
             .filter(|flag| flag.get_help_heading() == heading)
             .collect();
-        section(heading.unwrap_or("More"), &flags)
-    };
-
-    headings.into_iter().map(under).collect()
+        text.push_str(&section(heading.unwrap_or("More"), &group));
+    }
+    text
 }

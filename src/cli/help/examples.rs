@@ -13,21 +13,20 @@ pub struct Example {
 pub fn examples() -> impl Iterator<Item = Example> {
     let mut command = "";
     let mut purpose = "";
-    include_str!("examples.txt")
-        .lines()
-        .filter_map(move |line| {
-            match line.split_at_checked(1) {
-                None | Some(("#", _)) => {}
-                Some(("[", rest)) => command = rest.trim_end_matches(']'),
-                Some((" ", line)) => {
-                    return Some(Example {
-                        command,
-                        purpose,
-                        line: line.trim(),
-                    });
-                }
-                Some(_) => purpose = line,
-            }
-            None
-        })
+    let mut examples = Vec::new();
+
+    for line in include_str!("examples.txt").lines() {
+        match line.split_at_checked(1) {
+            None | Some(("#", _)) => {}
+            Some(("[", rest)) => command = rest.trim_end_matches(']'),
+            Some((" ", rest)) => examples.push(Example {
+                command,
+                purpose,
+                line: rest.trim(),
+            }),
+            Some(_) => purpose = line,
+        }
+    }
+
+    examples.into_iter()
 }

@@ -2,8 +2,8 @@
 
 use clap::{Arg, Command};
 
-use super::command_page::by_heading;
-use super::flags::{is_of_clap, table};
+use super::command_page::{by_heading, summary};
+use super::flags::{is_builtin, table};
 use super::{Length, WIDTH, heading};
 use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
@@ -42,7 +42,7 @@ pub(super) fn page(program: &Command, length: Length) -> String {
     for (title, paths) in INCIDENT {
         let lines: Vec<_> = paths
             .iter()
-            .filter_map(|path| line(program, path))
+            .filter_map(|path| command_line(program, path))
             .collect();
         text.push_str(&format!("\n{}\n{}", heading(title), table(&lines)));
     }
@@ -60,25 +60,20 @@ Try it out:    whizbang demo          (no database needed)\n",
     text.push_str("\nThese flags apply to all commands.\n");
     let flags: Vec<&Arg> = program
         .get_arguments()
-        .filter(|arg| !is_of_clap(arg) && !arg.is_hide_set())
+        .filter(|arg| !is_builtin(arg) && !arg.is_hide_set())
         .collect();
     text + &by_heading(&flags)
 }
 
 /// Returns a command's name and summary.
-fn line(program: &Command, path: &str) -> Option<(String, String)> {
+fn command_line(program: &Command, path: &str) -> Option<(String, String)> {
     let command = path
         .split(' ')
-        .try_fold(program, |above, word| above.find_subcommand(word))?;
-    Some((
-        path.to_owned(),
-        command
-            .get_about()
-            .map(ToString::to_string)
-            .unwrap_or_default(),
-    ))
+        .try_fold(program, |parent, name| parent.find_subcommand(name))?;
+    Some((path.to_owned(), summary(command)))
 }
 
+/// The page of `help all`: every visible command, by topic.
 pub(super) fn every_command(program: &Command) -> String {
     let mut text = String::new();
     for (title, commands) in TOPICS {
@@ -87,37 +82,43 @@ pub(super) fn every_command(program: &Command) -> String {
             .filter_map(|command| command.path.split(' ').next())
             .collect();
         names.dedup();
-        names.retain(|name| {
-            program
-                .get_subcommands()
-                .any(|one| one.get_name() == *name && !one.is_hide_set())
-        });
+
         text.push_str(&format!("{}\n", heading(title)));
-
         for name in names {
-            let Some((_, about)) = line(program, name) else {
-                continue;
-            };
-
-            text.push_str(&table(&[(format!("{name:<13}"), about)]));
-            let below = program
-                .find_subcommand(name)
-                .into_iter()
-                .flat_map(Command::get_subcommands);
-            let mut below: Vec<&str> = below
-                .filter(|one| !one.is_hide_set())
-                .map(Command::get_name)
-                .collect();
-            below.retain(|below| !DUPLICATES.contains(&(name, below)));
-
-            if !below.is_empty() {
-                let lines = wrap(&below.join(", "), WIDTH - 19);
-                text.extend(lines.into_iter().map(|line| format!("{:19}{line}\n", "")));
+            if let Some(command) =
+                visible_subcommands(program).find(|command| command.get_name() == name)
+            {
+                text.push_str(&command_entry(command));
             }
         }
-
         text.push('\n');
     }
 
     text + "Command help: whizbang help dlq list\n"
+}
+
+/// A command's name and summary, followed by the names of its subcommands.
+fn command_entry(command: &Command) -> String {
+    const INDENT: usize = 19;
+
+    let name = command.get_name();
+    let mut text = table(&[(format!("{name:<13}"), summary(command))]);
+
+    let subcommands: Vec<&str> = visible_subcommands(command)
+        .map(Command::get_name)
+        .filter(|subcommand| !DUPLICATES.contains(&(name, subcommand)))
+        .collect();
+    if !subcommands.is_empty() {
+        for line in wrap(&subcommands.join(", "), WIDTH - INDENT) {
+            text.push_str(&format!("{:INDENT$}{line}\n", ""));
+        }
+    }
+
+    text
+}
+
+fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    command
+        .get_subcommands()
+        .filter(|subcommand| !subcommand.is_hide_set())
 }

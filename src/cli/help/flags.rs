@@ -9,44 +9,47 @@ use crate::output::format::wrap;
 /// The column where descriptions start, unless all flags are shorter.
 const COLUMN: usize = 26;
 /// A command with at most this many flags shows all of them.
-const FEW: usize = 8;
+const FEW_FLAGS: usize = 8;
 /// Short help always shows these flags of a change.
 const BASIC_CHANGE_FLAGS: [&str; 3] = ["reason", "dry_run", "yes"];
 
 /// The command's visible arguments and flags, without the global ones.
-pub(super) fn own(command: &Command) -> Vec<&Arg> {
-    let own = |arg: &&Arg| !arg.is_global_set() && !arg.is_hide_set() && !is_of_clap(arg);
-    command.get_arguments().filter(own).collect()
+pub(super) fn own_flags(command: &Command) -> Vec<&Arg> {
+    command
+        .get_arguments()
+        .filter(|arg| !arg.is_global_set() && !arg.is_hide_set() && !is_builtin(arg))
+        .collect()
 }
 
-/// `--help` and `--version`, which need no explanation.
-pub(super) fn is_of_clap(arg: &Arg) -> bool {
+/// Whether this is `--help` or `--version`, which need no explanation.
+pub(super) fn is_builtin(arg: &Arg) -> bool {
     matches!(arg.get_id().as_str(), "help" | "version")
 }
 
 /// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in
 /// examples, and the basic change flags.
-pub(super) fn everyday<'c>(path: &str, own: &[&'c Arg]) -> Vec<&'c Arg> {
-    let lines: Vec<&str> = examples()
-        .filter(|example| example.command == path)
-        .map(|one| one.line)
-        .collect();
-    let in_example = |arg: &Arg| {
-        let flag = arg.get_long().map(|long| format!("--{long}"));
-        flag.is_some_and(|flag| {
-            lines
-                .iter()
-                .any(|line| line.split([' ', '=']).any(|word| word == flag))
-        })
-    };
+pub(super) fn everyday_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> {
+    if flags.len() <= FEW_FLAGS {
+        return flags.to_vec();
+    }
 
-    let used = |arg: &&&Arg| {
-        own.len() <= FEW
-            || arg.is_positional()
-            || in_example(arg)
-            || BASIC_CHANGE_FLAGS.contains(&arg.get_id().as_str())
-    };
-    own.iter().filter(used).copied().collect()
+    let flags_in_examples: Vec<&str> = examples()
+        .filter(|example| example.command == path)
+        .flat_map(|example| example.line.split([' ', '=']))
+        .filter_map(|word| word.strip_prefix("--"))
+        .collect();
+
+    flags
+        .iter()
+        .copied()
+        .filter(|arg| {
+            arg.is_positional()
+                || arg
+                    .get_long()
+                    .is_some_and(|long| flags_in_examples.contains(&long))
+                || BASIC_CHANGE_FLAGS.contains(&arg.get_id().as_str())
+        })
+        .collect()
 }
 
 /// A section of a page, with a blank line before it.
@@ -74,15 +77,15 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
     let mut text = String::new();
 
     for (name, description) in lines {
-        let mut begun = format!("  {name}");
-        if begun.len() + 2 > column {
-            text.push_str(&format!("{begun}\n"));
-            begun.clear();
+        let mut left = format!("  {name}");
+        if left.len() + 2 > column {
+            text.push_str(&format!("{left}\n"));
+            left.clear();
         }
 
         for line in wrap(description, WIDTH - column) {
-            text.push_str(&format!("{begun:column$}{line}\n"));
-            begun.clear();
+            text.push_str(&format!("{left:column$}{line}\n"));
+            left.clear();
         }
     }
 
@@ -91,41 +94,41 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
 
 /// Formats a flag or an argument, such as `-w, --warning RANGE` or `[ID]..`.
 fn name(arg: &Arg) -> String {
-    let value = || {
-        let names = arg.get_value_names().unwrap_or_default();
-        names
-            .iter()
-            .map(|name| name.as_str())
-            .collect::<Vec<_>>()
-            .join(" ")
-    };
-
     if arg.is_positional() {
-        let several = if matches!(arg.get_action(), ArgAction::Append) {
-            ".."
-        } else {
-            ""
+        let value = value_names(arg);
+        let ellipsis = match arg.get_action() {
+            ArgAction::Append => "..",
+            _ => "",
         };
-
         return if arg.is_required_set() {
-            format!("{}{several}", value())
+            format!("{value}{ellipsis}")
         } else {
-            format!("[{}]{several}", value())
+            format!("[{value}]{ellipsis}")
         };
     }
 
-    let short = arg.get_short().map(|short| format!("-{short}"));
-    let long = arg.get_long().map(|long| format!("--{long}"));
-    let flag = short.into_iter().chain(long).collect::<Vec<_>>().join(", ");
+    let flag = match (arg.get_short(), arg.get_long()) {
+        (Some(short), Some(long)) => format!("-{short}, --{long}"),
+        (Some(short), None) => format!("-{short}"),
+        (None, Some(long)) => format!("--{long}"),
+        (None, None) => String::new(),
+    };
     if arg.get_action().takes_values() {
-        format!("{flag} {}", value())
+        format!("{flag} {}", value_names(arg))
     } else {
         flag
     }
 }
 
+fn value_names(arg: &Arg) -> String {
+    let names = arg.get_value_names().unwrap_or_default();
+    let names: Vec<&str> = names.iter().map(|name| name.as_str()).collect();
+    names.join(" ")
+}
+
 fn description(arg: &Arg) -> String {
     let mut description = arg.get_help().map(ToString::to_string).unwrap_or_default();
+
     let values: Vec<String> = arg
         .get_possible_values()
         .iter()

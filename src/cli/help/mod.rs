@@ -46,14 +46,7 @@ impl Help {
             [] => first_page::page(program, Length::Long),
             ["all"] => first_page::every_command(program),
             words => {
-                let mut command = program;
-                for (known, word) in words.iter().enumerate() {
-                    command = match command.find_subcommand_mut(word) {
-                        Some(below) => below,
-                        None => return Err(unknown(words, known)),
-                    };
-                }
-
+                let command = find_command(program, words)?;
                 command_page::page(command, Length::Long)
             }
         };
@@ -74,24 +67,36 @@ fn heading(title: &str) -> String {
     format!("{bold}{title}:{bold:#}")
 }
 
-fn unknown(words: &[&str], known: usize) -> Error {
-    let above = words[..known].join(" ");
-    Error::usage(format!("unknown command '{}'", words[..=known].join(" "))).hint(
-        match above.as_str() {
-            "" => format!("run {} to list all commands", command!("help all")),
-            above => format!(
-                "run {} to list the available commands",
-                command!("help {above}")
-            ),
-        },
-    )
+fn find_command<'c>(program: &'c mut Command, words: &[&str]) -> Result<&'c mut Command> {
+    let mut command = program;
+    for (index, word) in words.iter().enumerate() {
+        command = command
+            .find_subcommand_mut(word)
+            .ok_or_else(|| unknown_command(words, index))?;
+    }
+    Ok(command)
 }
 
-/// Replaces clap's help with our pages. Only commands whose names pass `may_be_asked` are rendered.
-pub fn with_pages(program: Command, may_be_asked: impl Fn(&str) -> bool) -> Command {
+/// The error for `words`, of which the one at `index` is the first that names no command.
+fn unknown_command(words: &[&str], index: usize) -> Error {
+    let parent = words[..index].join(" ");
+    let hint = if parent.is_empty() {
+        format!("run {} to list all commands", command!("help all"))
+    } else {
+        format!(
+            "run {} to list the available commands",
+            command!("help {parent}")
+        )
+    };
+
+    Error::usage(format!("unknown command '{}'", words[..=index].join(" "))).hint(hint)
+}
+
+/// Replaces clap's help with our pages. Only commands whose names pass `is_wanted` are rendered.
+pub fn with_pages(program: Command, is_wanted: impl Fn(&str) -> bool) -> Command {
     let short = first_page::page(&program, Length::Short);
     let long = first_page::page(&program, Length::Long);
-    attach(program, short, long, &may_be_asked)
+    attach(program, short, long, &is_wanted)
 }
 
 /// Attaches both pages, and leaves it to clap to pick one.
@@ -99,23 +104,20 @@ fn attach(
     command: Command,
     short: String,
     long: String,
-    may_be_asked: &dyn Fn(&str) -> bool,
+    is_wanted: &dyn Fn(&str) -> bool,
 ) -> Command {
     let command = command
         .help_template("{before-help}")
         .before_help(short)
         .before_long_help(long);
 
-    command.mut_subcommands(|mut below| {
-        if !std::iter::once(below.get_name())
-            .chain(below.get_all_aliases())
-            .any(may_be_asked)
-        {
-            return below;
+    command.mut_subcommands(|mut subcommand| {
+        if !is_wanted(subcommand.get_name()) && !subcommand.get_all_aliases().any(is_wanted) {
+            return subcommand;
         }
 
-        let short = command_page::page(&mut below, Length::Short);
-        let long = command_page::page(&mut below, Length::Long);
-        attach(below, short, long, may_be_asked)
+        let short = command_page::page(&mut subcommand, Length::Short);
+        let long = command_page::page(&mut subcommand, Length::Long);
+        attach(subcommand, short, long, is_wanted)
     })
 }

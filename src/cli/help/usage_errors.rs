@@ -9,134 +9,151 @@ use crate::base::ids::MalformedId;
 use crate::error::Error;
 use crate::invocation::suggest::{self, command, quote};
 
+/// Turns an error of clap into a usage error with hints.
 pub fn explain(program: &Command, error: &clap::Error) -> Error {
-    explained(program, error).unwrap_or_else(|| {
+    let explained = match error.kind() {
+        ErrorKind::InvalidSubcommand => unknown_command(program, error),
+        ErrorKind::UnknownArgument => unknown_argument(error),
+        ErrorKind::MissingRequiredArgument => Some(missing_argument(error)),
+        ErrorKind::InvalidValue => invalid_value(error),
+        ErrorKind::ValueValidation => unparsable_value(error),
+        ErrorKind::ArgumentConflict => conflict(error),
+        _ => None,
+    };
+
+    // For anything else, clap's own message is good enough.
+    explained.unwrap_or_else(|| {
         let text = error.to_string();
         let line = text.lines().next().unwrap_or_default();
         Error::usage(line.strip_prefix("error: ").unwrap_or(line))
     })
 }
 
-/// Returns `None` if clap's own message is good enough.
-fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
-    let one = |kind| texts(error, kind).into_iter().next();
-    let command = command(error);
-    let meant = |kind| one(kind).map(|meant| format!("did you mean `{meant}`?"));
-    let flags = format!("run `{command} -h` to list its flags");
+fn unknown_command(program: &Command, error: &clap::Error) -> Option<Error> {
+    let command = failed_command(error);
+    let word = context_value(error, ContextKind::InvalidSubcommand)?;
 
-    Some(match error.kind() {
-        ErrorKind::InvalidSubcommand => {
-            let word = one(ContextKind::InvalidSubcommand)?;
-            let near = texts(error, ContextKind::SuggestedSubcommand).into_iter();
-            let mut meant: Vec<String> = near.map(|name| format!("`{command} {name}`")).collect();
-            if meant.is_empty() {
-                misspelt(program, &command, &word, &mut meant);
-            }
+    let mut suggestions: Vec<String> = context_values(error, ContextKind::SuggestedSubcommand)
+        .into_iter()
+        .map(|name| format!("`{command} {name}`"))
+        .collect();
+    if suggestions.is_empty() {
+        suggestions = anagrams(program, &command, &word);
+    }
+    // `whizbang groups` for `whizbang dlq groups`.
+    find_nested(program, &word, suggest::program(), &mut suggestions);
 
-            // `whizbang groups` for `whizbang dlq groups`.
-            elsewhere(program, &word, suggest::program(), &mut meant);
-            let hint = match meant.as_slice() {
-                [] if command == suggest::program() => {
-                    format!("run {} to list all commands", command!("help all"))
-                }
-                [] => format!("run `{command} -h` to list its commands"),
-                meant => format!("did you mean {}?", meant.join(" or ")),
-            };
+    let hint = if !suggestions.is_empty() {
+        format!("did you mean {}?", suggestions.join(" or "))
+    } else if command == suggest::program() {
+        format!("run {} to list all commands", command!("help all"))
+    } else {
+        format!("run `{command} -h` to list its commands")
+    };
+    Some(Error::usage(format!("unknown command `{command} {word}`")).hint(hint))
+}
 
-            Error::usage(format!("unknown command `{command} {word}`")).hint(hint)
-        }
-        ErrorKind::UnknownArgument => {
-            let word = one(ContextKind::InvalidArg)?;
-            let hint = meant(ContextKind::SuggestedArg).unwrap_or(flags);
-            let what = if word.starts_with('-') {
-                "has no flag"
-            } else {
-                "got an unexpected argument:"
-            };
+fn unknown_argument(error: &clap::Error) -> Option<Error> {
+    let command = failed_command(error);
+    let word = context_value(error, ContextKind::InvalidArg)?;
 
-            Error::usage(format!("`{command}` {what} {word}")).hint(hint)
-        }
-        ErrorKind::MissingRequiredArgument => {
-            let missing = texts(error, ContextKind::InvalidArg).join(" and ");
-            Error::usage(format!("`{command}` needs {}", plain(&missing)))
-                .hint(format!("run `{command} -h` for examples"))
-        }
-        ErrorKind::InvalidValue => {
-            let flag = one(ContextKind::InvalidArg)?;
-            let value = one(ContextKind::InvalidValue)?;
-            let known = texts(error, ContextKind::ValidValue).join(", ");
-            let error = match value.as_str() {
-                "" => Error::usage(format!("{} needs a value", name(&flag))),
-                value => Error::usage(format!("{} cannot be '{value}'", name(&flag))),
-            };
-            let error = meant(ContextKind::SuggestedValue)
-                .into_iter()
-                .fold(error, Error::hint);
+    let problem = if word.starts_with('-') {
+        "has no flag"
+    } else {
+        "got an unexpected argument:"
+    };
+    let hint = did_you_mean(error, ContextKind::SuggestedArg)
+        .unwrap_or_else(|| format!("run `{command} -h` to list its flags"));
+    Some(Error::usage(format!("`{command}` {problem} {word}")).hint(hint))
+}
 
-            if known.is_empty() {
-                error
-            } else {
-                error.hint(format!("choose one of: {known}"))
-            }
-        }
-        ErrorKind::ValueValidation => {
-            let flag = one(ContextKind::InvalidArg)?;
-            let value = one(ContextKind::InvalidValue)?;
-            let wrong = Error::usage(format!(
-                "{} cannot be '{value}': {}",
-                name(&flag),
-                error.source()?
-            ));
+fn missing_argument(error: &clap::Error) -> Error {
+    let command = failed_command(error);
+    let missing = context_values(error, ContextKind::InvalidArg).join(" and ");
+    Error::usage(format!("`{command}` needs {}", without_brackets(&missing)))
+        .hint(format!("run `{command} -h` for examples"))
+}
 
-            if error.source()?.is::<MalformedId>() && !value.trim().is_empty() {
-                wrong.hint(format!(
-                    "to search for messages that contain it, run {}",
-                    command!("find {}", quote(&value))
-                ))
-            } else {
-                wrong
-            }
-        }
-        ErrorKind::ArgumentConflict => {
-            let flag = one(ContextKind::InvalidArg)?;
-            let other = one(ContextKind::PriorArg)?;
-            if flag == other {
-                return Some(Error::usage(format!(
-                    "{} can only be used once",
-                    name(&flag)
-                )));
-            }
+/// A value that is missing, or isn't one of the flag's possible values.
+fn invalid_value(error: &clap::Error) -> Option<Error> {
+    let flag = bare_name(&context_value(error, ContextKind::InvalidArg)?);
+    let value = context_value(error, ContextKind::InvalidValue)?;
 
-            Error::usage(format!(
-                "{} and {} cannot be used together",
-                name(&flag),
-                name(&other)
-            ))
-            .hint("remove one of them")
-        }
-        _ => return None,
-    })
+    let mut explained = if value.is_empty() {
+        Error::usage(format!("{flag} needs a value"))
+    } else {
+        Error::usage(format!("{flag} cannot be '{value}'"))
+    };
+    if let Some(hint) = did_you_mean(error, ContextKind::SuggestedValue) {
+        explained = explained.hint(hint);
+    }
+
+    let choices = context_values(error, ContextKind::ValidValue).join(", ");
+    if !choices.is_empty() {
+        explained = explained.hint(format!("choose one of: {choices}"));
+    }
+    Some(explained)
+}
+
+fn unparsable_value(error: &clap::Error) -> Option<Error> {
+    let flag = bare_name(&context_value(error, ContextKind::InvalidArg)?);
+    let value = context_value(error, ContextKind::InvalidValue)?;
+    let cause = error.source()?;
+
+    let mut explained = Error::usage(format!("{flag} cannot be '{value}': {cause}"));
+    if cause.is::<MalformedId>() && !value.trim().is_empty() {
+        explained = explained.hint(format!(
+            "to search for messages that contain it, run {}",
+            command!("find {}", quote(&value))
+        ));
+    }
+    Some(explained)
+}
+
+fn conflict(error: &clap::Error) -> Option<Error> {
+    let flag = context_value(error, ContextKind::InvalidArg)?;
+    let other = context_value(error, ContextKind::PriorArg)?;
+    if flag == other {
+        return Some(Error::usage(format!(
+            "{} can only be used once",
+            bare_name(&flag)
+        )));
+    }
+
+    let message = format!(
+        "{} and {} cannot be used together",
+        bare_name(&flag),
+        bare_name(&other)
+    );
+    Some(Error::usage(message).hint("remove one of them"))
 }
 
 /// Extracts the command, such as `whizbang dlq list`, from the error's usage line.
-fn command(error: &clap::Error) -> String {
+fn failed_command(error: &clap::Error) -> String {
     let usage = match error.get(ContextKind::Usage) {
         Some(ContextValue::StyledStr(usage)) => usage.to_string(),
         _ => String::new(),
     };
-    let usage = usage.trim_start_matches("Usage:").trim();
 
-    // Skip the name of the executable.
-    let words = usage.split_whitespace().skip(1);
-    let words = words.take_while(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
-    [suggest::program()]
-        .into_iter()
-        .chain(words)
-        .collect::<Vec<_>>()
-        .join(" ")
+    let subcommands = usage
+        .trim_start_matches("Usage:")
+        .split_whitespace()
+        .skip(1) // The name of the executable.
+        .take_while(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
+    let mut words = vec![suggest::program()];
+    words.extend(subcommands);
+    words.join(" ")
 }
 
-fn texts(error: &clap::Error, kind: ContextKind) -> Vec<String> {
+fn did_you_mean(error: &clap::Error, kind: ContextKind) -> Option<String> {
+    context_value(error, kind).map(|suggestion| format!("did you mean `{suggestion}`?"))
+}
+
+fn context_value(error: &clap::Error, kind: ContextKind) -> Option<String> {
+    context_values(error, kind).into_iter().next()
+}
+
+fn context_values(error: &clap::Error, kind: ContextKind) -> Vec<String> {
     match error.get(kind) {
         Some(ContextValue::String(text)) => vec![text.clone()],
         Some(ContextValue::Strings(texts)) => texts.clone(),
@@ -145,48 +162,52 @@ fn texts(error: &clap::Error, kind: ContextKind) -> Vec<String> {
 }
 
 /// Turns `--reason <TEXT>` into `--reason TEXT`, as the help pages write it.
-fn plain(argument: &str) -> String {
+fn without_brackets(argument: &str) -> String {
     argument.replace(['<', '>'], "").replace("...", "..")
 }
 
 /// Reduces `--reason <TEXT>` to `--reason`, and `[NAME]...` to `NAME`.
-fn name(argument: &str) -> String {
+fn bare_name(argument: &str) -> String {
     let name = argument.split(' ').next().unwrap_or_default();
     name.trim_matches(['<', '>', '[', ']', '.']).to_owned()
 }
 
-/// Finds subcommands of `above` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses
+/// Finds subcommands of `parent` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses
 /// this typo in short words.
-fn misspelt(program: &Command, above: &str, word: &str, found: &mut Vec<String>) {
-    let letters = |word: &str| {
-        let mut letters: Vec<char> = word.chars().collect();
-        letters.sort_unstable();
-        letters
-    };
-    let command = above
+fn anagrams(program: &Command, parent: &str, word: &str) -> Vec<String> {
+    let command = parent
         .split(' ')
         .skip(1)
-        .try_fold(program, |above, name| above.find_subcommand(name));
-    let below = command
-        .into_iter()
-        .flat_map(Command::get_subcommands)
-        .map(Command::get_name);
+        .try_fold(program, |command, name| command.find_subcommand(name));
+    let Some(command) = command else {
+        return Vec::new();
+    };
 
-    found.extend(
-        below
-            .filter(|name| letters(name) == letters(word))
-            .map(|name| format!("`{above} {name}`")),
-    );
+    command
+        .get_subcommands()
+        .map(Command::get_name)
+        .filter(|name| sorted_letters(name) == sorted_letters(word))
+        .map(|name| format!("`{parent} {name}`"))
+        .collect()
 }
 
-/// Finds nested subcommands called `name`.
-fn elsewhere(above: &Command, name: &str, path: &str, found: &mut Vec<String>) {
-    for below in above.get_subcommands() {
-        let path = format!("{path} {}", below.get_name());
-        let command = format!("`{path}`");
-        if below.get_name() == name && !found.contains(&command) && found.len() < 3 {
-            found.push(command);
+fn sorted_letters(word: &str) -> Vec<char> {
+    let mut letters: Vec<char> = word.chars().collect();
+    letters.sort_unstable();
+    letters
+}
+
+/// Adds the subcommands called `name` at any depth, until there are three suggestions.
+fn find_nested(parent: &Command, name: &str, path: &str, suggestions: &mut Vec<String>) {
+    for subcommand in parent.get_subcommands() {
+        let path = format!("{path} {}", subcommand.get_name());
+        let suggestion = format!("`{path}`");
+        if subcommand.get_name() == name
+            && !suggestions.contains(&suggestion)
+            && suggestions.len() < 3
+        {
+            suggestions.push(suggestion);
         }
-        elsewhere(below, name, &path, found);
+        find_nested(subcommand, name, &path, suggestions);
     }
 }
