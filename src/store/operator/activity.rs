@@ -11,12 +11,14 @@ use crate::store::postgres::statement::statement;
 queries! {
     COUNTS = [include_str!("activity/counts.sql")];
 
-    // The operations on a service that wait for an approval, are planned or under way, latest
-    // first. $1 service  $2 limit
+    // The operations on a service that await approval, are planned or are running, latest first.
+    // $1 service  $2 limit
     OPEN = ["
-        SELECT o.operation_id, o.action, o.state, o.actor, o.started_at, o.matched, o.done, o.skipped, o.failed, o.pending
+        SELECT o.operation_id, o.action, o.state, o.actor, o.started_at,
+               o.matched, o.done, o.skipped, o.failed, o.pending
         FROM whizbang_operator.operations AS o
-        WHERE o.service = $1 AND o.state IN ('awaiting-approval', 'planned', 'running') AND o.settled_at IS NULL
+        WHERE o.service = $1 AND o.state IN ('awaiting-approval', 'planned', 'running')
+          AND o.settled_at IS NULL
         ORDER BY o.started_at DESC, o.operation_id DESC
         LIMIT $2"];
 }
@@ -38,6 +40,7 @@ pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount
     if !tx.capabilities().operations_readable {
         return Ok(None);
     }
+
     let service = tx.capabilities().service.clone();
     let count = statement(COUNTS).bind(service);
     tx.rows("count the operations", count).await.map(Some)
@@ -69,6 +72,7 @@ pub async fn open_operations(
     if !tx.capabilities().operations_readable {
         return Ok(None);
     }
+
     let service = tx.capabilities().service.clone();
     let list = statement(OPEN).bind(service).bind(limit);
     tx.rows("read the operations", list).await.map(Some)

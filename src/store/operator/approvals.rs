@@ -3,9 +3,10 @@
 //! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing
 //! this program does not bypass the policy.
 
-use serde_json::{Value, json};
+use serde_json::json;
 use sqlx::FromRow;
 use sqlx::types::Json;
+use uuid::Uuid;
 
 use super::bulk::{self, Attribution, Plan};
 use super::operations;
@@ -26,11 +27,11 @@ queries! {
         ORDER BY p.action = 'any', p.action, p.environment"];
 
     // Whether the policy requires approval for one item.
-    // $1 action  $2 what the profile calls the environment
+    // $1 action  $2 the profile's environment
     NEEDED = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
 
     // Adds or replaces an approval rule.
-    // $1 action  $2 environment  $3 how many items one person may do alone
+    // $1 action  $2 environment  $3 how many items need no approval
     SET_RULE = ["
         INSERT INTO whizbang_operator.policy AS p (action, environment, over_items) VALUES ($1, $2, $3)
         ON CONFLICT (action, environment) DO UPDATE SET over_items = excluded.over_items"];
@@ -60,8 +61,8 @@ queries! {
     USE = ["SELECT whizbang_operator.use_approval($1)"];
 
     // Approves or rejects a plan.
-    // $1 operation  $2 digest of the plan that was looked at  $3 approved or rejected  $4 who
-    // decides and why
+    // $1 operation  $2 digest of the reviewed plan  $3 `approved` or `rejected`
+    // $4 who decides, and why
     DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
 }
 
@@ -94,10 +95,10 @@ pub async fn needed(
     environment: Option<&str>,
 ) -> Result<bool> {
     tx.capabilities().require_approvals()?;
-    let ask = statement(NEEDED)
+    let query = statement(NEEDED)
         .bind(action.name())
         .bind(environment.map(str::to_owned));
-    let answer: ApprovalNeeded = tx.row("read the policy", ask).await?;
+    let answer: ApprovalNeeded = tx.row("read the policy", query).await?;
     Ok(answer.needed)
 }
 
@@ -111,10 +112,10 @@ pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
 }
 
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
-    let take = statement(DROP_RULE)
+    let delete = statement(DROP_RULE)
         .bind(action.to_owned())
         .bind(environment.to_owned());
-    tx.execute("remove the rule", take).await.map(drop)
+    tx.execute("remove the rule", delete).await.map(drop)
 }
 
 /// An approver's decision on a plan.
@@ -169,7 +170,7 @@ impl Store {
     pub async fn perform(
         &mut self,
         request: &Request,
-        by: &Attribution,
+        attribution: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
     ) -> Result<Tally> {
         let perform = async |tx: &mut AuditedTx<'_>| {
@@ -178,8 +179,9 @@ impl Store {
             if outcomes.len() != request.named.len() {
                 return Err(Error::bug("a proposed operation lost an item"));
             }
-            let ordinals: Vec<i32> = (0..).take(outcomes.len()).collect();
-            bulk::settle(tx, by, &ordinals, &outcomes).await
+
+            let ordinals = operations::places(&outcomes);
+            bulk::settle(tx, attribution, &ordinals, &outcomes).await
         };
 
         Ok(self.transact(request, Mode::Apply, perform).await?)
@@ -194,15 +196,16 @@ impl Store {
     pub async fn use_approval<T>(
         &mut self,
         request: &Request,
-        by: &Attribution,
+        attribution: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T> {
         let begin = async |tx: &mut AuditedTx<'_>| {
-            let use_it = statement(USE).bind(tx.operation_id());
-            tx.execute("use the approval", use_it).await?;
-            let begun = work(tx).await?;
-            bulk::append_audit(tx, &with(by, "begun", json!(true))).await?;
-            Ok(begun)
+            let consume = statement(USE).bind(tx.operation_id());
+            tx.execute("use the approval", consume).await?;
+
+            let value = work(tx).await?;
+            bulk::append_audit(tx, &attribution.with("begun", json!(true))).await?;
+            Ok(value)
         };
 
         Ok(self.transact(request, Mode::Apply, begin).await?)
@@ -210,13 +213,18 @@ impl Store {
 
     /// Lets a planned operation proceed without approval, and records who decided that and why.
     /// Fails with conflict (6) if it has ended.
-    pub async fn break_glass(&mut self, request: &Request, by: &Attribution) -> Result<()> {
-        let break_it = async |tx: &mut AuditedTx<'_>| {
+    pub async fn break_glass(
+        &mut self,
+        request: &Request,
+        attribution: &Attribution,
+    ) -> Result<()> {
+        let bypass = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
             break_glass(tx).await?;
-            bulk::append_audit(tx, &with(by, "glass_broken", json!(true))).await
+            bulk::append_audit(tx, &attribution.with("glass_broken", json!(true))).await
         };
-        Ok(self.transact(request, Mode::Apply, break_it).await?)
+
+        Ok(self.transact(request, Mode::Apply, bypass).await?)
     }
 
     /// Approves or rejects the plan with this digest, as the session's role. An approved plan can
@@ -227,7 +235,7 @@ impl Store {
     pub async fn decide(
         &mut self,
         request: &Request,
-        by: &Attribution,
+        attribution: &Attribution,
         digest: &str,
         decision: Decision,
     ) -> Result<()> {
@@ -242,37 +250,29 @@ impl Store {
                 .bind(tx.operation_id())
                 .bind(digest.to_owned())
                 .bind(decision.name())
-                .bind(Json(by.record.clone()));
-            let decided = tx.execute("record the approval decision", decide).await;
-
-            decided
-                .map(drop)
-                .map_err(|error| match (error.status(), decision) {
-                    (ExitStatus::Forbidden, Decision::Approved) => error.hint(approver()),
-                    (ExitStatus::Forbidden, Decision::Rejected) => {
-                        error.hint(approver()).hint(format!(
-                            "the person who planned it can cancel it with {}",
-                            command!("operation cancel {}", request.operation_id)
-                        ))
-                    }
-                    _ => error,
-                })
+                .bind(Json(attribution.record.clone()));
+            tx.execute("record the approval decision", decide)
+                .await
+                .map_err(|error| with_decision_hints(error, decision, request.operation_id))?;
+            Ok(())
         };
 
         Ok(self.transact(request, Mode::Apply, decide).await?)
     }
 }
 
-fn approver() -> String {
-    let grants = command!("migrate grants --role NAME --approver");
-    format!("approvers need the privileges listed by {grants}")
-}
-
-/// Copies `by` and adds a field to its audit record.
-pub(in crate::store) fn with(by: &Attribution, what: &str, value: Value) -> Attribution {
-    let mut by = by.clone();
-    if let Some(fields) = by.record.as_object_mut() {
-        fields.insert(what.to_owned(), value);
+fn with_decision_hints(error: Error, decision: Decision, operation: Uuid) -> Error {
+    if error.status() != ExitStatus::Forbidden {
+        return error;
     }
-    by
+
+    let grants = command!("migrate grants --role NAME --approver");
+    let error = error.hint(format!("approvers need the privileges listed by {grants}"));
+    match decision {
+        Decision::Approved => error,
+        Decision::Rejected => error.hint(format!(
+            "the person who planned it can cancel it with {}",
+            command!("operation cancel {operation}")
+        )),
+    }
 }

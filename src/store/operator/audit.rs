@@ -24,7 +24,8 @@ queries! {
 
     // The expected and the actual end of the chain.
     HEAD = ["
-        SELECT h.sequence, h.hash, (SELECT max(a.sequence) FROM whizbang_operator.audit AS a) AS last
+        SELECT h.sequence, h.hash,
+               (SELECT max(a.sequence) FROM whizbang_operator.audit AS a) AS last
         FROM whizbang_operator.audit_head AS h"];
 
     DIFFERENCES = [include_str!("audit/differences.sql")];
@@ -33,7 +34,9 @@ queries! {
     UNRECORDED = ["
         SELECT o.operation_id
         FROM whizbang_operator.operations AS o
-        WHERE NOT EXISTS (SELECT FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id)
+        WHERE NOT EXISTS (
+            SELECT FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id
+        )
         ORDER BY o.started_at, o.operation_id
         LIMIT 1"];
 }
@@ -90,11 +93,11 @@ pub struct Operation {
     pub matched: i64,
     /// Items changed.
     pub done: i64,
-    /// Items left alone.
+    /// Items that were skipped.
     pub skipped: i64,
     /// Items that could not be changed.
     pub failed: i64,
-    /// Items not looked at.
+    /// Items that have not been processed yet.
     pub pending: i64,
     pub error: Option<String>,
     /// When the required approval was bypassed.
@@ -130,6 +133,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Operation>> {
     tx.capabilities().require_operator_schema()?;
+
     let list = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
@@ -274,18 +278,18 @@ pub struct Difference {
 
 /// Finds the first record in `first..=last` that disagrees with the stored data.
 ///
-/// The hashes of these records, and of all records up to `right` (`None`: the whole chain), must
-/// already be verified.
+/// The hashes of these records, and of all records up to `verified_to` (`None`: the whole chain),
+/// must already be verified.
 pub async fn difference(
     tx: &mut ReadTx<'_>,
     first: i64,
     last: i64,
-    right: Option<i64>,
+    verified_to: Option<i64>,
 ) -> Result<Option<Difference>> {
     let compare = statement(DIFFERENCES)
         .bind(first)
         .bind(last)
-        .bind(right)
+        .bind(verified_to)
         .bind(None::<i32>);
     tx.optional("compare the audit log with the operations", compare)
         .await
@@ -293,14 +297,16 @@ pub async fn difference(
 
 /// The [`head`] of the chain and its last `count` records.
 pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Record>)>> {
-    tx.capabilities().require_approvals()?;
     const DOING: &str = "read the end of the audit log";
-    let [head, records] = tx.batch(DOING, ask_end(count)).await?;
+
+    tx.capabilities().require_approvals()?;
+    let [head, records] = tx.batch(DOING, end_queries(count)).await?;
     let records = read(DOING, &records)?;
-    Ok(read(DOING, &head)?.pop().map(|head| (head, records)))
+    let head: Option<Head> = read(DOING, &head)?.pop();
+    Ok(head.map(|head| (head, records)))
 }
 
-fn ask_end(count: i32) -> [Statement; 2] {
+fn end_queries(count: i32) -> [Statement; 2] {
     let last = statement(RECORDS)
         .bind(None::<i64>)
         .bind(None::<Instant>)
@@ -314,18 +320,19 @@ pub async fn difference_at_end(
     count: i32,
 ) -> Result<Option<Option<Difference>>> {
     const DOING: &str = "compare the audit log with the operations";
-    let [found] = tx
-        .batch_within(DOING, None, [ask_difference(count)])
+
+    let [rows] = tx
+        .batch_within(DOING, None, [difference_query(count)])
         .await?;
-    found
-        .map(|found| Ok(read(DOING, &found)?.pop()))
-        .transpose()
+    match rows {
+        Some(rows) => Ok(Some(read(DOING, &rows)?.pop())),
+        None => Ok(None),
+    }
 }
 
-fn ask_difference(count: i32) -> Statement {
+fn difference_query(count: i32) -> Statement {
     // Trust the prune records of the whole chain, because only its end was verified here.
-    let compare = statement(DIFFERENCES);
-    compare
+    statement(DIFFERENCES)
         .bind(None::<i64>)
         .bind(None::<i64>)
         .bind(None::<i64>)
@@ -338,9 +345,14 @@ pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     if !tx.capabilities().approvals {
         return Vec::new();
     }
-    let end = ask_end(count).into_iter();
-    end.chain([Statement::limit(IN_TIME), ask_difference(count)])
-        .collect()
+
+    let [head, records] = end_queries(count);
+    vec![
+        head,
+        records,
+        Statement::limit(IN_TIME),
+        difference_query(count),
+    ]
 }
 
 /// The oldest operation without an audit record.

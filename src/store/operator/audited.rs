@@ -71,52 +71,23 @@ impl Store {
     ) -> Result<Begun<T>> {
         let attempt = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
-            let seen = match work(tx).await? {
-                Next::Keep(seen) => seen,
-                Next::Leave(seen) => {
-                    tx.keep_nothing();
-                    return Ok(Begun::Left(seen));
-                }
-                Next::Done(places, outcomes) => {
-                    if outcomes.is_empty() {
-                        tx.keep_nothing();
-                    } else {
-                        operations::conclude(tx, &places, &outcomes).await?;
-                    }
-
-                    return Ok(Begun::Done(Settled {
-                        operation_id: request.operation_id,
-                        outcomes,
-                    }));
-                }
-            };
-
-            let plan = bulk::keep(tx).await?;
-            if plan.members == 0 {
-                tx.keep_nothing();
-            } else if mode == Mode::Apply {
-                operations::append_audit(tx).await?;
-            }
-
-            Ok(Begun::Planned(plan, seen))
+            let next = work(tx).await?;
+            record_next_step(tx, next, mode).await
         };
 
         match self.transact(request, mode, attempt).await {
-            Ok(begun) => Ok(begun),
-            Err(Attempt::Commit(error)) => Err(error),
+            Ok(result) => Ok(result),
             Err(Attempt::Work(error)) if needs_approver(&error) => Ok(Begun::NeedsApprover(error)),
-            Err(Attempt::Work(error)) => {
-                if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) {
-                    return Err(match self.record_failure(request, &error).await {
-                        Ok(()) => error,
-                        Err(_) => {
-                            let _ = self.rollback().await;
-                            error.hint("this failure could not be recorded in the audit log")
-                        }
-                    });
+            Err(Attempt::Work(error))
+                if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) =>
+            {
+                if self.record_failure(request, &error).await.is_err() {
+                    let _ = self.rollback().await;
+                    return Err(error.hint("this failure could not be recorded in the audit log"));
                 }
                 Err(error)
             }
+            Err(Attempt::Work(error) | Attempt::Commit(error)) => Err(error),
         }
     }
 
@@ -127,13 +98,13 @@ impl Store {
         mode: Mode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
     ) -> Result<Settled> {
-        let all = async |tx: &mut AuditedTx<'_>| {
+        let perform = async |tx: &mut AuditedTx<'_>| {
             let outcomes = work(tx).await?;
             Ok(Next::<()>::Done(operations::places(&outcomes), outcomes))
         };
 
-        match self.operate(request, mode, all).await? {
-            Begun::Done(settled) => Ok(settled),
+        match self.operate(request, mode, perform).await? {
+            Begun::Done(result) => Ok(result),
             Begun::NeedsApprover(refusal) => Err(refusal),
             Begun::Planned(..) | Begun::Left(()) => {
                 Err(Error::bug("an operation did not complete"))
@@ -178,58 +149,62 @@ impl Store {
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T, Attempt> {
         match self.attempt(access, request, mode, work).await {
-            Ok((value, None)) => Ok(value),
-            Ok((_, Some((error, Some(xid))))) => Err(Attempt::Commit(
-                self.explain_lost_commit(request, error, &xid).await,
-            )),
-            Ok((_, Some((error, None)))) => Err(Attempt::Work(error)),
+            Ok(TxEnd::Finished(value)) => Ok(value),
+            Ok(TxEnd::InDoubt {
+                error,
+                xid: Some(xid),
+            }) => {
+                let error = self.explain_lost_commit(request, error, &xid).await;
+                Err(Attempt::Commit(error))
+            }
+            Ok(TxEnd::InDoubt { error, xid: None }) => Err(Attempt::Work(error)),
             Err(error) => {
                 // The rollback may fail too, if the connection is gone. The first error is the one
                 // to report.
                 let _ = self.rollback().await;
-                Err(Attempt::Work(
-                    self.with_missing_grants(request.action, error).await,
-                ))
+                let error = self.with_missing_grants(request.action, error).await;
+                Err(Attempt::Work(error))
             }
         }
     }
 
     /// Adds the missing grants to a permission error, as hints. A new release of the service's
     /// functions may need more than before.
-    async fn with_missing_grants(&mut self, action: Action, error: Error) -> Error {
+    async fn with_missing_grants(&mut self, action: Action, mut error: Error) -> Error {
         if error.status() != ExitStatus::Forbidden {
             return error;
         }
 
         let missing = self
             .read(async |tx| privileges::missing_for(tx, action.name()).await)
-            .await;
-        let missing = missing.unwrap_or_default();
+            .await
+            .unwrap_or_default();
         if !missing.is_empty() && self.is_requester().await.unwrap_or_default() {
             return error.hint(
                 "this command can't be sent to a runner, so it needs a role with direct access",
             );
         }
 
-        missing.into_iter().fold(error, |error, grant| {
-            error.hint(format!("ask the schema owner to run `{grant}`"))
-        })
+        for grant in missing {
+            error = error.hint(format!("ask the schema owner to run `{grant}`"));
+        }
+        error
     }
 
-    /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction
-    /// id.
+    /// Runs `work` in a transaction and ends it. After an error, the caller must roll back.
     async fn attempt<T>(
         &mut self,
         access: Access,
         request: &Request,
         mode: Mode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
-    ) -> Result<(T, Option<(Error, Option<String>)>)> {
+    ) -> Result<TxEnd<T>> {
         self.require_full_view()?;
         let schema = self.scope().single()?.map(str::to_owned);
         let progress = self.progress();
         let trust = self.trust();
         let limits = self.limits();
+
         let read = self.begin(schema.as_deref(), access).await?;
         progress.changing(request.operation_id);
 
@@ -240,13 +215,14 @@ impl Store {
 
         let value = work(&mut tx).await?;
         tx.flush("finish the change").await?;
+
         if tx.mode == Mode::DryRun {
             sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")
                 .execute(&mut *tx.read.connection)
                 .await
                 .map_err(|error| failure("check the constraints", error))?;
             self.rollback().await?;
-            return Ok((value, None));
+            return Ok(TxEnd::Finished(value));
         }
 
         progress.committing();
@@ -254,17 +230,20 @@ impl Store {
             .execute(&mut *tx.read.connection)
             .await;
         let xid = tx.xid.take();
-        match committed.map_err(commit_failure) {
-            Ok(_) => {
-                progress.closed();
-                if request.action.changes_the_service() {
-                    wakeups::queued(&mut tx, limits).await;
-                }
-                Ok((value, None))
-            }
-            Err((error, true)) => Ok((value, Some((error, xid)))),
-            Err((error, false)) => Err(error),
+        if let Err(error) = committed {
+            let CommitFailure { error, in_doubt } = CommitFailure::new(error);
+            return if in_doubt {
+                Ok(TxEnd::InDoubt { error, xid })
+            } else {
+                Err(error)
+            };
         }
+
+        progress.closed();
+        if request.action.changes_the_service() {
+            wakeups::queued(&mut tx, limits).await;
+        }
+        Ok(TxEnd::Finished(value))
     }
 
     /// Records a failed change in a separate transaction.
@@ -308,7 +287,7 @@ impl Store {
         let operation_id = request.operation_id;
 
         // In a bulk operation this was only one chunk, so say nothing about the others.
-        let (what, nothing) = match self.progress().unfinished() {
+        let (what, not_applied) = match self.progress().unfinished() {
             Some(_) => ("the current chunk", "the current chunk was not applied"),
             None => ("the change", "nothing was changed"),
         };
@@ -331,8 +310,8 @@ impl Store {
                     .because(error);
                 }
                 Ok(Some("aborted")) => {
-                    let lost = format!("the connection was lost and {nothing}");
-                    let lost = Error::new(ExitStatus::Unavailable, lost).because(error);
+                    let message = format!("the connection was lost and {not_applied}");
+                    let lost = Error::new(ExitStatus::Unavailable, message).because(error);
                     return match self.progress().unfinished() {
                         Some(_) => lost,
                         None => lost.hint("run the same command again"),
@@ -354,13 +333,62 @@ impl Store {
     }
 }
 
-/// Converts a COMMIT error, and returns whether the commit is in doubt. It is not if the server
-/// itself refused.
-pub(super) fn commit_failure(error: sqlx::Error) -> (Error, bool) {
-    let answered = matches!(error, sqlx::Error::Database(_));
-    let error = failure("commit the change", error);
-    let in_doubt = !answered || error.status() == ExitStatus::Unavailable;
-    (error, in_doubt)
+/// Records what the work of an operation's first transaction decided.
+async fn record_next_step<T>(
+    tx: &mut AuditedTx<'_>,
+    next: Next<T>,
+    mode: Mode,
+) -> Result<Begun<T>> {
+    match next {
+        Next::Keep(value) => {
+            let plan = bulk::keep(tx).await?;
+            if plan.members == 0 {
+                tx.keep_nothing();
+            } else if mode == Mode::Apply {
+                operations::append_audit(tx).await?;
+            }
+            Ok(Begun::Planned(plan, value))
+        }
+        Next::Done(ordinals, outcomes) => {
+            if outcomes.is_empty() {
+                tx.keep_nothing();
+            } else {
+                operations::conclude(tx, &ordinals, &outcomes).await?;
+            }
+            Ok(Begun::Done(Settled {
+                operation_id: tx.operation_id(),
+                outcomes,
+            }))
+        }
+        Next::Leave(value) => {
+            tx.keep_nothing();
+            Ok(Begun::Left(value))
+        }
+    }
+}
+
+/// How a transaction ended after its work succeeded.
+enum TxEnd<T> {
+    /// It was committed, or rolled back as a dry run. Holds the value of the work.
+    Finished(T),
+    /// COMMIT may or may not have taken effect.
+    InDoubt { error: Error, xid: Option<String> },
+}
+
+/// The error of a COMMIT.
+pub(super) struct CommitFailure {
+    pub error: Error,
+    /// Whether the transaction may have committed anyway. It hasn't if the server itself refused.
+    pub in_doubt: bool,
+}
+
+impl CommitFailure {
+    pub fn new(error: sqlx::Error) -> Self {
+        let server_answered = matches!(error, sqlx::Error::Database(_));
+        let error = failure("commit the change", error);
+        let in_doubt = !server_answered || error.status() == ExitStatus::Unavailable;
+        Self { error, in_doubt }
+    }
 }
 
 /// How a transaction failed.
@@ -372,8 +400,8 @@ pub(in crate::store) enum Attempt {
 }
 
 impl From<Attempt> for Error {
-    fn from(attempt: Attempt) -> Self {
-        match attempt {
+    fn from(failure: Attempt) -> Self {
+        match failure {
             Attempt::Work(error) | Attempt::Commit(error) => error,
         }
     }

@@ -39,14 +39,14 @@ pub struct Overdue {
 
 /// Counts the parked rows that are overdue by at least a minute.
 pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
-    require_records(tx)?;
-    let ask = ask_parked_overdue(tx);
-    one(tx, "look for parked rows that are overdue", ask).await
+    require_readable_audit_log(tx)?;
+    let query = ask_parked_overdue(tx);
+    single_row(tx, "look for parked rows that are overdue", query).await
 }
 
 /// The query of [`parked_overdue`], for prefetching.
 pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Statement {
-    about_service(tx, PARKED_OVERDUE)
+    service_query(tx, PARKED_OVERDUE)
 }
 
 /// An operation whose messages are still parked.
@@ -59,14 +59,11 @@ pub struct Parked {
     pub count: i64,
 }
 
-/// The latest operations first.
+/// Lists the operations whose messages are still parked, latest first.
 pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<Parked>> {
-    require_records(tx)?;
-    tx.rows(
-        "list the parked messages",
-        statement(PARKED).bind(tx.service()).bind(limit),
-    )
-    .await
+    require_readable_audit_log(tx)?;
+    let query = statement(PARKED).bind(tx.service()).bind(limit);
+    tx.rows("list the parked messages", query).await
 }
 
 /// Operations that await approval, and those that bypassed it within the last day.
@@ -85,16 +82,16 @@ pub struct Approvals {
 }
 
 pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
-    require_records(tx)?;
+    require_readable_audit_log(tx)?;
     tx.capabilities().require_approvals()?;
-    let ask = ask_approvals(tx);
-    one(tx, "look for approvals", ask).await
+    let query = ask_approvals(tx);
+    single_row(tx, "look for approvals", query).await
 }
 
 /// The query of [`approvals`], for prefetching.
 pub fn ask_approvals(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().approvals {
-        about_service(tx, APPROVALS)
+        service_query(tx, APPROVALS)
     } else {
         statement(NOTHING)
     }
@@ -110,7 +107,7 @@ pub struct Interrupted {
     pub last_at: Instant,
 }
 
-/// Returns nothing if this role may not read our records.
+/// Returns nothing if this role may not read the audit log.
 pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
     const DOING: &str = "look for interrupted operations";
     let [rows] = tx.batch(DOING, [ask_interrupted(tx)]).await?;
@@ -120,14 +117,14 @@ pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
 /// The query of [`interrupted`], for prefetching.
 pub fn ask_interrupted(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().approvals {
-        about_service(tx, INTERRUPTED)
+        service_query(tx, INTERRUPTED)
     } else {
         statement(NOTHING)
     }
 }
 
-/// A query of our records for this service, or an empty statement if this role may not read them.
-fn about_service(tx: &ReadTx<'_>, sql: Query) -> Statement {
+/// A query about this service, or an empty statement if this role may not read the audit log.
+fn service_query(tx: &ReadTx<'_>, sql: Query) -> Statement {
     if tx.capabilities().operations_readable {
         statement(sql).bind(tx.service())
     } else {
@@ -135,11 +132,11 @@ fn about_service(tx: &ReadTx<'_>, sql: Query) -> Statement {
     }
 }
 
-async fn one<T>(tx: &mut ReadTx<'_>, doing: &str, ask: Statement) -> Result<T>
+async fn single_row<T>(tx: &mut ReadTx<'_>, doing: &str, query: Statement) -> Result<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
-    let [rows] = tx.batch(doing, [ask]).await?;
+    let [rows] = tx.batch(doing, [query]).await?;
     read(doing, &rows)?
         .pop()
         .ok_or_else(|| Error::bug("a query that should return one row returned none"))
@@ -155,7 +152,7 @@ pub struct Acknowledgement {
     pub parameters: Value,
 }
 
-/// The latest acknowledgement of each check. Returns nothing if this role may not read our records.
+/// The latest acknowledgement of each check. Empty if this role may not read the audit log.
 pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
     const DOING: &str = "look for acknowledgements";
     let [latest] = tx.batch(DOING, [ask_acknowledged(tx)]).await?;
@@ -164,10 +161,10 @@ pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
 
 /// The query of [`acknowledged`], for prefetching.
 pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Statement {
-    about_service(tx, ACKNOWLEDGED)
+    service_query(tx, ACKNOWLEDGED)
 }
 
-fn require_records(tx: &ReadTx<'_>) -> Result<()> {
+fn require_readable_audit_log(tx: &ReadTx<'_>) -> Result<()> {
     tx.capabilities().require_operator_schema()?;
     if tx.capabilities().operations_readable {
         return Ok(());

@@ -23,7 +23,8 @@ queries! {
     // $1 dead letters  $2 path, outermost key first
     LETTER_TEXTS = ["
         SELECT found.dead_letter_id, found.text
-          FROM (SELECT d.dead_letter_id, coalesce(d.metadata #>> $2, d.envelope -> 'metadata' #>> $2) AS text
+          FROM (SELECT d.dead_letter_id,
+                       coalesce(d.metadata #>> $2, d.envelope -> 'metadata' #>> $2) AS text
                   FROM wh_dead_letters AS d
                  WHERE d.dead_letter_id = ANY ($1)) AS found
          WHERE found.text IS NOT NULL"],
@@ -45,70 +46,45 @@ pub struct Sought<'d> {
 /// If a configured query fails, [`unanswered`] describes the error.
 pub async fn of_letters(
     tx: &mut ReadTx<'_>,
-    Sought {
-        configured: definitions,
-        library,
-        may_be_unknown,
-    }: Sought<'_>,
+    sought: Sought<'_>,
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
-    let mut of: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
+    let mut by_letter: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
     // The list is empty when there are only projection items, for example, which never depend on a
     // saga.
     if letters.is_empty() {
-        return Ok(of);
+        return Ok(by_letter);
     }
 
-    let owners = if library || definitions.iter().any(Definition::is_of_library) {
+    let owners = if sought.library || sought.configured.iter().any(Definition::is_of_library) {
         library_owners(tx, letters).await?
     } else {
-        Ok(Owners::new())
+        Ok(SagaOwners::new())
     };
 
-    if library {
-        for (letter, warning) in library_warnings(&owners, definitions, letters) {
-            of.entry(letter).or_default().warnings.push(warning);
+    if sought.library {
+        for (letter, stream) in with_streams(letters) {
+            if let Some(warning) = library_warning(&owners, sought.configured, stream) {
+                by_letter.entry(letter).or_default().warnings.push(warning);
+            }
         }
     }
 
-    for definition in definitions {
-        let keys = match &definition.messages {
-            None => continue,
-            Some(Messages::Items) => {
-                let streams = letters
-                    .iter()
-                    .filter_map(|(id, stream)| Some((*id, (*stream)?)));
-
-                match &owners {
-                    Ok(owners) => streams
-                        .filter_map(|(id, stream)| Some((id, owners.get(&stream)?.saga_id.clone())))
-                        .collect(),
-                    // Any of the streams may be an item's, so they are all unknown.
-                    Err(_) => streams
-                        .map(|(id, stream)| (id, stream.to_string()))
-                        .collect(),
-                }
-            }
-            Some(Messages::Stream) => letters
-                .iter()
-                .filter_map(|(id, stream)| Some((*id, (*stream)?.to_string())))
-                .collect(),
-            Some(Messages::Metadata(path)) => texts(tx, letters, path).await?,
+    for definition in sought.configured {
+        let Some(messages) = &definition.messages else {
+            continue;
         };
-        let mut ids: Vec<String> = keys.iter().map(|(_, saga_id)| saga_id.clone()).collect();
-        ids.sort_unstable();
-        ids.dedup();
+        let saga_ids = saga_ids(tx, messages, &owners, letters).await?;
 
         // Run the query even without ids, so that a broken one is noticed with the first messages.
-        let standings = match &owners {
+        let statuses = match &owners {
             Err(error) if definition.is_of_library() => {
                 Err(Error::new(error.status(), error.with_causes()))
             }
-            _ => standings(tx, definition, &ids).await?,
+            _ => read_statuses(tx, definition, &distinct_ids(&saga_ids)).await?,
         };
-
-        let standings = match standings {
-            Err(error) if !may_be_unknown => {
+        let statuses = match statuses {
+            Err(error) if !sought.may_be_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
                 return Err(unanswered(
                     error,
@@ -116,38 +92,70 @@ pub async fn of_letters(
                     &format!("[saga.{}]", definition.name),
                 ));
             }
-            standings => standings.map_err(|error| error.with_causes()),
+            statuses => statuses.map_err(|error| error.with_causes()),
         };
 
-        for (letter, saga_id) in keys {
-            let standing = match &standings {
-                Ok(standings) => match find(standings, &saga_id) {
-                    Some(standing) => Ok(standing),
+        for (letter, saga_id) in saga_ids {
+            let standing = match &statuses {
+                Ok(statuses) => match find_status(statuses, &saga_id) {
+                    Some(status) => Ok(status),
                     // The stream or message belongs to no saga of this kind.
                     None => continue,
                 },
                 Err(why) => Err(why.clone()),
             };
-
-            let saga = definition.name.clone();
-            of.entry(letter).or_default().configured.push(MessageSaga {
-                saga,
+            let saga = MessageSaga {
+                saga: definition.name.clone(),
                 saga_id,
                 standing,
-            });
+            };
+            by_letter.entry(letter).or_default().configured.push(saga);
         }
     }
 
-    Ok(of)
+    Ok(by_letter)
+}
+
+/// The dead letters that have a stream, each with its stream.
+fn with_streams(letters: &[(Uuid, Option<Uuid>)]) -> impl Iterator<Item = (Uuid, Uuid)> {
+    letters
+        .iter()
+        .filter_map(|&(letter, stream)| Some((letter, stream?)))
+}
+
+/// Pairs dead letters with the id of the saga that each may belong to.
+async fn saga_ids(
+    tx: &mut ReadTx<'_>,
+    messages: &Messages,
+    owners: &Result<SagaOwners>,
+    letters: &[(Uuid, Option<Uuid>)],
+) -> Result<Vec<(Uuid, String)>> {
+    match (messages, owners) {
+        (Messages::Metadata(path), _) => metadata_texts(tx, letters, path).await,
+        (Messages::Items, Ok(owners)) => Ok(with_streams(letters)
+            .filter_map(|(letter, stream)| Some((letter, owners.get(&stream)?.saga_id.clone())))
+            .collect()),
+        // Without the owners, any of the streams may be an item's, so they are all unknown.
+        (Messages::Items, Err(_)) | (Messages::Stream, _) => Ok(with_streams(letters)
+            .map(|(letter, stream)| (letter, stream.to_string()))
+            .collect()),
+    }
+}
+
+fn distinct_ids(saga_ids: &[(Uuid, String)]) -> Vec<String> {
+    let mut ids: Vec<String> = saga_ids.iter().map(|(_, id)| id.clone()).collect();
+    ids.sort_unstable();
+    ids.dedup();
+    ids
 }
 
 /// The library's sagas, by stream.
-type Owners = BTreeMap<Uuid, Owner>;
+type SagaOwners = BTreeMap<Uuid, Owner>;
 
 async fn library_owners(
     tx: &mut ReadTx<'_>,
     letters: &[(Uuid, Option<Uuid>)],
-) -> Result<Result<Owners>> {
+) -> Result<Result<SagaOwners>> {
     let streams = letters.iter().filter_map(|(_, stream)| *stream).collect();
     let owners = library::with_tables(tx, Some(library::QUICK), async |tx, tables| {
         tables.owners(tx, streams).await
@@ -162,118 +170,105 @@ async fn library_owners(
     }))
 }
 
-/// Warns about each dead letter whose saga has ended or was abandoned, unless that saga is
-/// configured.
-fn library_warnings(
-    owners: &Result<Owners>,
+/// A warning if the stream's saga has ended or was abandoned, unless that saga is configured.
+fn library_warning(
+    owners: &Result<SagaOwners>,
     configured: &[Definition],
-    letters: &[(Uuid, Option<Uuid>)],
-) -> Vec<(Uuid, String)> {
-    let warning = |stream: Uuid| {
-        let Owner {
-            name,
-            saga_id,
-            state,
-            ..
-        } = match owners {
-            Ok(owners) => owners
-                .get(&stream)
-                .filter(|owner| configured.iter().all(|own| own.name != owner.name))?,
-            Err(error) => {
-                return Some(format!(
-                    "can't tell whether it belongs to a saga that has ended: {}",
-                    error.with_causes()
-                ));
-            }
-        };
-
-        match state.as_deref()? {
-            ABANDONED => Some(format!(
-                "its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"
-            )),
-            state
-                if Definition::of_library(name.clone())
-                    .terminal
-                    .iter()
-                    .any(|ended| ended == state) =>
-            {
-                Some(format!(
-                    "its saga ({name} {saga_id}) has already ended as {state}, and no longer \
-                     expects this message"
-                ))
-            }
-            _ => None,
+    stream: Uuid,
+) -> Option<String> {
+    let owner = match owners {
+        Ok(owners) => owners.get(&stream)?,
+        Err(error) => {
+            return Some(format!(
+                "can't tell whether it belongs to a saga that has ended: {}",
+                error.with_causes()
+            ));
         }
     };
+    let Owner { name, saga_id, .. } = owner;
+    if configured.iter().any(|definition| definition.name == *name) {
+        return None;
+    }
 
-    letters
-        .iter()
-        .filter_map(|(letter, stream)| Some((*letter, warning((*stream)?)?)))
-        .collect()
+    let state = owner.state.as_deref()?;
+    if state == ABANDONED {
+        return Some(format!(
+            "its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"
+        ));
+    }
+
+    let terminal_states = Definition::of_library(name.clone()).terminal;
+    if !terminal_states.iter().any(|terminal| terminal == state) {
+        return None;
+    }
+    Some(format!(
+        "its saga ({name} {saga_id}) has already ended as {state}, \
+         and no longer expects this message"
+    ))
 }
 
 #[derive(FromRow)]
-struct Text {
+struct MetadataText {
     dead_letter_id: Uuid,
     text: String,
 }
 
-async fn texts(
+async fn metadata_texts(
     tx: &mut ReadTx<'_>,
     letters: &[(Uuid, Option<Uuid>)],
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = letters.iter().map(|(id, _)| *id).collect();
-    let ask = statement(LETTER_TEXTS).bind(ids).bind(path.to_vec());
-    let texts: Vec<Text> = tx.rows("find the messages' sagas", ask).await?;
+    let query = statement(LETTER_TEXTS).bind(ids).bind(path.to_vec());
+    let texts: Vec<MetadataText> = tx.rows("find the messages' sagas", query).await?;
     Ok(texts
         .into_iter()
-        .map(|text| (text.dead_letter_id, text.text))
+        .map(|row| (row.dead_letter_id, row.text))
         .collect())
 }
 
-type Standings = BTreeMap<String, Standing>;
+type SagaStatuses = BTreeMap<String, Standing>;
 
 /// Tries the id as written, then in PostgreSQL's UUID format.
-fn find(standings: &Standings, saga_id: &str) -> Option<Standing> {
+fn find_status(statuses: &SagaStatuses, saga_id: &str) -> Option<Standing> {
     let canonical = || {
         parse_uuid(saga_id)
             .ok()
-            .and_then(|id| standings.get(&id.to_string()))
+            .and_then(|id| statuses.get(&id.to_string()))
     };
-    standings.get(saga_id).or_else(canonical).copied()
+    statuses.get(saga_id).or_else(canonical).copied()
 }
 
 /// The states of these sagas. The inner error comes from the configured query.
-async fn standings(
+async fn read_statuses(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
     ids: &[String],
-) -> Result<Result<Standings>> {
+) -> Result<Result<SagaStatuses>> {
     let sagas = match sagas::find_in_savepoint(tx, definition, ids).await? {
         Ok(sagas) => sagas,
         Err(error) => return Ok(Err(error)),
     };
-    let mut standings: Standings = sagas
+    let mut statuses: SagaStatuses = sagas
         .into_iter()
         .map(|saga| {
-            let standing = definition.standing(&saga);
-            (saga.saga_id, standing)
+            let status = definition.standing(&saga);
+            (saga.saga_id, status)
         })
         .collect();
 
     // The service may not know yet that one of our repairs has held the saga's messages in order to
     // compensate it.
-    let ids: Vec<String> = standings.keys().cloned().collect();
+    let ids: Vec<String> = statuses.keys().cloned().collect();
     for repair in repairs::of_sagas(tx, &definition.name, Some(&ids)).await? {
         let compensating = repair.repair == Repair::Compensate && repair.state.is_open();
-        if let Some(standing) = standings.get_mut(&repair.saga_id)
+        if let Some(status) = statuses.get_mut(&repair.saga_id)
             && compensating
-            && standing.terminal() != Some(true)
+            && status.terminal() != Some(true)
         {
-            *standing = Standing::Compensating;
+            *status = Standing::Compensating;
         }
     }
 
-    Ok(Ok(standings))
+    Ok(Ok(statuses))
 }

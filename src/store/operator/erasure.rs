@@ -13,11 +13,13 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::messages::rerun::PURGE_MARKERS;
 
 queries! {
-    LEFTOVERS = [include_str!("erasure/leftovers.sql")], needs: ["wh_stream_purge_markers", "wh_dead_letters"];
+    LEFTOVERS = [include_str!("erasure/leftovers.sql")],
+        needs: ["wh_stream_purge_markers", "wh_dead_letters"];
 
     // Deletes the saved rows of purged streams.
     // $1 the operation that erases  $2 streams
-    ERASE = ["SELECT e.stream_id, e.images FROM whizbang_operator.erase_items($1, $2::uuid[]) AS e"];
+    ERASE = ["
+        SELECT e.stream_id, e.images FROM whizbang_operator.erase_items($1, $2::uuid[]) AS e"];
 }
 
 /// What is left of a purged stream.
@@ -60,7 +62,7 @@ pub async fn erase_saved_rows(
                 "the owner of schema whizbang_operator needs SELECT on wh_stream_purge_markers",
             ),
             _ => error,
-        });
+        })?;
 
-    Ok(erased?.into_iter().collect())
+    Ok(erased.into_iter().collect())
 }

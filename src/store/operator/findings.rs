@@ -11,6 +11,7 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
+use super::column;
 use crate::base::instant::Instant;
 use crate::base::time_bound::Bound;
 use crate::domain::finding::{Finding, FindingChange};
@@ -29,7 +30,8 @@ queries! {
     // Keeps other checks from writing an invariant's findings until this transaction ends.
     // $1 service  $2 invariant
     LOCK_INVARIANT = ["
-        SELECT pg_advisory_xact_lock(hashtext('whizbang-cli findings'), hashtext($1 || ' ' || $2))"];
+        SELECT pg_advisory_xact_lock(hashtext('whizbang-cli findings'),
+                                     hashtext($1 || ' ' || $2))"];
 
     CHECKED = [include_str!("findings/checked.sql")];
     RECORD = [include_str!("findings/record.sql")];
@@ -108,11 +110,11 @@ impl Store {
     pub async fn record_check(
         &mut self,
         service: &str,
-        checked: &InvariantCheck<'_>,
+        check: &InvariantCheck<'_>,
     ) -> Result<Vec<RecordedFinding>> {
         self.require_full_view()?;
         let mut tx = self.begin(Some(service), Access::Write).await?;
-        let recorded = match record(&mut tx, service, checked).await {
+        let recorded = match record(&mut tx, service, check).await {
             Ok(recorded) => recorded,
             Err(error) => {
                 // The connection itself may be what failed.
@@ -133,15 +135,15 @@ impl Store {
 async fn record(
     tx: &mut ReadTx<'_>,
     service: &str,
-    checked: &InvariantCheck<'_>,
+    check: &InvariantCheck<'_>,
 ) -> Result<Vec<RecordedFinding>> {
     tx.capabilities().require_findings()?;
     let InvariantCheck {
         invariant,
         violations,
         ..
-    } = checked;
-    let doing = "record the findings";
+    } = check;
+
     let lock = statement(LOCK_INVARIANT)
         .bind(service.to_owned())
         .bind(invariant.name.clone());
@@ -151,13 +153,13 @@ async fn record(
     let run = statement(CHECKED)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
-        .bind(checked.at)
-        .bind(checked.verdict.name())
+        .bind(check.at)
+        .bind(check.verdict.name())
         .bind(i64::try_from(violations.len()).unwrap_or(i64::MAX))
-        .bind(checked.error.map(str::to_owned));
+        .bind(check.error.map(str::to_owned));
     tx.raw_rows("record the check", run).await?;
 
-    if checked.verdict == Verdict::Unknown {
+    if check.verdict == Verdict::Unknown {
         return Ok(Vec::new());
     }
 
@@ -167,35 +169,16 @@ async fn record(
         .bind(invariant.saga.clone())
         .bind(invariant.severity.name())
         .bind(invariant.repair.name())
-        .bind(checked.at)
-        .bind(checked.complete)
-        .bind(
-            violations
-                .iter()
-                .map(|_| Uuid::now_v7())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            violations
-                .iter()
-                .map(|one| one.key.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            violations
-                .iter()
-                .map(|one| one.saga_id.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            violations
-                .iter()
-                .map(|one| Json(one.details.clone()))
-                .collect::<Vec<Json<Value>>>(),
-        )
-        .bind(violations.iter().map(Violation::digest).collect::<Vec<_>>());
-
-    tx.rows(doing, record).await
+        .bind(check.at)
+        .bind(check.complete)
+        .bind(column(violations, |_| Uuid::now_v7()))
+        .bind(column(violations, |violation| violation.key.clone()))
+        .bind(column(violations, |violation| violation.saga_id.clone()))
+        .bind(column(violations, |violation| {
+            Json(violation.details.clone())
+        }))
+        .bind(column(violations, Violation::digest));
+    tx.rows("record the findings", record).await
 }
 
 /// Selects findings. An empty list matches everything.
@@ -214,7 +197,7 @@ pub struct FindingFilter {
 }
 
 #[derive(FromRow)]
-struct Row {
+struct FindingRow {
     finding_id: Uuid,
     service: String,
     invariant: String,
@@ -237,8 +220,8 @@ struct Row {
     needs_approval: bool,
 }
 
-impl From<Row> for Finding {
-    fn from(row: Row) -> Self {
+impl From<FindingRow> for Finding {
+    fn from(row: FindingRow) -> Self {
         Self {
             finding_id: row.finding_id,
             service: row.service,
@@ -285,7 +268,7 @@ pub async fn list(
         .bind(filter.since.as_ref().map(|bound| bound.fix(tx.now())))
         .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
         .bind(order == TimeOrder::Newest);
-    let rows: Vec<Row> = tx.rows("list the findings", list).await?;
+    let rows: Vec<FindingRow> = tx.rows("list the findings", list).await?;
 
     Ok(rows.into_iter().map(Finding::from).collect())
 }
@@ -302,7 +285,7 @@ pub async fn named(
         .bind(any(services.to_vec()))
         .bind(ids.to_vec())
         .bind(keys.to_vec());
-    let rows: Vec<Row> = tx.rows("look up the findings", find).await?;
+    let rows: Vec<FindingRow> = tx.rows("look up the findings", find).await?;
     Ok(rows.into_iter().map(Finding::from).collect())
 }
 
@@ -334,15 +317,15 @@ pub async fn of_saga(
 
     let service = tx.capabilities().service.clone();
     let mut found = named(tx, &[service], &[], &[saga_id.to_owned()]).await?;
-
     // Two kinds of saga may have the same ids.
     found.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
+
     let ids: Vec<Uuid> = found.iter().map(|finding| finding.finding_id).collect();
     let changes = changes(tx, &ids).await?;
     Ok((found, changes))
 }
 
-/// How the last check of an invariant went.
+/// The result of an invariant's last check.
 #[derive(Clone, Debug, FromRow)]
 pub struct LastCheck {
     pub invariant: String,
@@ -363,10 +346,11 @@ pub struct LastCheck {
 
 /// The latest recorded check of each of the service's invariants.
 pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
+    const DOING: &str = "read the last checks";
+
     if !tx.capabilities().findings {
         return Ok(Vec::new());
     }
-    const DOING: &str = "read the last checks";
     let [checks] = tx.batch(DOING, [ask_last_checks(tx)]).await?;
     read(DOING, &checks)
 }
@@ -392,20 +376,11 @@ pub async fn resolve(
     items: &[(i32, &Finding)],
     evidence: &str,
 ) -> Result<BTreeSet<Uuid>> {
-    let ids: Vec<Uuid> = items
-        .iter()
-        .map(|(_, finding)| finding.finding_id)
-        .collect();
+    let ids = column(items, |(_, finding)| finding.finding_id);
     let before = statement(RECORD_BEFORE)
         .bind(tx.operation_id())
-        .bind(
-            items
-                .iter()
-                .map(|(ordinal, _)| *ordinal)
-                .collect::<Vec<_>>(),
-        )
+        .bind(column(items, |&(ordinal, _)| ordinal))
         .bind(ids.clone());
-
     let recorded = tx
         .execute("save the findings' previous state", before)
         .await?;
@@ -417,22 +392,16 @@ pub async fn resolve(
         .bind(tx.operation_id())
         .bind(evidence.to_owned())
         .bind(ids)
-        .bind(
-            items
-                .iter()
-                .map(|(_, finding)| finding.digest.clone())
-                .collect::<Vec<_>>(),
-        );
-
+        .bind(column(items, |(_, finding)| finding.digest.clone()));
     tx.ids("resolve the findings", resolve).await
 }
 
 /// Drops the violations whose findings a person has resolved.
-pub fn unsettled(found: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
-    let settled = |key: &str| {
-        recorded
+pub fn unsettled(mut violations: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
+    violations.retain(|violation| {
+        !recorded
             .iter()
-            .any(|one| one.key == key && one.state == "resolved")
-    };
-    found.into_iter().filter(|one| !settled(&one.key)).collect()
+            .any(|finding| finding.key == violation.key && finding.state == "resolved")
+    });
+    violations
 }

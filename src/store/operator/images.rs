@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use super::column;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
@@ -13,14 +14,16 @@ queries! {
         tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
 
     // Records complete dead letters as the before-images of items.
-    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came
-    // from (null: as stored)
+    // $1 operation  $2 ordinals of the items  $3 their ids
+    // $4 the tables that the messages came from (null: as stored)
     DEAD_LETTERS = ["
         INSERT INTO whizbang_operator.items
-            (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)
-        SELECT $1, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table), d.source_id,
-               d.dead_letter_id,
-               coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)),
+            (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id,
+             before)
+        SELECT $1, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table),
+               d.source_id, d.dead_letter_id,
+               coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s
+                                      WHERE s.dead_letter_id = d.dead_letter_id)),
                to_jsonb(d)
         FROM unnest($2::int[], $3::uuid[], $4::text[]) AS item (ordinal, id, source_table)
         JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id"],
@@ -34,15 +37,16 @@ pub async fn of_work_rows(
     ordinals: &[i32],
     ids: &[Uuid],
 ) -> Result<()> {
-    let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
-    let sql = if halves { INBOX } else { WORK_ROWS };
+    let is_split = table == WorkTable::Inbox && tx.capabilities().split_inbox();
+    let sql = if is_split { INBOX } else { WORK_ROWS };
     let record = statement(sql)
         .on(table.wh_name())
         .bind(tx.operation_id())
         .bind(ordinals.to_vec())
-        .bind(ids.to_vec());
+        .bind(ids.to_vec())
+        .bind(table.name());
 
-    tx.execute("save the rows' previous state", record.bind(table.name()))
+    tx.execute("save the rows' previous state", record)
         .await
         .map(drop)
 }
@@ -52,19 +56,9 @@ pub async fn of_work_rows(
 pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
     let record = statement(DEAD_LETTERS)
         .bind(tx.operation_id())
-        .bind(
-            items
-                .iter()
-                .map(|(ordinal, ..)| *ordinal)
-                .collect::<Vec<_>>(),
-        )
-        .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
-        .bind(
-            items
-                .iter()
-                .map(|(.., table)| known_name(table))
-                .collect::<Vec<_>>(),
-        );
+        .bind(column(items, |&(ordinal, ..)| ordinal))
+        .bind(column(items, |&(_, id, _)| id))
+        .bind(column(items, |(.., table)| static_name(table)));
 
     tx.execute("save the dead letters' previous state", record)
         .await
@@ -72,7 +66,7 @@ pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String
 }
 
 /// Our own copy of a table's name, which saves the round trip of binding it.
-fn known_name(table: &str) -> Option<&'static str> {
+fn static_name(table: &str) -> Option<&'static str> {
     SourceTable::ALL
         .into_iter()
         .map(SourceTable::name)

@@ -1,5 +1,5 @@
-//! Our own schema `whizbang_operator`: operations, items, audit, looks, approvals, findings,
-//! repairs, retention, migrations.
+//! The `whizbang_operator` schema: operations and their items, the audit log, payload views,
+//! approvals, findings, repairs, retention and migrations.
 
 pub mod activity;
 pub mod approvals;
@@ -20,3 +20,8 @@ pub mod requests;
 pub mod retention;
 pub mod undo;
 mod view_log;
+
+/// One value of each row, as an array parameter for `unnest`.
+fn column<'r, R, V>(rows: &'r [R], value: impl Fn(&'r R) -> V) -> Vec<V> {
+    rows.iter().map(value).collect()
+}

@@ -1,11 +1,11 @@
 //! Writes operation records and the audit chain.
 
-use serde_json::Value;
 use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use crate::domain::change::{ItemResult, Outcome, Tally, Target};
+use super::column;
+use crate::domain::change::{ItemResult, Outcome, Tally};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Request};
 use crate::store::postgres::query::NOTHING;
@@ -16,16 +16,18 @@ queries! {
     // Starts the record of an operation.
     START = ["
         INSERT INTO whizbang_operator.operations (
-            operation_id, parent_id, action, service, actor, os_user, host, reason, ticket, selection, parameters, argv,
-            tool_version, era, environment
+            operation_id, parent_id, action, service, actor, os_user, host, reason, ticket,
+            selection, parameters, argv, tool_version, era, environment
         ) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"];
 
     // Ends an operation that has no chunks. It is a separate statement because items cannot be
-    // added afterwards. $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)  $5..
-    // totals: matched, done, skipped, failed, pending
+    // added afterwards.
+    // $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)
+    // $5 matched  $6 done  $7 skipped  $8 failed  $9 pending
     SETTLE = ["
         UPDATE whizbang_operator.operations AS o SET
-            state = $2, settled_at = clock_timestamp(), error = $3, parameters = coalesce($4, o.parameters),
+            state = $2, settled_at = clock_timestamp(), error = $3,
+            parameters = coalesce($4, o.parameters),
             matched = $5, done = $6, skipped = $7, failed = $8, pending = $9
         WHERE o.operation_id = $1"];
 
@@ -44,8 +46,9 @@ queries! {
     TRANSACTION_STATUS = ["SELECT pg_xact_status($1::xid8) AS status"];
 }
 
-const TOTALS: &str = "record the totals";
-const LEARN_ID: &str = "get the transaction id";
+// What a statement was doing, for error messages.
+const RECORDING_TOTALS: &str = "record the totals";
+const GETTING_XID: &str = "get the transaction id";
 
 impl AuditedTx<'_> {
     /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit
@@ -64,6 +67,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
     } else {
         tx.capabilities().era()
     };
+
     let start = statement(START)
         .bind(request.operation_id)
         .bind(request.actor.within)
@@ -103,12 +107,12 @@ pub(super) async fn conclude(
     };
     settle_items(tx, ordinals, outcomes).await?;
 
-    let totals = totals(tx, tally, state, None);
+    let totals = totals_statement(tx, tally, state, None);
     if tx.is_dry_run() {
-        return write(tx, totals).await;
+        return write_totals(tx, totals).await;
     }
 
-    append_after(tx, totals.doing(TOTALS), link(tx)).await
+    append_audit_after(tx, totals.doing(RECORDING_TOTALS)).await
 }
 
 /// Writes the outcomes of all items, the totals and the resolved options.
@@ -119,7 +123,8 @@ pub(in crate::store) async fn settle(
     error: Option<&str>,
 ) -> Result<()> {
     settle_items(tx, &places(outcomes), outcomes).await?;
-    write(tx, totals(tx, Tally::of(outcomes), state, error)).await
+    let totals = totals_statement(tx, Tally::of(outcomes), state, error);
+    write_totals(tx, totals).await
 }
 
 /// The ordinals of items that were named explicitly.
@@ -127,7 +132,12 @@ pub(super) fn places(outcomes: &[Outcome]) -> Vec<i32> {
     (0..).take(outcomes.len()).collect()
 }
 
-fn totals(tx: &AuditedTx<'_>, tally: Tally, state: &'static str, error: Option<&str>) -> Statement {
+fn totals_statement(
+    tx: &AuditedTx<'_>,
+    tally: Tally,
+    state: &'static str,
+    error: Option<&str>,
+) -> Statement {
     let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
     statement(SETTLE)
         .bind(tx.operation_id())
@@ -141,8 +151,8 @@ fn totals(tx: &AuditedTx<'_>, tally: Tally, state: &'static str, error: Option<&
         .bind(count(tally.pending))
 }
 
-async fn write(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
-    tx.execute(TOTALS, totals)
+async fn write_totals(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
+    tx.execute(RECORDING_TOTALS, totals)
         .await
         .map(drop)
         .map_err(|error| audit_failure(tx, error))
@@ -174,123 +184,64 @@ pub(super) async fn settle_items(
     ordinals: &[i32],
     outcomes: &[Outcome],
 ) -> Result<()> {
-    let all = ordinals.iter().copied().zip(outcomes);
-    let items: Vec<(i32, &Outcome)> = all
-        .filter(|(ordinal, _)| !tx.is_recorded(*ordinal))
-        .collect();
-    if items.is_empty() {
+    let (ordinals, outcomes): (Vec<i32>, Vec<&Outcome>) = ordinals
+        .iter()
+        .copied()
+        .zip(outcomes)
+        .filter(|&(ordinal, _)| !tx.is_recorded(ordinal))
+        .unzip();
+    if ordinals.is_empty() {
         return Ok(());
     }
 
-    let target = |pick: fn(&Target) -> Option<Uuid>| -> Vec<Option<Uuid>> {
-        items
-            .iter()
-            .map(|(_, outcome)| outcome.target.as_ref().and_then(pick))
-            .collect()
-    };
-
-    let table = |(_, outcome): &(i32, &Outcome)| {
-        outcome
-            .target
-            .as_ref()
-            .map(|target| target.source_table.clone())
-    };
-
+    let targets = column(&outcomes, |outcome| outcome.target.as_ref());
     let settle = statement(SETTLE_ITEMS)
         .bind(tx.operation_id())
-        .bind(
-            items
-                .iter()
-                .map(|(ordinal, _)| *ordinal)
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            items
-                .iter()
-                .map(|(_, outcome)| outcome.named.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(items.iter().map(table).collect::<Vec<_>>())
-        .bind(target(|target| Some(target.message_id)))
-        .bind(target(|target| target.dead_letter_id))
-        .bind(target(|target| target.stream_id))
-        .bind(
-            items
-                .iter()
-                .map(|(_, outcome)| outcome.result.name().to_owned())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            items
-                .iter()
-                .map(|(_, outcome)| outcome.code.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            items
-                .iter()
-                .map(|(_, outcome)| outcome.message.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            items
-                .iter()
-                .map(|&(_, outcome)| Json(&outcome.after))
-                .collect::<Vec<Json<&Value>>>(),
-        )
+        .bind(ordinals)
+        .bind(column(&outcomes, |outcome| outcome.named.clone()))
+        .bind(column(&outcomes, |outcome| source_table(outcome)))
+        .bind(column(&targets, |&target| Some(target?.message_id)))
+        .bind(column(&targets, |&target| target?.dead_letter_id))
+        .bind(column(&targets, |&target| target?.stream_id))
+        .bind(column(&outcomes, |outcome| {
+            outcome.result.name().to_owned()
+        }))
+        .bind(column(&outcomes, |outcome| outcome.code.clone()))
+        .bind(column(&outcomes, |outcome| outcome.message.clone()))
+        .bind(column(&outcomes, |outcome| Json(&outcome.after)))
         .bind(tx.chunk());
 
     tx.execute("record the results", settle)
         .await
-        .map(drop)
-        .map_err(|error| audit_failure(tx, error))
+        .map_err(|error| audit_failure(tx, error))?;
+    Ok(())
+}
+
+fn source_table(outcome: &Outcome) -> Option<String> {
+    outcome
+        .target
+        .as_ref()
+        .map(|target| target.source_table.clone())
 }
 
 /// Fully records done items, with their dead letters as before-images. Call this before changing
 /// the dead letters. A missing one is a bug (70).
 pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]) -> Result<()> {
-    let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
-        outcome
-            .target
-            .as_ref()
-            .map(|target| target.source_table.clone())
-    };
-
+    let outcomes = column(items, |&(.., outcome)| outcome);
     let record = statement(RECORD_DONE)
         .bind(tx.operation_id())
-        .bind(
-            items
-                .iter()
-                .map(|(ordinal, ..)| *ordinal)
-                .collect::<Vec<_>>(),
-        )
-        .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
-        .bind(
-            items
-                .iter()
-                .map(|(.., outcome)| outcome.named.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(items.iter().map(table).collect::<Vec<_>>())
-        .bind(
-            items
-                .iter()
-                .map(|(.., outcome)| outcome.message.clone())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            items
-                .iter()
-                .map(|&(.., outcome)| Json(&outcome.after))
-                .collect::<Vec<Json<&Value>>>(),
-        )
+        .bind(column(items, |&(ordinal, ..)| ordinal))
+        .bind(column(items, |&(_, id, _)| id))
+        .bind(column(&outcomes, |outcome| outcome.named.clone()))
+        .bind(column(&outcomes, |outcome| source_table(outcome)))
+        .bind(column(&outcomes, |outcome| outcome.message.clone()))
+        .bind(column(&outcomes, |outcome| Json(&outcome.after)))
         .bind(tx.chunk());
 
     let recorded = tx
         .execute("record the results", record)
         .await
         .map_err(|error| audit_failure(tx, error))?;
-
     if recorded != items.len() as u64 {
         return Err(Error::bug(
             "a completed item's dead letter no longer exists",
@@ -306,52 +257,42 @@ pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) 
     let failed = outcomes
         .iter()
         .any(|outcome| outcome.result == ItemResult::Failed);
-    settle(
-        tx,
-        outcomes,
-        if failed { "failed" } else { "settled" },
-        None,
-    )
-    .await?;
+    let state = if failed { "failed" } else { "settled" };
+
+    settle(tx, outcomes, state, None).await?;
     append_audit(tx).await
 }
 
 /// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<()> {
-    append_after(tx, statement(NOTHING), link(tx)).await
+    append_audit_after(tx, statement(NOTHING)).await
 }
 
-fn link(tx: &AuditedTx<'_>) -> Statement {
-    statement(APPEND_AUDIT).bind(tx.operation_id())
-}
+/// In one round trip, runs `last_write`, fetches the transaction id in case the commit is lost, and
+/// appends to the audit chain.
+async fn append_audit_after(tx: &mut AuditedTx<'_>, last_write: Statement) -> Result<()> {
+    let get_xid = statement(TRANSACTION_ID).doing(GETTING_XID);
+    let append = statement(APPEND_AUDIT).bind(tx.operation_id());
+    let [_, xid_rows, _] = tx
+        .batch("write the audit record", [last_write, get_xid, append])
+        .await
+        .map_err(|error| audit_failure(tx, error))?;
 
-/// Runs `last_write`, fetches the transaction id in case the commit is lost, and appends `link` to
-/// the audit chain.
-async fn append_after(
-    tx: &mut AuditedTx<'_>,
-    last_write: Statement,
-    link: Statement,
-) -> Result<()> {
-    let id = statement(TRANSACTION_ID).doing(LEARN_ID);
-    let written = tx
-        .batch("write the audit record", [last_write, id, link])
-        .await;
-    let [_, id, _] = written.map_err(|error| audit_failure(tx, error))?;
-    tx.xid = read::<Transaction>(LEARN_ID, &id)?
+    tx.xid = read::<TransactionId>(GETTING_XID, &xid_rows)?
         .pop()
-        .map(|transaction| transaction.xid);
+        .map(|row| row.xid);
     Ok(())
 }
 
 #[derive(FromRow)]
-struct Transaction {
+struct TransactionId {
     xid: String,
 }
 
 /// The id to pass to [`transaction_status`].
 pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
     let current = statement(TRANSACTION_ID);
-    let transaction: Transaction = tx.row(LEARN_ID, current).await?;
+    let transaction: TransactionId = tx.row(GETTING_XID, current).await?;
     Ok(transaction.xid)
 }
 
@@ -364,10 +305,10 @@ struct TransactionStatus {
 /// transaction.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
     let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
-    let fate: TransactionStatus = tx
+    let row: TransactionStatus = tx
         .row("determine the outcome of the change", status)
         .await?;
-    Ok(fate.status)
+    Ok(row.status)
 }
 
 /// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.

@@ -1,5 +1,5 @@
-//! Follows up on an operation: whether the messages that it released have run, are waiting or died
-//! again.
+//! Follows up on an operation: whether the messages that it released have run, are waiting or have
+//! failed again.
 //!
 //! This relies on our own items, because the service deletes recovered dead letters after some days
 //! (facts §6.11).
@@ -48,7 +48,7 @@ pub struct ItemFate {
 }
 
 #[derive(FromRow)]
-struct Item {
+struct ReleasedItem {
     ordinal: i32,
     source_table: Option<String>,
     message_id: Uuid,
@@ -61,22 +61,22 @@ struct Item {
     open: bool,
     /// Maintenance marked the dead letter as recovered without running it (facts §1.17).
     never_ran: bool,
-    /// The service was asked to put it back.
+    /// The service was asked to requeue it.
     handed_over: bool,
     recovery_status: Option<i32>,
     incarnations: i64,
     error: Option<String>,
 }
 
-impl Item {
-    fn is_of_inbox(&self) -> bool {
+impl ReleasedItem {
+    fn is_in_inbox(&self) -> bool {
         matches!(self.source_table.as_deref(), Some("inbox" | "broker"))
     }
 }
 
 /// What the work table and related tables show about an item's message.
 #[derive(FromRow)]
-struct Row {
+struct WorkRowTrace {
     ordinal: i32,
     waits: bool,
     is_there: bool,
@@ -84,6 +84,17 @@ struct Row {
     attempts: Option<i32>,
     error: Option<String>,
     evident: bool,
+}
+
+impl WorkRowTrace {
+    /// Whether the message has failed since `item` released it. A replay clears the failed bit.
+    /// Other verbs leave it, so it counts only if the row was claimed since.
+    fn has_failed_since(&self, item: &ReleasedItem) -> bool {
+        let was_claimed = self
+            .attempts
+            .is_some_and(|attempts| attempts > item.attempts);
+        self.failed == Some(true) && (item.action == "replay" || was_claimed)
+    }
 }
 
 #[derive(FromRow)]
@@ -97,97 +108,90 @@ pub async fn of_operation(
     operation: Uuid,
     below: Option<i32>,
 ) -> Result<Vec<ItemFate>> {
-    tx.capabilities().require_dead_letters()?;
-    let doing = "read the item outcomes";
-    let find = statement(ITEMS)
-        .bind(operation)
-        .bind(below)
-        .bind(ERROR_TEXT);
-    let items: Vec<Item> = tx.rows(doing, find).await?;
-    let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
+    const DOING: &str = "read the item outcomes";
 
+    tx.capabilities().require_dead_letters()?;
+
+    let query = |sql| statement(sql).bind(operation).bind(below).bind(ERROR_TEXT);
+    let items: Vec<ReleasedItem> = tx.rows(DOING, query(ITEMS)).await?;
+    let mut rows: BTreeMap<i32, WorkRowTrace> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {
-        let of_table: Vec<Row> = tx
-            .rows(
-                doing,
-                statement(sql).bind(operation).bind(below).bind(ERROR_TEXT),
-            )
-            .await?;
-        rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));
+        let table_rows: Vec<WorkRowTrace> = tx.rows(DOING, query(sql)).await?;
+        rows.extend(table_rows.into_iter().map(|row| (row.ordinal, row)));
     }
 
     // A message that left no trace in its table may have left one elsewhere.
-    let gone = |item: &&Item| {
-        rows.get(&item.ordinal)
-            .is_none_or(|row| !row.is_there && !row.evident)
-    };
-    let gone: Vec<&Item> = items.iter().filter(gone).collect();
-    let handled = receptors(tx, &gone).await?;
-    let deletions = deletions(tx, &gone).await?;
-    let linked = tx.capabilities().recovery().follows_message;
-
-    Ok(items
-        .into_iter()
-        .map(|item| {
-            let row = rows.remove(&item.ordinal);
-            // If messages stay linked to their dead letters, the status shows whether the service
-            // finished with them.
-            let linked_status = item
-                .recovery_status
-                .filter(|_| linked)
-                .map(RecoveryStatus::from_i32);
-            item_fate(item, row, linked_status, &handled, &deletions)
+    let gone: Vec<&ReleasedItem> = items
+        .iter()
+        .filter(|item| {
+            rows.get(&item.ordinal)
+                .is_none_or(|row| !row.is_there && !row.evident)
         })
-        .collect())
+        .collect();
+    let handled = handled_by_receptors(tx, &gone).await?;
+    let deletions = deletion_rules(tx, &gone).await?;
+
+    // If messages stay linked to their dead letters, the status shows whether the service finished
+    // with them.
+    let is_linked = tx.capabilities().recovery().follows_message;
+    let mut fates = Vec::with_capacity(items.len());
+    for item in items {
+        let row = rows.remove(&item.ordinal);
+        let linked_status = if is_linked {
+            item.recovery_status.map(RecoveryStatus::from_i32)
+        } else {
+            None
+        };
+        fates.push(item_fate(item, row, linked_status, &handled, &deletions));
+    }
+    Ok(fates)
 }
 
 fn item_fate(
-    item: Item,
-    row: Option<Row>,
+    item: ReleasedItem,
+    row: Option<WorkRowTrace>,
     linked_status: Option<RecoveryStatus>,
     handled: &BTreeSet<Uuid>,
-    deletions: &Deletions,
+    deletions: &DeletionRules,
 ) -> ItemFate {
     // A recovery that links the message stores an outbox event before it is sent, so the event
     // proves nothing.
     let by_recovery = linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
-    let evident = row.as_ref().is_some_and(|row| row.evident) && !by_recovery;
-    let recovering = linked_status == Some(RecoveryStatus::RECOVERING);
-    let trace = match item.source_table.as_deref() {
-        Some("perspective") => Evidence::Cursor,
-        _ => Evidence::Event,
-    };
-    let by_receptor = || {
-        handled
-            .contains(&item.message_id)
-            .then_some(Evidence::Receptor)
+    let evidence = if row.as_ref().is_some_and(|row| row.evident) && !by_recovery {
+        match item.source_table.as_deref() {
+            Some("perspective") => Some(Evidence::Cursor),
+            _ => Some(Evidence::Event),
+        }
+    } else if handled.contains(&item.message_id) {
+        Some(Evidence::Receptor)
+    } else {
+        None
     };
 
-    let asked = match linked_status.filter(|_| item.handed_over) {
+    let asked = match linked_status {
         _ if item.never_ran => Some(false),
+        _ if !item.handed_over => None,
         Some(RecoveryStatus::PENDING) => Some(true),
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,
     };
-
-    let seen = OutcomeEvidence {
+    let recovering = linked_status == Some(RecoveryStatus::RECOVERING);
+    let observed = OutcomeEvidence {
         asked,
         dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !recovering,
         is_there: row.as_ref().is_some_and(|row| row.is_there),
         waits: row.as_ref().is_some_and(|row| row.waits),
-        // A replay clears the failed bit. Other verbs leave it, so it counts only if the row was
-        // claimed since.
-        failed: row.as_ref().is_some_and(|row| {
-            let claimed = row
-                .attempts
-                .is_some_and(|attempts| attempts > item.attempts);
-            row.failed == Some(true) && (item.action == "replay" || claimed)
-        }),
-        evidence: evident.then_some(trace).or_else(by_receptor),
+        failed: row.as_ref().is_some_and(|row| row.has_failed_since(&item)),
+        evidence,
         settled: linked_status == Some(RecoveryStatus::RECOVERED),
-        may_be_deleted: recovering || deletions.may_have_taken(&item),
+        may_be_deleted: recovering || deletions.may_have_deleted(&item),
     };
-    let (fate, evidence) = seen.fate();
+    let (fate, evidence) = observed.fate();
+
+    let mut error = item.error.or(row.and_then(|row| row.error));
+    if error.is_none() && item.never_ran {
+        error = Some(NEVER_RAN.to_owned());
+    }
 
     ItemFate {
         ordinal: item.ordinal,
@@ -196,20 +200,22 @@ fn item_fate(
         evidence,
         dead_letter_id: item.dead_letter_id,
         incarnations: item.incarnations,
-        error: item
-            .error
-            .or(row.and_then(|row| row.error))
-            .or_else(|| item.never_ran.then(|| NEVER_RAN.to_owned())),
+        error,
     }
 }
 
 /// The messages among `gone` that a receptor has handled since the operation began.
-async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>> {
-    let (Some(since), true) = (
-        gone.iter().map(|item| item.started_at).min(),
-        tx.capabilities()
-            .column("wh_receptor_processing", "event_id"),
-    ) else {
+async fn handled_by_receptors(
+    tx: &mut ReadTx<'_>,
+    gone: &[&ReleasedItem],
+) -> Result<BTreeSet<Uuid>> {
+    if !tx
+        .capabilities()
+        .column("wh_receptor_processing", "event_id")
+    {
+        return Ok(BTreeSet::new());
+    }
+    let Some(since) = gone.iter().map(|item| item.started_at).min() else {
         return Ok(BTreeSet::new());
     };
 
@@ -219,36 +225,35 @@ async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>
 }
 
 /// The rules by which the service deletes unhandled messages (facts §6.11).
-struct Deletions {
+struct DeletionRules {
     /// The message types that have a handler, or `None` if unknown.
     handled: Option<BTreeSet<String>>,
-    /// Messages put back before this time are past the inbox retention.
+    /// Messages requeued before this time are past the inbox retention.
     before: Instant,
 }
 
-impl Deletions {
-    fn may_have_taken(&self, item: &Item) -> bool {
-        let handled = |of: &String| {
-            self.handled
-                .as_ref()
-                .is_none_or(|handled| handled.contains(of))
+impl DeletionRules {
+    fn may_have_deleted(&self, item: &ReleasedItem) -> bool {
+        let may_lack_handler = match (&item.message_type, &self.handled) {
+            (None, _) => true,
+            (Some(message_type), Some(handled)) => !handled.contains(message_type),
+            (Some(_), None) => false,
         };
-
-        item.is_of_inbox()
-            && (item.started_at < self.before
-                || item.message_type.as_ref().is_none_or(|of| !handled(of)))
+        item.is_in_inbox() && (item.started_at < self.before || may_lack_handler)
     }
 }
 
-async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
+async fn deletion_rules(tx: &mut ReadTx<'_>, gone: &[&ReleasedItem]) -> Result<DeletionRules> {
     let mut handled = None;
-    if gone.iter().any(|item| item.is_of_inbox())
+    if gone.iter().any(|item| item.is_in_inbox())
         && tx.capabilities().table("wh_message_associations")
     {
         let find = statement(HANDLED);
         let found: Vec<HandledType> = tx.rows("check which messages were handled", find).await?;
         // An empty registry says nothing about any type.
-        handled = (!found.is_empty()).then(|| found.into_iter().map(|row| row.text).collect());
+        if !found.is_empty() {
+            handled = Some(found.into_iter().map(|row| row.text).collect());
+        }
     }
 
     // If the retention is unknown, any message may have been deleted.
@@ -257,7 +262,7 @@ async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
         retention => retention?,
     };
 
-    Ok(Deletions {
+    Ok(DeletionRules {
         handled,
         before: tx.now().saturating_sub(retention),
     })

@@ -8,7 +8,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::bulk::{self, Attribution};
-use super::{approvals, operations};
+use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::saga::call::{Call, Callee};
@@ -32,20 +32,26 @@ queries! {
     // $1 key  $2 operation that began it  $3 whether a command makes it
     GO_AHEAD = ["
         UPDATE whizbang_operator.repairs AS r SET
-            state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3, changed_at = clock_timestamp()
+            state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3,
+            changed_at = clock_timestamp()
         WHERE r.repair_key = $1 AND r.operation_id = $2 AND r.state = 'started'"];
 
     // Ends an attempt that had no effect, because it was interrupted early or this operation
-    // abandoned it. $1 key  $2 operation  $3 the state to leave the repair in  $4 reason
+    // abandoned it.
+    // $1 key  $2 operation  $3 the state to leave the repair in  $4 reason
     LET_GO = ["
-        UPDATE whizbang_operator.repairs AS r SET state = $3, why = $4, changed_at = clock_timestamp()
-        WHERE r.repair_key = $1 AND r.state = 'started' AND (NOT r.outside OR r.operation_id = $2)"];
+        UPDATE whizbang_operator.repairs AS r SET
+            state = $3, why = $4, changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.state = 'started'
+          AND (NOT r.outside OR r.operation_id = $2)"];
 
-    // Records the result of an attempt, unless another session has taken over the repair. $1 key
-    // $2 operation  $3 state  $4 undone  $5 remains  $6 why  $7 the operation that tried it before
+    // Records the result of an attempt, unless another session has taken over the repair.
+    // $1 key  $2 operation  $3 state  $4 undone  $5 remains  $6 why
+    // $7 the operation that tried it before
     END = ["
         UPDATE whizbang_operator.repairs AS r SET
-            state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp(), operation_id = $2
+            state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp(),
+            operation_id = $2
         WHERE r.repair_key = $1 AND r.operation_id = $7"];
 
     START = [include_str!("repairs/start.sql")];
@@ -54,10 +60,11 @@ queries! {
     // $1 operation
     IN_EFFECT = ["
         SELECT r.repair_key AS id FROM whizbang_operator.repairs AS r
-        WHERE r.operation_id = $1 AND (r.state IN ('made', 'unknown') OR r.state = 'started' AND r.outside)"];
+        WHERE r.operation_id = $1
+          AND (r.state IN ('made', 'unknown') OR r.state = 'started' AND r.outside)"];
 }
 
-struct Row {
+struct RepairRow {
     repair_key: Uuid,
     saga_id: String,
     invariant: String,
@@ -74,7 +81,7 @@ struct Row {
     actor: String,
 }
 
-columns!(Row {
+columns!(RepairRow {
     repair_key,
     saga_id,
     invariant,
@@ -91,8 +98,8 @@ columns!(Row {
     actor,
 });
 
-impl Row {
-    fn known(self) -> Result<RecordedRepair> {
+impl RepairRow {
+    fn parse(self) -> Result<RecordedRepair> {
         let unknown = |word: &str| Error::schema(format!("unknown repair '{word}'"));
         Ok(RecordedRepair {
             repair: repair::Repair::named(&self.action).ok_or_else(|| unknown(&self.action))?,
@@ -134,8 +141,8 @@ pub async fn of_sagas(
         .bind(service)
         .bind(saga.to_owned())
         .bind(ids.map(<[String]>::to_vec));
-    let rows: Vec<Row> = tx.rows("look up the repairs", find).await?;
-    rows.into_iter().map(Row::known).collect()
+    let rows: Vec<RepairRow> = tx.rows("look up the repairs", find).await?;
+    rows.into_iter().map(RepairRow::parse).collect()
 }
 
 /// An operation that holds messages for a repair.
@@ -150,11 +157,8 @@ pub struct Holding {
 
 /// The holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
-    tx.rows(
-        "look up the repair's holds",
-        statement(HELD).bind(operation),
-    )
-    .await
+    let query = statement(HELD).bind(operation);
+    tx.rows("look up the repair's holds", query).await
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -194,19 +198,19 @@ impl Store {
     pub async fn start_repair(
         &mut self,
         request: &Request,
-        begin: RepairAttempt<'_>,
+        attempt: RepairAttempt<'_>,
     ) -> Result<Option<Refusal>> {
-        let Some(by) = begin.planned else {
-            let start = async |tx: &mut AuditedTx<'_>| start(tx, begin).await;
+        let Some(attribution) = attempt.planned else {
+            let start = async |tx: &mut AuditedTx<'_>| start(tx, attempt).await;
             return Ok(self.transact(request, Mode::Apply, start).await?);
         };
 
         // Roll back on a refusal, so that the approval is not consumed.
-        let start = async |tx: &mut AuditedTx<'_>| match start(tx, begin).await? {
+        let start = async |tx: &mut AuditedTx<'_>| match start(tx, attempt).await? {
             Some(refusal) => Err(Error::conflict(refusal.why)),
             None => Ok(None),
         };
-        self.use_approval(request, by, start).await
+        self.use_approval(request, attribution, start).await
     }
 
     /// Runs an SQL repair and records it in the same transaction. For a command, only records that
@@ -217,27 +221,26 @@ impl Store {
     pub async fn make_repair(
         &mut self,
         request: &Request,
-        begin: RepairAttempt<'_>,
+        attempt: RepairAttempt<'_>,
         call: &Call,
     ) -> Result<Result<(), Refusal>> {
-        let key = begin.key.id();
+        let key = attempt.key.id();
         let outside = matches!(call.what, Callee::Command(_));
         let make = async |tx: &mut AuditedTx<'_>| {
-            if begin.planned.is_some() {
+            if attempt.planned.is_some() {
                 // A cancellation either comes first and stops the repair, or waits and finds its
                 // effect.
                 bulk::lock_operation(tx).await?;
             }
 
-            if let Some(moved) = moved(tx, begin).await? {
-                return Ok(Err(moved));
+            if let Some(refusal) = refuse_if_changed(tx, attempt).await? {
+                return Ok(Err(refusal));
             }
 
             let go_ahead = statement(GO_AHEAD)
                 .bind(key)
                 .bind(tx.operation_id())
                 .bind(outside);
-
             if tx.execute("record the repair", go_ahead).await? == 0 {
                 return Ok(Err(Refusal::new(
                     "locked",
@@ -249,10 +252,10 @@ impl Store {
                 return Ok(Ok(()));
             };
 
-            let version = begin.saga.version.as_deref().unwrap_or_default();
-            let text = key.to_string();
-            configured::effect(tx, sql, &[&begin.key.saga_id, &text, version], call.timeout)
-                .await?;
+            let version = attempt.saga.version.as_deref().unwrap_or_default();
+            let key_text = key.to_string();
+            let parameters = [attempt.key.saga_id.as_str(), &key_text, version];
+            configured::effect(tx, sql, &parameters, call.timeout).await?;
             Ok(Ok(()))
         };
 
@@ -261,28 +264,26 @@ impl Store {
             .await?)
     }
 
-    /// Ends a repair attempt that had no effect, leaving the repair in state `left`.
+    /// Ends a repair attempt that had no effect, leaving the repair in `state`.
     pub async fn let_go_of_repair(
         &mut self,
         request: &Request,
         key: Uuid,
-        left: State,
+        state: State,
         why: &str,
     ) -> Result<()> {
-        let let_go = async |tx: &mut AuditedTx<'_>| {
+        let abandon = async |tx: &mut AuditedTx<'_>| {
             let end = statement(LET_GO)
                 .bind(key)
                 .bind(tx.operation_id())
-                .bind(left.name())
+                .bind(state.name())
                 .bind(why.to_owned());
             tx.execute("record that the repair was not applied", end)
                 .await
         };
 
-        Ok(self
-            .transact(request, Mode::Apply, let_go)
-            .await
-            .map(drop)?)
+        self.transact(request, Mode::Apply, abandon).await?;
+        Ok(())
     }
 
     /// Records a repair's result and ends its operation with an audit record.
@@ -296,48 +297,53 @@ impl Store {
         key: Uuid,
         result: Option<(&repair::Result, Uuid)>,
         outcome: &Outcome,
-        by: &Attribution,
+        attribution: &Attribution,
         planned: bool,
     ) -> Result<()> {
-        let by = &approvals::with(by, "probes", outcome.after["probes"].clone());
-        let note = async |tx: &mut AuditedTx<'_>| {
-            if let Some((result, before)) = result {
-                let end = statement(END)
-                    .bind(key)
-                    .bind(tx.operation_id())
-                    .bind(result.state.name())
-                    .bind(result.undone.clone())
-                    .bind(result.remains.clone())
-                    .bind(result.why.clone())
-                    .bind(before);
-
-                tx.execute("record the result of the repair", end).await?;
-            }
-            Ok::<(), Error>(())
-        };
+        let attribution = &attribution.with("probes", outcome.after["probes"].clone());
 
         if planned {
             let perform = async |tx: &mut AuditedTx<'_>| {
-                note(tx).await?;
+                record_result(tx, key, result).await?;
                 Ok(vec![outcome.clone()])
             };
-            return self.perform(request, by, perform).await.map(drop);
+            return self.perform(request, attribution, perform).await.map(drop);
         }
 
-        let end = async |tx: &mut AuditedTx<'_>| {
-            note(tx).await?;
-            let state = if outcome.result == ItemResult::Failed {
-                "failed"
-            } else {
-                "settled"
-            };
-            operations::settle(tx, std::slice::from_ref(outcome), state, None).await?;
-
-            bulk::append_audit(tx, by).await
+        let state = if outcome.result == ItemResult::Failed {
+            "failed"
+        } else {
+            "settled"
         };
-
+        let end = async |tx: &mut AuditedTx<'_>| {
+            record_result(tx, key, result).await?;
+            operations::settle(tx, std::slice::from_ref(outcome), state, None).await?;
+            bulk::append_audit(tx, attribution).await
+        };
         Ok(self.transact(request, Mode::Apply, end).await?)
     }
+}
+
+/// Stores the result of a repair, if one was started. See [`Store::end_repair`].
+async fn record_result(
+    tx: &mut AuditedTx<'_>,
+    key: Uuid,
+    result: Option<(&repair::Result, Uuid)>,
+) -> Result<()> {
+    let Some((result, attempted_by)) = result else {
+        return Ok(());
+    };
+
+    let end = statement(END)
+        .bind(key)
+        .bind(tx.operation_id())
+        .bind(result.state.name())
+        .bind(result.undone.clone())
+        .bind(result.remains.clone())
+        .bind(result.why.clone())
+        .bind(attempted_by);
+    tx.execute("record the result of the repair", end).await?;
+    Ok(())
 }
 
 /// Fails with conflict (6) if the operation is a repair that may have taken effect.
@@ -354,21 +360,21 @@ pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &Request) -> Result
         return Ok(());
     }
 
+    let hint = format!(
+        "if it isn't running, record its result with {}",
+        command!("operation apply {id}")
+    );
     Err(
-        Error::conflict("the repair may already have taken effect, so it can't be cancelled").hint(
-            format!(
-                "if it isn't running, record its result with {}",
-                command!("operation apply {id}")
-            ),
-        ),
+        Error::conflict("the repair may already have taken effect, so it can't be cancelled")
+            .hint(hint),
     )
 }
 
 /// Records that a repair begins, or says why it does not.
-async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Option<Refusal>> {
+async fn start(tx: &mut AuditedTx<'_>, attempt: RepairAttempt<'_>) -> Result<Option<Refusal>> {
     tx.capabilities().require_repairs()?;
-    if let Some(moved) = moved(tx, begin).await? {
-        return Ok(Some(moved));
+    if let Some(refusal) = refuse_if_changed(tx, attempt).await? {
+        return Ok(Some(refusal));
     }
 
     let Key {
@@ -377,46 +383,54 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
         saga_id,
         invariant,
         repair,
-    } = begin.key;
+    } = attempt.key;
 
     let start = statement(START)
-        .bind(begin.key.id())
+        .bind(attempt.key.id())
         .bind(service.clone())
         .bind(saga.clone())
         .bind(saga_id.clone())
         .bind(invariant.clone())
         .bind(repair.name())
-        .bind(begin.saga.version.clone())
+        .bind(attempt.saga.version.clone())
         .bind(tx.operation_id())
-        .bind(begin.before.map(|before| before.state.name()));
+        .bind(attempt.before.map(|before| before.state.name()));
     let started: Vec<Uuid> = tx.ids("record the repair", start).await?;
 
-    Ok(started
-        .is_empty()
-        .then(|| Refusal::new("locked", "another session started repairing it first")))
+    if started.is_empty() {
+        return Ok(Some(Refusal::new(
+            "locked",
+            "another session started repairing it first",
+        )));
+    }
+    Ok(None)
 }
 
 /// Refuses if the saga's version, state or update time has changed since the repair was decided.
-async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Option<Refusal>> {
-    let ids = [begin.saga.saga_id.clone()];
-    let found = sagas::find_in_savepoint(tx, begin.definition, &ids).await??;
-    let moved = match found.as_slice() {
+async fn refuse_if_changed(
+    tx: &mut AuditedTx<'_>,
+    attempt: RepairAttempt<'_>,
+) -> Result<Option<Refusal>> {
+    let ids = [attempt.saga.saga_id.clone()];
+    let found = sagas::find_in_savepoint(tx, attempt.definition, &ids).await??;
+
+    let why = match found.as_slice() {
         [] => "the saga no longer exists".to_owned(),
         [_, _, ..] => {
             let why = format!(
                 "the saga.{} query returned more than one row for it",
-                begin.definition.name
+                attempt.definition.name
             );
             return Ok(Some(Refusal::new("ambiguous", why)));
         }
-        [now] if now.revision() == begin.saga.revision() => return Ok(None),
-        [now] => match (&begin.saga.version, &now.version) {
-            (Some(before), Some(now)) if before != now => {
-                format!("the saga has changed: it is at version {now}, not {before}")
+        [current] if current.revision() == attempt.saga.revision() => return Ok(None),
+        [current] => match (&attempt.saga.version, &current.version) {
+            (Some(before), Some(current)) if before != current => {
+                format!("the saga has changed: it is at version {current}, not {before}")
             }
             _ => "the saga has changed since it was checked".to_owned(),
         },
     };
 
-    Ok(Some(Refusal::new("moved", moved)))
+    Ok(Some(Refusal::new("moved", why)))
 }

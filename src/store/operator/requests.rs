@@ -37,20 +37,27 @@ queries! {
         RETURNING q.request_id"];
 
     // $1 runner
-    RETIRE = ["UPDATE whizbang_operator.runners AS r SET expected_until = now() WHERE r.runner_id = $1 RETURNING r.runner_id"];
+    RETIRE = ["
+        UPDATE whizbang_operator.runners AS r SET expected_until = now()
+        WHERE r.runner_id = $1
+        RETURNING r.runner_id"];
 
     // Forgets old requests and runners. The runner that calls this has just registered, so one
     // always remains. It also replaces the earlier runs from cron, which counted as alive until
-    // their next run. $1 service
+    // their next run.
+    // $1 service
     FORGET = ["
         WITH superseded AS (
             UPDATE whizbang_operator.runners AS r SET expected_until = now()
-            WHERE r.service = $1 AND r.seen_at < now() - interval '10 seconds' AND r.expected_until > now()
+            WHERE r.service = $1 AND r.seen_at < now() - interval '10 seconds'
+              AND r.expected_until > now()
         ), forgotten AS (
             DELETE FROM whizbang_operator.requests AS q
-            WHERE q.service = $1 AND q.state NOT IN ('waiting', 'running') AND q.submitted_at < now() - interval '7 days'
+            WHERE q.service = $1 AND q.state NOT IN ('waiting', 'running')
+              AND q.submitted_at < now() - interval '7 days'
         )
-        DELETE FROM whizbang_operator.runners AS r WHERE r.service = $1 AND r.expected_until < now() - interval '1 hour'
+        DELETE FROM whizbang_operator.runners AS r
+        WHERE r.service = $1 AND r.expected_until < now() - interval '1 hour'
         RETURNING r.runner_id"];
 
     // A service's runners, and the requests that none has started although it had a few seconds.
@@ -59,14 +66,16 @@ queries! {
         SELECT count(*) FILTER (WHERE r.expected_until > now()) AS alive, max(r.seen_at) AS seen_at,
                (array_agg(r.environment ORDER BY r.seen_at DESC))[1] AS environment,
                (SELECT count(*) FROM whizbang_operator.requests AS q
-                WHERE q.service = $1 AND q.state = 'waiting' AND q.submitted_at < now() - interval '5 seconds' AND q.expires_at > now()
+                WHERE q.service = $1 AND q.state = 'waiting'
+                  AND q.submitted_at < now() - interval '5 seconds' AND q.expires_at > now()
                ) AS waiting
         FROM whizbang_operator.runners AS r
         WHERE r.service = $1"];
 
     // $1 request
     STATUS = ["
-        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue, q.is_abandoned, q.outcome
+        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue,
+               q.is_abandoned, q.outcome
         FROM whizbang_operator.requests AS q
         WHERE q.request_id = $1"];
 }
@@ -76,13 +85,13 @@ pub struct Runners {
     pub alive: i64,
     /// `None` if no runner has ever registered.
     pub seen_at: Option<Instant>,
-    /// That of the runner which was seen last.
+    /// The environment of the runner that was seen last.
     pub environment: Option<String>,
     pub waiting: i64,
 }
 
 impl Runners {
-    /// `2 runners are alive, 1 request is waiting`.
+    /// A summary, such as `2 runners are alive, 1 request is waiting`.
     pub fn sentence(&self, now: Instant) -> String {
         let runners = match (self.alive, self.seen_at) {
             (_, None) => "no runner has registered".to_owned(),
@@ -90,15 +99,11 @@ impl Runners {
             (alive, _) => counted(alive, "runner is alive", "runners are alive"),
         };
 
-        match self.waiting {
-            0 => runners,
-            waiting => {
-                format!(
-                    "{runners}, {}",
-                    counted(waiting, "request is waiting", "requests are waiting")
-                )
-            }
+        if self.waiting == 0 {
+            return runners;
         }
+        let waiting = counted(self.waiting, "request is waiting", "requests are waiting");
+        format!("{runners}, {waiting}")
     }
 }
 
@@ -143,9 +148,9 @@ pub struct Claimed {
     /// The operation that it starts or continues.
     pub operation_id: Uuid,
     pub database_role: String,
-    /// Including this one.
+    /// How many times it has been claimed, including this time.
     pub attempts: i32,
-    /// Any JSON at all, so it is parsed later.
+    /// The requester may have sent any JSON, so it is parsed later.
     pub command: String,
 }
 
@@ -160,11 +165,9 @@ pub fn ask_runners(tx: &ReadTx<'_>) -> Statement {
 
 /// Finds no runners if the schema is too old to have any.
 pub async fn runners(tx: &mut ReadTx<'_>) -> Result<Runners> {
-    let ask = ask_runners(tx);
-    Ok(tx
-        .optional("look for runners", ask)
-        .await?
-        .unwrap_or_default())
+    let query = ask_runners(tx);
+    let runners = tx.optional("look for runners", query).await?;
+    Ok(runners.unwrap_or_default())
 }
 
 pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<Status>> {
@@ -185,37 +188,32 @@ impl Store {
         let submit = statement(SUBMIT)
             .bind(service.to_owned())
             .bind(Json(submission));
-        Ok(self
-            .unaudited::<(Option<Uuid>,)>("submit the request", submit)
-            .await?
-            .pop()
-            .and_then(|(id,)| id))
+        let mut rows: Vec<(Option<Uuid>,)> = self.unaudited("submit the request", submit).await?;
+        Ok(rows.pop().and_then(|(id,)| id))
     }
 
     /// Returns true if the request has changed nothing, and now never will.
     pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
-        Ok(self
-            .unaudited::<(bool,)>("cancel the request", statement(CANCEL).bind(request))
-            .await?
-            == [(true,)])
+        let cancel = statement(CANCEL).bind(request);
+        let rows: Vec<(bool,)> = self.unaudited("cancel the request", cancel).await?;
+        Ok(rows == [(true,)])
     }
 
     /// Keeps runners from starting or taking over this role's requests for an operation. Returns
     /// whether it had any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
-        Ok(self
-            .unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation))
-            .await?
-            == [(true,)])
+        let abandon = statement(ABANDON).bind(operation);
+        let rows: Vec<(bool,)> = self.unaudited("stop the request", abandon).await?;
+        Ok(rows == [(true,)])
     }
 
-    /// Renews the runner's heartbeat, and claims up to `room` requests besides those that it is
+    /// Renews the runner's heartbeat, and claims up to `capacity` requests besides those that it is
     /// `running`.
     pub async fn poll_requests(
         &mut self,
         runner: &Runner,
         running: Vec<Uuid>,
-        room: usize,
+        capacity: usize,
     ) -> Result<Vec<Claimed>> {
         let poll = statement(POLL)
             .bind(runner.id)
@@ -224,7 +222,7 @@ impl Store {
             .bind(runner.environment.clone())
             .bind(i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX))
             .bind(running)
-            .bind(i32::try_from(room).unwrap_or_default());
+            .bind(i32::try_from(capacity).unwrap_or_default());
 
         self.unaudited("poll for requests", poll).await
     }
@@ -252,12 +250,10 @@ impl Store {
     }
 
     pub async fn forget_old_requests(&mut self, service: &str) -> Result<()> {
-        self.unaudited::<(Uuid,)>(
-            "delete old requests",
-            statement(FORGET).bind(service.to_owned()),
-        )
-        .await
-        .map(drop)
+        let forget = statement(FORGET).bind(service.to_owned());
+        self.unaudited::<(Uuid,)>("delete old requests", forget)
+            .await?;
+        Ok(())
     }
 
     /// Runs and commits one statement on those of our tables that are outside the audit log.
@@ -269,15 +265,17 @@ impl Store {
             let mut tx = self.begin(None, Access::Write).await?;
             tx.capabilities().require_operator_schema()?;
             let rows = tx.rows(doing, statement).await?;
-            tx.control(doing, "COMMIT").await.map(|()| rows)
+            tx.control(doing, "COMMIT").await?;
+            Ok(rows)
         };
-        let written = write.await;
+        let result: Result<Vec<T>> = write.await;
 
-        match written {
-            Ok(_) => self.progress().closed(),
+        if result.is_ok() {
+            self.progress().closed();
+        } else {
             // The first error is the one to report.
-            Err(_) => drop(self.rollback().await),
+            let _ = self.rollback().await;
         }
-        written
+        result
     }
 }

@@ -1,7 +1,7 @@
 //! Finds and prunes old row images. Operations, items, totals and the audit chain are kept.
 //!
 //! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images
-//! that an open operation needs are never pruned: see `record/retention/needed.sql`.
+//! that an open operation needs are never pruned: see [`needed`].
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,10 +26,12 @@ queries! {
     // $5 operations of items whose images stay  $6 their ordinals
     PRUNE = ["
         SELECT p.operation_id, p.chunk, p.images, p.kept, p.refused
-        FROM whizbang_operator.prune_items($1, make_interval(secs => $2), $3::uuid[], $4::int[], $5::uuid[], $6::int[]) AS p"];
+        FROM whizbang_operator.prune_items($1, make_interval(secs => $2),
+                                           $3::uuid[], $4::int[], $5::uuid[], $6::int[]) AS p"];
 
     // How many of an operation's images were pruned, and the time and operation of the latest
-    // prune. $1 operation
+    // prune.
+    // $1 operation
     PRUNED = ["
         SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
         FROM whizbang_operator.pruned AS p
@@ -85,16 +87,11 @@ pub struct Pruned {
 
 impl std::fmt::Display for Pruned {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self {
-            pruned_by,
-            pruned_at,
-            ..
-        } = self;
-
         write!(
             f,
-            "pruned on {} by operation {pruned_by}",
-            pruned_at.rfc3339()
+            "pruned on {} by operation {}",
+            self.pruned_at.rfc3339(),
+            self.pruned_by
         )
     }
 }
@@ -124,6 +121,7 @@ pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<P
     let found: Vec<NeededImage> = tx
         .rows("check which saved rows are still needed", find)
         .await?;
+
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
         needed
@@ -146,6 +144,7 @@ pub async fn prune(
         .iter()
         .flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
     let (keep_operations, keep_ordinals): (Vec<Uuid>, Vec<i32>) = keep.unzip();
+
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let prune = statement(PRUNE)
         .bind(tx.operation_id())
@@ -166,10 +165,10 @@ pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Prune
 
 /// The query behind [`pruned`], for prefetching.
 pub fn ask_pruned(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
-    statement(if tx.capabilities().operator_retention {
+    let sql = if tx.capabilities().operator_retention {
         PRUNED
     } else {
         NOTHING
-    })
-    .bind(operation)
+    };
+    statement(sql).bind(operation)
 }

@@ -19,7 +19,8 @@ queries! {
     ITEMS = [include_str!("undo/items.sql")];
     LAST_CHANGE = [
         "SELECT last.id, last.is_older, (", include_str!("undo/unfinished.sql"), ") AS unfinished",
-        "FROM (SELECT) AS one LEFT JOIN (", include_str!("undo/last_change.sql"), ") AS last ON true"
+        "FROM (SELECT) AS one LEFT JOIN (", include_str!("undo/last_change.sql"),
+        ") AS last ON true"
     ];
     EVENTS_ADDED = [include_str!("undo/events_added.sql")];
     REQUEUED_SINCE = [include_str!("undo/requeued_since.sql")];
@@ -40,7 +41,7 @@ pub struct DoneItem {
     pub row_id: Uuid,
     pub dead_letter_id: Option<Uuid>,
     pub stream_id: Option<Uuid>,
-    /// Whether the service was asked to put the message back.
+    /// Whether the service was asked to requeue the message.
     pub handed_over: bool,
     pub undone: bool,
     /// Whether the record has a before-image or an after-image.
@@ -97,11 +98,8 @@ pub async fn done(
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    tx.rows(
-        "read the operation's changes",
-        ask_done(operation, ids, by_message),
-    )
-    .await
+    let query = ask_done(operation, ids, by_message);
+    tx.rows("read the operation's changes", query).await
 }
 
 /// The query behind [`done`], for prefetching.
@@ -131,14 +129,13 @@ pub async fn last_change(
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
         tx.row("find the last change", find).await?;
 
-    Ok((
-        id.zip(is_older)
-            .map(|(id, is_older)| LastChange { id, is_older }),
-        unfinished,
-    ))
+    let change = id
+        .zip(is_older)
+        .map(|(id, is_older)| LastChange { id, is_older });
+    Ok((change, unfinished))
 }
 
-/// The statement of [`requeued_since`], to prefetch it.
+/// The query behind [`requeued_since`], for prefetching.
 pub fn ask_requeued_since(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
     statement(REQUEUED_SINCE)
         .bind(operation)
@@ -156,11 +153,9 @@ pub async fn requeued_since(
         return Ok(BTreeMap::new());
     }
 
+    let query = ask_requeued_since(operation, streams);
     let found: Vec<(Uuid, Uuid)> = tx
-        .rows(
-            "look for later changes to the streams",
-            ask_requeued_since(operation, streams),
-        )
+        .rows("look for later changes to the streams", query)
         .await?;
     Ok(found.into_iter().collect())
 }
@@ -174,6 +169,7 @@ pub async fn events_added(
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
+
     let find = about(EVENTS_ADDED, operation, items);
     ordinals(tx, "check for events that will remain", find).await
 }
@@ -183,6 +179,7 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
+
     let find = about(REWINDS, operation, items);
     ordinals(tx, "look for projections that will rewind", find).await
 }

@@ -14,17 +14,17 @@ use crate::store::service::schema::capabilities::older_schema;
 
 queries! {
     // Records who viewed message contents, if the policy requires it.
-    // $1 who looked at what, by the columns of operations  $2 how many messages; null: not known
+    // $1 the view, with the column names of `operations`  $2 how many messages (null: unknown)
     RECORD = ["SELECT whizbang_operator.record_look($1, $2) AS recorded"];
 }
 
 #[derive(FromRow)]
-struct Look {
+struct ViewRecorded {
     recorded: bool,
 }
 
 impl Store {
-    /// Records a look at a number of messages (`None` if unknown), if the policy requires it. Fails
+    /// Records a view of a number of messages (`None` if unknown), if the policy requires it. Fails
     /// with schema (7) if the policy cannot be consulted.
     pub async fn record_look(
         &mut self,
@@ -32,13 +32,14 @@ impl Store {
         request: &Request,
         messages: Option<u64>,
     ) -> Result<()> {
-        let recorded = self.try_to_record(service, request, messages).await;
-        match recorded {
-            Ok(()) => self.progress().closed(),
+        let result = self.try_to_record(service, request, messages).await;
+        if result.is_ok() {
+            self.progress().closed();
+        } else {
             // The failed transaction must not block the reads that follow.
-            Err(_) => drop(self.rollback().await),
+            let _ = self.rollback().await;
         }
-        recorded
+        result
     }
 
     async fn try_to_record(
@@ -49,16 +50,16 @@ impl Store {
     ) -> Result<()> {
         // With a single service, take its name from the scope. If dead letters are shared,
         // `service` may name another schema.
-        let named = if self.scope().several() {
+        let schema = if self.scope().several() {
             Some(service.to_owned())
         } else {
             self.scope().single()?.map(str::to_owned)
         };
-        let read = self.begin(named.as_deref(), Access::Write).await?;
+        let read = self.begin(schema.as_deref(), Access::Write).await?;
         let mut tx = AuditedTx::of(read, request, Mode::Apply);
+
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
-
         if !capabilities.operations_readable {
             return Err(Error::schema(
                 "this role is not allowed to read schema 'whizbang_operator'",
@@ -74,7 +75,7 @@ impl Store {
             chosen => (chosen, capabilities.era()),
         };
         let Request { actor, .. } = request;
-        let look = json!({
+        let view = json!({
             "operation_id": request.operation_id,
             "parent_id": actor.within,
             "service": service,
@@ -91,17 +92,17 @@ impl Store {
         });
 
         let record = statement(RECORD)
-            .bind(Json(look))
+            .bind(Json(view))
             .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
-        let look: Look = tx
-            .row("record the payload view", record)
-            .await
-            .map_err(|error| match error.status() {
-                ExitStatus::Schema => older_schema(),
-                _ => error,
-            })?;
-        let end = if look.recorded { "COMMIT" } else { "ROLLBACK" };
+        let ViewRecorded { recorded } =
+            tx.row("record the payload view", record)
+                .await
+                .map_err(|error| match error.status() {
+                    ExitStatus::Schema => older_schema(),
+                    _ => error,
+                })?;
 
+        let end = if recorded { "COMMIT" } else { "ROLLBACK" };
         tx.control("record the payload view", end).await
     }
 }

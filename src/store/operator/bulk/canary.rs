@@ -17,11 +17,13 @@ queries! {
     CANARY_CANDIDATES = [include_str!("canary/canary_candidates.sql")], needs: ["wh_dead_letters"];
 
     // Moves members to the front by giving them negative ordinals, below any that were moved there
-    // earlier. $1 operation  $2 ordinals
+    // earlier.
+    // $1 operation  $2 ordinals
     TO_FRONT = ["
         UPDATE whizbang_operator.members AS m
         SET ordinal = chosen.place - cardinality($2::int[]) - 1
-            + (SELECT least(min(i.ordinal), 0) FROM whizbang_operator.items AS i WHERE i.operation_id = $1)
+            + (SELECT least(min(i.ordinal), 0)
+               FROM whizbang_operator.items AS i WHERE i.operation_id = $1)
         FROM unnest($2::int[]) WITH ORDINALITY AS chosen (ordinal, place)
         WHERE m.operation_id = $1 AND m.ordinal = chosen.ordinal"];
 
@@ -29,29 +31,41 @@ queries! {
     // started, and the lowest item ordinal, below which a further canary goes.
     // $1 operation  $2 the canary is below this ordinal
     CANARY = ["
-        SELECT (SELECT count(*) FROM whizbang_operator.members AS m WHERE m.operation_id = $1 AND m.ordinal < $2) AS left_to_do,
+        SELECT (SELECT count(*) FROM whizbang_operator.members AS m
+                WHERE m.operation_id = $1 AND m.ordinal < $2) AS left_to_do,
                (SELECT count(*) FROM whizbang_operator.items AS i
                 WHERE i.operation_id = $1 AND i.ordinal < $2 AND i.result = 'done') AS done,
-               EXISTS (SELECT FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal >= 0) AS passed,
-               (SELECT least(min(i.ordinal), 0) FROM whizbang_operator.items AS i WHERE i.operation_id = $1) AS first"];
+               EXISTS (SELECT FROM whizbang_operator.items AS i
+                       WHERE i.operation_id = $1 AND i.ordinal >= 0) AS passed,
+               (SELECT least(min(i.ordinal), 0) FROM whizbang_operator.items AS i
+                WHERE i.operation_id = $1) AS first"];
 
     // The largest number of due rows in any one work table, capped at a limit.
     // $1 limit
     WAITING = ["
         SELECT greatest(
-            (SELECT count(*) FROM (SELECT FROM outbox_rows AS w WHERE w.processed_at IS NULL AND (w.scheduled_for IS NULL OR w.scheduled_for <= now()) LIMIT $1) AS waiting),
-            (SELECT count(*) FROM (SELECT FROM inbox_states AS w WHERE w.processed_at IS NULL AND (w.scheduled_for IS NULL OR w.scheduled_for <= now()) LIMIT $1) AS waiting),
-            (SELECT count(*) FROM (SELECT FROM perspective_rows AS w WHERE w.processed_at IS NULL AND (w.scheduled_for IS NULL OR w.scheduled_for <= now()) LIMIT $1) AS waiting)
+            (SELECT count(*) FROM (SELECT FROM outbox_rows AS w
+                WHERE w.processed_at IS NULL
+                  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+                LIMIT $1) AS waiting),
+            (SELECT count(*) FROM (SELECT FROM inbox_states AS w
+                WHERE w.processed_at IS NULL
+                  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+                LIMIT $1) AS waiting),
+            (SELECT count(*) FROM (SELECT FROM perspective_rows AS w
+                WHERE w.processed_at IS NULL
+                  AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+                LIMIT $1) AS waiting)
         ) AS waiting"];
 
     // Records how many members a plan judged, and how many of those were ready.
-    // $1 operation  $2 looked at  $3 ready
+    // $1 operation  $2 judged  $3 ready
     JUDGED = ["
         UPDATE whizbang_operator.operations SET judged = $2, ready = $3 WHERE operation_id = $1"];
 }
 
 #[derive(FromRow)]
-struct Candidate {
+struct CanaryCandidate {
     ordinal: i32,
     text: Option<String>,
 }
@@ -76,67 +90,60 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     let find = statement(CANARY_CANDIDATES)
         .bind(tx.operation_id())
         .bind(ERROR_TEXT);
-    tx.each("look for a canary", find, |row: Candidate| {
-        let found = by_signature
+    tx.each("look for a canary", find, |row: CanaryCandidate| {
+        let ordinals = by_signature
             .entry(row.text.as_deref().and_then(signature))
             .or_default();
-        if found.len() < count {
-            found.push(row.ordinal);
+        if ordinals.len() < count {
+            ordinals.push(row.ordinal);
         }
     })
     .await?;
 
+    // Take one member of each signature in turn.
     let mut chosen: Vec<i32> = Vec::new();
-    let most = by_signature.values().map(Vec::len).max().unwrap_or(0);
-    for nth in 0..most {
+    let rounds = by_signature.values().map(Vec::len).max().unwrap_or(0);
+    for round in 0..rounds {
         chosen.extend(
             by_signature
                 .values()
-                .filter_map(|ordinals| ordinals.get(nth).copied()),
+                .filter_map(|ordinals| ordinals.get(round)),
         );
     }
-
     chosen.truncate(count);
     chosen.sort_unstable();
-    let found = chosen.len();
-    let move_them = statement(TO_FRONT).bind(tx.operation_id()).bind(chosen);
-    tx.execute("move the canary to the front", move_them)
-        .await?;
-    Ok(found)
+
+    let moved = chosen.len();
+    let to_front = statement(TO_FRONT).bind(tx.operation_id()).bind(chosen);
+    tx.execute("move the canary to the front", to_front).await?;
+    Ok(moved)
 }
 
 /// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the
 /// previous canary.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
-    tx.row(
-        "read the canary",
-        statement(CANARY).bind(operation).bind(below),
-    )
-    .await
+    let query = statement(CANARY).bind(operation).bind(below);
+    tx.row("read the canary", query).await
 }
 
 impl Store {
     /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is
     /// already planned.
     pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
-        let chosen = self
-            .transact(request, Mode::Apply, async |tx| {
-                choose_canary(tx, count).await
-            })
-            .await;
-        chosen.map_err(Into::into)
+        let choose = async |tx: &mut AuditedTx<'_>| choose_canary(tx, count).await;
+        Ok(self.transact(request, Mode::Apply, choose).await?)
     }
 }
 
 #[derive(FromRow)]
-struct Waiting {
+struct WaitingCount {
     waiting: i64,
 }
 
 /// The largest number of due rows in any one work table, capped at `limit`.
 pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
     let count = statement(WAITING).bind(limit);
-    let counted: Waiting = tx.row("count the waiting items", count).await?;
+    let counted: WaitingCount = tx.row("count the waiting items", count).await?;
     Ok(counted.waiting)
 }
 

@@ -51,7 +51,7 @@ impl Members {
 
     /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
     ///
-    /// Messages that already came back are left out, unless `again` is set or the filter has
+    /// Messages that were already recovered are left out, unless `again` is set or the filter has
     /// `--status`.
     #[must_use]
     pub fn one_per_message(mut self, again: bool) -> Self {
@@ -68,11 +68,10 @@ impl Members {
         match &mut self {
             Self::DeadLetters(letters) => {
                 let statuses = &letters.filter.statuses;
-                letters.no_ops.extend(
-                    no_ops
-                        .into_iter()
-                        .filter(|state| !state.is_asked_for(statuses)),
-                );
+                let unrequested = no_ops
+                    .into_iter()
+                    .filter(|state| !state.is_asked_for(statuses));
+                letters.no_ops.extend(unrequested);
             }
             Self::WorkRows(rows) => rows.no_ops.extend(no_ops),
             _ => {}

@@ -1,7 +1,7 @@
 //! Counts the matches of a filter that a change leaves out, because it has nothing to do for them.
 
 use super::Members;
-use crate::domain::no_op::{NoOp, NoOpCounts};
+use crate::domain::no_op::NoOpCounts;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::service::fragments::{MATCHING, PASSING, on_work_rows};
@@ -29,14 +29,16 @@ pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &Members) -> Result<NoOp
         .await?;
 
     // Each work table has rows of its own in the result.
-    let total_of = |state: NoOp| -> u64 {
-        let of_state = found.iter().filter(|(name, _)| name == state.name());
-        of_state.map(|(_, count)| count.unsigned_abs()).sum()
-    };
-    let totals = members
-        .no_ops()
-        .iter()
-        .map(|&state| (state, total_of(state)));
-
-    Ok(NoOpCounts(totals.filter(|&(_, total)| total > 0).collect()))
+    let mut totals = Vec::new();
+    for &state in members.no_ops() {
+        let total: u64 = found
+            .iter()
+            .filter(|(name, _)| name == state.name())
+            .map(|(_, count)| count.unsigned_abs())
+            .sum();
+        if total > 0 {
+            totals.push((state, total));
+        }
+    }
+    Ok(NoOpCounts(totals))
 }

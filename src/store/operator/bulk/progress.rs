@@ -25,8 +25,8 @@ queries! {
 }
 
 pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Tally>> {
-    let totals = statement(TOTALS).bind(operation);
-    let totals: Option<Totals> = tx.optional("read the operation", totals).await?;
+    let query = statement(TOTALS).bind(operation);
+    let totals: Option<Totals> = tx.optional("read the operation", query).await?;
     Ok(totals.map(|totals| totals.tally()))
 }
 
@@ -80,7 +80,7 @@ pub struct Operation {
     /// When and by whom it was first applied. Until then, these are about its planning.
     pub ran_at: Instant,
     pub ran_by: String,
-    /// How many items the plan looked at, and how many of these it found ready.
+    /// How many items the plan judged, and how many of these it found ready.
     judged: Option<i64>,
     ready: Option<i64>,
     pub matched: i64,
@@ -126,21 +126,13 @@ impl Operation {
     }
 
     pub fn tally(&self) -> Tally {
-        let Self {
-            done,
-            skipped,
-            failed,
-            pending,
-            ..
-        } = *self;
-
-        Totals {
-            done,
-            skipped,
-            failed,
-            pending,
-        }
-        .tally()
+        let totals = Totals {
+            done: self.done,
+            skipped: self.skipped,
+            failed: self.failed,
+            pending: self.pending,
+        };
+        totals.tally()
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use sqlx::FromRow;
 
 use super::members::MatchingLetters;
-use super::{Claim, Member, Members, of_one_table};
+use super::{Claim, Member, Members, same_table_prefix};
 use crate::base::instant::Instant;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, normalized, signature};
@@ -23,28 +23,36 @@ queries! {
     // Counts an operation's members and their streams.
     // $1 operation
     COUNT = ["
-        SELECT count(*) AS members, count(DISTINCT m.stream_id) AS streams FROM whizbang_operator.members AS m WHERE m.operation_id = $1"];
+        SELECT count(*) AS members, count(DISTINCT m.stream_id) AS streams
+        FROM whizbang_operator.members AS m
+        WHERE m.operation_id = $1"];
 
-    // Like members_dead_letters.sql, for one work table. Every row has its error, because tables
-    // may be interleaved. $18 operation  $19 length of the error text
+    // Like `MEMBERS_DEAD_LETTERS`, for one work table. Every row has its error, because tables may
+    // be interleaved.
+    // $18 operation  $19 length of the error text
     MEMBERS_WORK_ROWS = on_work_rows("
-        SELECT p.source_table, p.failure_reason, coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
-               CASE WHEN octet_length(p.error) > $19 THEN left(p.error, $19) ELSE p.error END AS error_text
+        SELECT p.source_table, p.failure_reason,
+               coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
+               CASE WHEN octet_length(p.error) > $19 THEN left(p.error, $19) ELSE p.error END
+                   AS error_text
         FROM whizbang_operator.members AS m
         JOIN passing AS p ON p.message_id = m.id AND p.source_table = m.source_table
         WHERE m.operation_id = $18");
 
-    MEMBERS_DEAD_LETTERS = [include_str!("summary/members_dead_letters.sql")], needs: ["wh_dead_letters"];
+    MEMBERS_DEAD_LETTERS = [include_str!("summary/members_dead_letters.sql")],
+        needs: ["wh_dead_letters"];
 
-    // Like look_dead_letters.sql, for one work table.
+    // Like `LOOK_DEAD_LETTERS`, for one work table.
     LOOK_WORK_ROWS = on_work_rows(concat!("
-        SELECT p.source_table, p.failure_reason, coalesce(p.message_type, p.perspective_name) AS message_type,
+        SELECT p.source_table, p.failure_reason,
+               coalesce(p.message_type, p.perspective_name) AS message_type,
                count(*) AS count, min(p.created_at) AS oldest_at, max(p.created_at) AS newest_at
         FROM passing AS p
         WHERE ", include_str!("work_row_no_op.sql"), " IS NULL
         GROUP BY 1, 2, 3"));
 
-    LOOK_DEAD_LETTERS = [PASSING, MATCHING, include_str!("summary/look_dead_letters.sql")], needs: ["wh_dead_letters"];
+    LOOK_DEAD_LETTERS = [PASSING, MATCHING, include_str!("summary/look_dead_letters.sql")],
+        needs: ["wh_dead_letters"];
     PAGE = [include_str!("summary/page.sql")];
 }
 
@@ -93,7 +101,7 @@ pub struct Kind {
     pub(super) due: bool,
 }
 
-/// The size of a group, and the time range in which its members died or were stored.
+/// The size of a group, and the time range in which its members were dead-lettered or stored.
 #[derive(Clone, Copy, Debug, Default, FromRow)]
 pub struct Span {
     pub count: i64,
@@ -102,10 +110,13 @@ pub struct Span {
 }
 
 impl Span {
-    pub fn add(&mut self, more: Self) {
-        self.count += more.count;
-        self.oldest_at = [self.oldest_at, more.oldest_at].into_iter().flatten().min();
-        self.newest_at = self.newest_at.max(more.newest_at);
+    pub fn add(&mut self, other: Self) {
+        self.count += other.count;
+        self.oldest_at = [self.oldest_at, other.oldest_at]
+            .into_iter()
+            .flatten()
+            .min();
+        self.newest_at = self.newest_at.max(other.newest_at);
     }
 }
 
@@ -124,61 +135,68 @@ struct MemberRow {
 /// How many hashes of error texts each row is compared with.
 const RECENT_ERRORS: usize = 4;
 
+/// Builds a [`MemberSummary`] from rows in the order of their query.
+#[derive(Default)]
+struct MemberSummaryBuilder {
+    summary: MemberSummary,
+    /// The error hashes of the last few rows, with their signatures, latest first.
+    recent_errors: VecDeque<(Option<i64>, Option<ErrorSignature>)>,
+}
+
+impl MemberSummaryBuilder {
+    fn add(&mut self, row: MemberRow) {
+        let span = Span {
+            count: 1,
+            oldest_at: row.at,
+            newest_at: row.at,
+        };
+        self.summary.kinds.entry(row.kind).or_default().add(span);
+
+        let signature = match &row.error_text {
+            Some(text) => self.add_error(text),
+            None => self.recent_signature(row.hash),
+        };
+        *self.summary.signatures.entry(signature).or_default() += 1;
+
+        self.recent_errors.truncate(RECENT_ERRORS - 1);
+        self.recent_errors.push_front((row.hash, signature));
+    }
+
+    fn add_error(&mut self, text: &str) -> Option<ErrorSignature> {
+        let signature = signature(text)?;
+        self.summary
+            .errors
+            .entry(signature)
+            .or_insert_with(|| normalized(text));
+        Some(signature)
+    }
+
+    fn recent_signature(&self, hash: Option<i64>) -> Option<ErrorSignature> {
+        let hash = hash?;
+        self.recent_errors
+            .iter()
+            .find(|(recent, _)| *recent == Some(hash))
+            .and_then(|&(_, signature)| signature)
+    }
+}
+
 /// Summarises the stored members in one pass. `members` tells whether they are work rows or dead
 /// letters.
 pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSummary> {
-    let look = match members {
+    let query = match members {
         Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
-            let any = WorkFilter::default();
-            let sql = MEMBERS_WORK_ROWS;
-            filters::work_rows(sql, &any, &Admitted::ANY, tx.now())
+            let unfiltered = WorkFilter::default();
+            filters::work_rows(MEMBERS_WORK_ROWS, &unfiltered, &Admitted::ANY, tx.now())
         }
         _ if !tx.capabilities().dead_letters() => return Ok(MemberSummary::default()),
         _ => statement(MEMBERS_DEAD_LETTERS),
     };
-    let look = look.bind(tx.operation_id()).bind(ERROR_TEXT);
-    let mut seen = MemberSummary::default();
-    let mut before: VecDeque<(Option<i64>, Option<ErrorSignature>)> =
-        VecDeque::with_capacity(RECENT_ERRORS);
-    tx.each(
-        "read the selected items",
-        look,
-        |MemberRow {
-             kind,
-             at,
-             hash,
-             error_text,
-         }: MemberRow| {
-            seen.kinds.entry(kind).or_default().add(Span {
-                count: 1,
-                oldest_at: at,
-                newest_at: at,
-            });
+    let query = query.bind(tx.operation_id()).bind(ERROR_TEXT);
 
-            let found = match error_text {
-                Some(text) => {
-                    let found = signature(&text);
-                    if let Some(found) = found {
-                        seen.errors
-                            .entry(found)
-                            .or_insert_with(|| normalized(&text));
-                    }
-                    found
-                }
-                None => before
-                    .iter()
-                    .find(|(same, _)| hash.is_some() && *same == hash)
-                    .and_then(|(_, found)| *found),
-            };
-            *seen.signatures.entry(found).or_default() += 1;
-            before.truncate(RECENT_ERRORS - 1);
-
-            before.push_front((hash, found));
-        },
-    )
-    .await?;
-
-    Ok(seen)
+    let mut builder = MemberSummaryBuilder::default();
+    tx.each("read the selected items", query, |row| builder.add(row))
+        .await?;
+    Ok(builder.summary)
 }
 
 #[derive(FromRow)]
@@ -198,8 +216,8 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         Members::Swept(filter, generation) => (all_of(filter), Some(generation), false),
         Members::Finished(filter) => (all_of(filter), None, true),
         Members::WorkRows(rows) => {
-            let look = rows.bind(tx, LOOK_WORK_ROWS).await?;
-            return counted(tx, look).await.map(Some);
+            let query = rows.bind(tx, LOOK_WORK_ROWS).await?;
+            return count_kinds(tx, query).await.map(Some);
         }
         Members::Ids(_)
         | Members::Purged(_)
@@ -208,18 +226,18 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         | Members::DoneBy { .. } => return Ok(None),
     };
 
-    let look = letters
+    let query = letters
         .bind(tx, LOOK_DEAD_LETTERS)
         .await?
         .bind(sweep.cloned())
         .bind(dispositions::left_by_sweep(tx))
         .bind(finished);
-    counted(tx, look).await.map(Some)
+    count_kinds(tx, query).await.map(Some)
 }
 
-async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
+async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<Kinds> {
     let groups: Vec<MemberGroup> = tx
-        .rows("count the rows that match the filter", look)
+        .rows("count the rows that match the filter", query)
         .await?;
     Ok(groups
         .into_iter()
@@ -235,10 +253,10 @@ pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Clai
         .bind(from)
         .bind(limit);
     let members: Vec<Member> = tx.rows("read the selected items", page).await?;
-    let of_one = of_one_table(&members, |member| member.work_table.as_deref());
-    let next = of_one
+    let same_table = same_table_prefix(&members, |member| member.work_table.as_deref());
+    let next = same_table
         .last()
         .map_or(from, |last| last.ordinal.saturating_add(1));
 
-    Ok((Claim::of(of_one), next))
+    Ok((Claim::from_members(same_table), next))
 }

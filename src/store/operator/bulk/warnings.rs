@@ -22,38 +22,41 @@ queries! {
         SELECT count(*) AS count
         FROM whizbang_operator.members AS m
         JOIN wh_message_deduplication AS seen ON seen.message_id = m.message_id
-        WHERE m.operation_id = $1 AND m.source_table IN ('wh_inbox', 'broker') AND seen.observation_count >= $2"],
+        WHERE m.operation_id = $1 AND m.source_table IN ('wh_inbox', 'broker')
+          AND seen.observation_count >= $2"],
         needs: ["wh_message_deduplication.observation_count"];
 
     OLD_INSTANCES = [include_str!("warnings/old_instances.sql")], needs: ["wh_dead_letters"];
 }
 
 /// After this many arrivals, the service may treat a replay as poison (facts §1.12).
-const OFTEN: i32 = 3;
+const POISON_ARRIVALS: i32 = 3;
 
 /// Each warning with the number of members or instances that it concerns.
 pub type Warnings = Vec<(String, i64)>;
 
 #[derive(FromRow)]
-struct Count {
+struct MemberCount {
     count: i64,
 }
 
 /// Counts the dead letters of these kinds by what would happen to them without a replay.
 pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
-    let mut found: BTreeMap<&'static str, i64> = BTreeMap::new();
+    let mut counts: BTreeMap<&'static str, i64> = BTreeMap::new();
     for (kind, span) in kinds {
         let status = RecoveryStatus::from_i32(kind.recovery_status);
         let disposition = Disposition::from_i32(kind.disposition);
         let due_at = (!kind.due).then_some(Instant::Infinity);
-        let what = match Next::of(
+        let next = Next::of(
             status,
             disposition,
             kind.recovered,
             &kind.source_table,
             due_at,
             recovery,
-        ) {
+        );
+
+        let description = match next {
             Next::Service(None) => "due for automatic recovery now",
             Next::Service(_) => "due for automatic recovery later",
             Next::HeldUntilDeploy => "due for automatic recovery at the next deploy",
@@ -64,52 +67,67 @@ pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
             Next::GivenUp | Next::Done => continue,
             next => next.shown(),
         };
-
-        *found.entry(what).or_default() += span.count;
+        *counts.entry(description).or_default() += span.count;
     }
 
-    found
+    counts
         .into_iter()
-        .map(|(what, count)| (what.to_owned(), count))
+        .map(|(description, count)| (description.to_owned(), count))
         .collect()
 }
 
 /// The warnings for the transaction's operation, whose members are dead letters.
 pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
-    let operation = tx.operation_id();
     let mut warnings = Warnings::new();
-    if tx
+    warnings.extend(poison_warning(tx).await?);
+    warnings.extend(old_instances_warning(tx).await?);
+    Ok(warnings)
+}
+
+async fn poison_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
+    if !tx
         .capabilities()
         .column("wh_message_deduplication", "observation_count")
     {
-        let seen = statement(SEEN_OFTEN).bind(operation).bind(OFTEN);
-        let Count { count } = tx.row("read the delivery counts", seen).await?;
-        if count > 0 {
-            warnings.push((
-                format!(
-                    "arrived {OFTEN} or more times, so the service may treat them as poison \
-                     (--reset-observations)"
-                ),
-                count,
-            ));
-        }
+        return Ok(None);
     }
 
+    let query = statement(SEEN_OFTEN)
+        .bind(tx.operation_id())
+        .bind(POISON_ARRIVALS);
+    let MemberCount { count } = tx.row("read the delivery counts", query).await?;
+    if count == 0 {
+        return Ok(None);
+    }
+
+    let warning = format!(
+        "arrived {POISON_ARRIVALS} or more times, so the service may treat them as poison \
+         (--reset-observations)"
+    );
+    Ok(Some((warning, count)))
+}
+
+async fn old_instances_warning(tx: &mut AuditedTx<'_>) -> Result<Option<(String, i64)>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
-        let old = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
-        let old: Vec<Uuid> = tx.ids("read the instances' generations", old).await?;
-        if !old.is_empty() {
-            let count = i64::try_from(old.len()).unwrap_or(i64::MAX);
-            warnings.push((
-                format!(
-                    "live instances that record dead letters under a generation older than \
-                     {newest}, so a fix is not fully deployed"
-                ),
-                count,
-            ));
-        }
+    let Some(newest) = promotion::generation(tx).await? else {
+        return Ok(None);
+    };
+    if live.is_empty() {
+        return Ok(None);
     }
 
-    Ok(warnings)
+    let query = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
+    let old: Vec<Uuid> = tx.ids("read the instances' generations", query).await?;
+    if old.is_empty() {
+        return Ok(None);
+    }
+
+    let warning = format!(
+        "live instances that record dead letters under a generation older than {newest}, \
+         so a fix is not fully deployed"
+    );
+    Ok(Some((
+        warning,
+        i64::try_from(old.len()).unwrap_or(i64::MAX),
+    )))
 }

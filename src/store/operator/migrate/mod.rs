@@ -11,21 +11,22 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::postgres::PgConnection;
-use sqlx::{Connection, FromRow};
+use sqlx::{Connection, FromRow, Postgres, Transaction};
 
-use super::audited::{Settled, commit_failure};
+use super::audited::{CommitFailure, Settled};
 use super::operations;
 use crate::base::instant::Instant;
 use crate::domain::change::{ItemResult, Outcome};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::depth::Bounds;
 use crate::store::postgres::failure::failure;
 use crate::store::postgres::prefetch::Answers;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{self, Store};
+use crate::store::postgres::session::{self, Limits, Store};
 use crate::store::postgres::statement::{bare, statement};
 use crate::store::service::read::PROBE;
 use crate::store::service::schema::whizbang_schema::{self, Shape};
@@ -49,31 +50,32 @@ queries! {
     // function that keeps this path never finds a caller's temporary table first.
     ENTER = ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
 
-    // Stores the name of the stand-alone schema for create_service.sql and enter_service.sql.
+    // Stores the name of the stand-alone schema for `CREATE_SERVICE` and `ENTER_SERVICE`.
     // $1 schema
     CHOOSE_SERVICE = ["SELECT set_config('whizbang.schema', $1, true)"];
 
-    // Creates the schema that choose_service.sql named. A DO block takes no parameters.
+    // Creates the schema that `CHOOSE_SERVICE` named. A DO block takes no parameters.
     CREATE_SERVICE = ["
         DO $$
         BEGIN
             EXECUTE format('CREATE SCHEMA IF NOT EXISTS %I', current_setting('whizbang.schema'));
         END $$"];
 
-    // Makes sure that the stand-alone tables go into the schema that choose_service.sql named.
+    // Makes sure that the stand-alone tables go into the schema that `CHOOSE_SERVICE` named.
     ENTER_SERVICE = ["
-        SELECT set_config('search_path', quote_ident(current_setting('whizbang.schema')) || ', pg_temp', true)"];
+        SELECT set_config('search_path',
+                          quote_ident(current_setting('whizbang.schema')) || ', pg_temp', true)"];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum State {
-    /// Applied, with the same text as this program has.
+    /// Applied, with the same text as in this version of whizbang.
     Applied,
     Pending,
     /// Applied, but with a different text.
     Changed,
-    /// Applied by a newer program.
+    /// Applied by a newer version of whizbang.
     Unknown,
 }
 
@@ -95,7 +97,7 @@ pub struct Migration {
 /// The migration state of a database.
 #[derive(Clone, Debug, Default)]
 pub struct Status {
-    /// Whether schema `whizbang_operator` is there.
+    /// Whether schema `whizbang_operator` exists.
     pub schema_exists: bool,
     /// All migrations that whizbang or the database has, in their order.
     pub migrations: Vec<Migration>,
@@ -144,7 +146,7 @@ impl Status {
 
 /// The migrations of our schema. sqlx's session lock is off because we take a transaction lock
 /// ourselves.
-fn operator() -> Migrator {
+fn operator_migrator() -> Migrator {
     let mut migrator = sqlx::migrate!("migrations/operator");
     migrator.set_locking(false);
     migrator
@@ -152,15 +154,15 @@ fn operator() -> Migrator {
 
 pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
     let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
-    let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
+    let mut applied: BTreeMap<i64, AppliedMigration> = BTreeMap::new();
     if found.bookkeeping_exists {
-        let rows: Vec<Applied> = tx
+        let rows: Vec<AppliedMigration> = tx
             .rows("read the applied migrations", statement(APPLIED))
             .await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
 
-    let mut migrations: Vec<Migration> = operator()
+    let mut migrations: Vec<Migration> = operator_migrator()
         .iter()
         .map(|migration| {
             let applied = applied.remove(&migration.version);
@@ -187,8 +189,8 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
         state: State::Unknown,
         applied_at: Some(applied.installed_on),
     }));
-
     migrations.sort_by_key(|migration| migration.version);
+
     Ok(Status {
         schema_exists: found.schema_exists,
         migrations,
@@ -204,7 +206,7 @@ struct ExistingSchemas {
 }
 
 #[derive(FromRow)]
-struct Applied {
+struct AppliedMigration {
     version: i64,
     description: String,
     success: bool,
@@ -220,8 +222,10 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
         .begin()
         .await
         .map_err(|error| failure(doing, error))?;
+
     lock(&mut transaction).await?;
-    create_operator(&mut transaction, false).await?;
+    let schema_exists = false;
+    create_operator(&mut transaction, schema_exists).await?;
 
     transaction
         .commit()
@@ -266,7 +270,7 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
     }
 
     run(connection, doing, ENTER).await?;
-    operator()
+    operator_migrator()
         .run_direct(None, connection, false)
         .await
         .map_err(migration_failure)
@@ -274,7 +278,7 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
 
 /// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's
 /// transaction.
-async fn make_whizbang(
+async fn migrate_whizbang(
     connection: &mut PgConnection,
     schema: &str,
     from: Option<Shape>,
@@ -319,38 +323,20 @@ impl Store {
         let service = self.scope().single().ok().flatten().map(str::to_owned);
         let service = service.as_deref();
         let search_path = &self.target().search_path.clone();
+        self.require_full_view()?;
+
+        let mut transaction = self.begin_migration().await?;
         let wanted = session::Wanted {
             schema: service,
             search_path,
         };
-        self.require_full_view()?;
-
-        // The connection may have timed out at the prompt. Beginning a transaction replaces it.
-        self.read_bare(async |_| Ok(())).await?;
-        let connection = self.connection().await?;
-        let begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
-        let begun = connection.begin_with(begin).await;
-        let mut transaction = begun.map_err(|error| failure("begin a transaction", error))?;
         let (now, backend, capabilities) =
             session::learn(&mut transaction, "", PROBE, wanted).await?;
         progress.opened(backend);
         progress.changing(request.operation_id);
         lock(&mut transaction).await?;
 
-        let queue = session::settings(&capabilities, limits);
-        let mut tx = ReadTx {
-            bounds: Bounds::default(),
-            denied: Default::default(),
-            queue,
-            connection: &mut transaction,
-            capabilities,
-            fit: PROBE.fit,
-            now,
-            answers: Answers::default(),
-            broken: false,
-        };
-        tx.flush("begin a transaction").await?;
-
+        let mut tx = read_tx(&mut transaction, now, capabilities, limits).await?;
         let status = status(&mut tx).await?;
         status.require_known()?;
         let stand_alone = if with_service {
@@ -358,112 +344,130 @@ impl Store {
         } else {
             None
         };
-        let outcomes = migrate_in(&mut transaction, &status, stand_alone.as_ref())
+
+        let outcomes = apply_pending(&mut transaction, &status, stand_alone.as_ref())
             .await
-            .map_err(hint_at_dba)?;
-        let settled = Settled {
+            .map_err(with_dba_hint)?;
+        let result = Settled {
             operation_id: request.operation_id,
             outcomes,
         };
-        let refused = settled.tally().done == 0;
-        let nowhere_to_record = refused && status.pending().next().is_some();
 
-        if settled.outcomes.is_empty() || nowhere_to_record {
-            let ended = transaction
-                .rollback()
-                .await
-                .map_err(|error| failure("end the transaction", error));
+        // After a refusal our migrations are still pending, so there may be no audit log to write to.
+        let cannot_record = result.tally().done == 0 && status.pending().next().is_some();
+        if result.outcomes.is_empty() || cannot_record {
+            let rolled_back = transaction.rollback().await;
             progress.closed();
-            return ended.map(|()| settled);
+            rolled_back.map_err(|error| failure("end the transaction", error))?;
+            return Ok(result);
         }
 
-        let service = stand_alone
+        let schema = stand_alone
             .as_ref()
-            .map(|made| made.schema.as_str())
+            .map(|plan| plan.schema.as_str())
             .or(service);
-        let (now, _, capabilities) = session::learn(
-            &mut transaction,
-            "",
-            PROBE,
-            session::Wanted {
-                schema: service,
-                search_path,
-            },
-        )
-        .await?;
-        let queue = session::settings(&capabilities, limits);
-        let mut read = ReadTx {
-            bounds: Bounds::default(),
-            denied: Default::default(),
-            queue,
-            connection: &mut transaction,
-            capabilities,
-            fit: PROBE.fit,
-            now,
-            answers: Answers::default(),
-            broken: false,
+        let wanted = session::Wanted {
+            schema,
+            search_path,
         };
-        read.flush("begin a transaction").await?;
+        let xid = record_migration(&mut transaction, wanted, limits, request, &result).await?;
 
-        let mut tx = AuditedTx::of(read, request, Mode::Apply);
-        operations::start(&mut tx, request).await?;
-        let state = if refused { "refused" } else { "settled" };
-        operations::settle(&mut tx, &settled.outcomes, state, None).await?;
-
-        let xid = operations::transaction_id(&mut tx).await?;
-        operations::append_audit(&mut tx).await?;
         progress.committing();
-
         if let Err(error) = transaction.commit().await {
-            let (error, in_doubt) = commit_failure(error);
-            return Err(if in_doubt {
-                self.explain_lost_commit(request, error, &xid).await
-            } else {
-                error
-            });
+            let CommitFailure { error, in_doubt } = CommitFailure::new(error);
+            if in_doubt {
+                return Err(self.explain_lost_commit(request, error, &xid).await);
+            }
+            return Err(error);
         }
-
         progress.closed();
-        Ok(settled)
+
+        Ok(result)
+    }
+
+    async fn begin_migration(&mut self) -> Result<Transaction<'_, Postgres>> {
+        // The connection may have timed out at the prompt. Beginning a transaction replaces it.
+        self.read_bare(async |_| Ok(())).await?;
+
+        self.connection()
+            .await?
+            .begin_with("BEGIN ISOLATION LEVEL READ COMMITTED")
+            .await
+            .map_err(|error| failure("begin a transaction", error))
     }
 }
 
-async fn migrate_in(
+/// Wraps the migration's open transaction, and applies the session's settings to it.
+async fn read_tx(
+    connection: &mut PgConnection,
+    now: Instant,
+    capabilities: Capabilities,
+    limits: Limits,
+) -> Result<ReadTx<'_>> {
+    let mut tx = ReadTx {
+        bounds: Bounds::default(),
+        denied: Default::default(),
+        queue: session::settings(&capabilities, limits),
+        connection,
+        capabilities,
+        fit: PROBE.fit,
+        now,
+        answers: Answers::default(),
+        broken: false,
+    };
+    tx.flush("begin a transaction").await?;
+    Ok(tx)
+}
+
+/// Writes the operation and its audit record, and returns the transaction id.
+async fn record_migration(
+    connection: &mut PgConnection,
+    wanted: session::Wanted<'_>,
+    limits: Limits,
+    request: &Request,
+    result: &Settled,
+) -> Result<String> {
+    // The migrations have changed the schemas, so their capabilities must be read again.
+    let (now, _, capabilities) = session::learn(connection, "", PROBE, wanted).await?;
+    let read = read_tx(connection, now, capabilities, limits).await?;
+    let mut tx = AuditedTx::of(read, request, Mode::Apply);
+
+    let state = if result.tally().done == 0 {
+        "refused"
+    } else {
+        "settled"
+    };
+    operations::start(&mut tx, request).await?;
+    operations::settle(&mut tx, &result.outcomes, state, None).await?;
+
+    let xid = operations::transaction_id(&mut tx).await?;
+    operations::append_audit(&mut tx).await?;
+    Ok(xid)
+}
+
+/// Migrates the stand-alone schema and then ours. If the first is refused, neither changes.
+async fn apply_pending(
     connection: &mut PgConnection,
     status: &Status,
     stand_alone: Option<&StandAlone>,
 ) -> Result<Vec<Outcome>> {
-    let refused = stand_alone.is_some_and(StandAlone::is_refused);
-    if let Some(StandAlone { schema, task }) = stand_alone {
-        match task {
-            Task::Create => make_whizbang(connection, schema, None).await?,
-            Task::TakeOver(from) => make_whizbang(connection, schema, Some(*from)).await?,
+    let mut outcomes = Vec::new();
+    if let Some(plan) = stand_alone {
+        match plan.task {
+            Task::Create => migrate_whizbang(connection, &plan.schema, None).await?,
+            Task::TakeOver(from) => migrate_whizbang(connection, &plan.schema, Some(from)).await?,
             Task::Nothing | Task::Refuse { .. } => {}
         }
+        let done = true;
+        outcomes.extend(plan.outcome(done));
     }
 
-    let mut outcomes: Vec<Outcome> = stand_alone
-        .and_then(|made| made.outcome(true))
-        .into_iter()
-        .collect();
-    let pending: Vec<&Migration> = status.pending().collect();
-    if !refused && !pending.is_empty() {
+    if stand_alone.is_some_and(StandAlone::is_refused) {
+        outcomes.extend(status.pending().map(skipped_outcome));
+    } else if status.pending().next().is_some() {
         create_operator(connection, status.schema_exists).await?;
+        outcomes.extend(status.pending().map(applied_outcome));
     }
-
-    outcomes.extend(pending.into_iter().map(|migration| {
-        let applied = done(item_name(migration), "applied");
-        if refused {
-            Outcome {
-                result: ItemResult::Skipped,
-                code: Some("stand-alone-refused".to_owned()),
-                message: "not applied, because --stand-alone was refused".to_owned(),
-                ..applied
-            }
-        } else {
-            applied
-        }
-    }));
 
     Ok(outcomes)
 }
@@ -473,19 +477,28 @@ pub fn item_name(migration: &Migration) -> String {
     format!("{:04} {}", migration.version, migration.description)
 }
 
-fn done(named: String, message: &str) -> Outcome {
+fn applied_outcome(migration: &Migration) -> Outcome {
     Outcome {
-        named,
+        named: item_name(migration),
         target: None,
         result: ItemResult::Done,
         code: None,
-        message: message.to_owned(),
+        message: "applied".to_owned(),
         warnings: Vec::new(),
         after: Value::Null,
     }
 }
 
-fn hint_at_dba(error: Error) -> Error {
+fn skipped_outcome(migration: &Migration) -> Outcome {
+    Outcome {
+        result: ItemResult::Skipped,
+        code: Some("stand-alone-refused".to_owned()),
+        message: "not applied, because --stand-alone was refused".to_owned(),
+        ..applied_outcome(migration)
+    }
+}
+
+fn with_dba_hint(error: Error) -> Error {
     match error.status() {
         ExitStatus::Forbidden => {
             let plan = command!("migrate plan");

@@ -2,7 +2,9 @@
 
 use std::fmt::Write;
 
-use super::{StandAlone, State, Status, Task, operator};
+use sqlx::migrate::Migration as SqlxMigration;
+
+use super::{StandAlone, State, Status, Task, operator_migrator};
 use crate::error::{Error, Result};
 use crate::store::postgres::quoting::quoted;
 use crate::store::service::schema::whizbang_schema::{self, Shape};
@@ -11,7 +13,8 @@ use crate::store::service::schema::whizbang_schema::{self, Shape};
 /// printed.
 const NO_SERVICE: &str = "DO $$
 BEGIN
-    IF EXISTS (SELECT FROM wh_service_instances WHERE last_heartbeat_at > now() - interval '10 minutes') THEN
+    IF EXISTS (SELECT FROM wh_service_instances \
+        WHERE last_heartbeat_at > now() - interval '10 minutes') THEN
         RAISE EXCEPTION 'an instance of a service uses this schema: stop it first';
     END IF;
 END $$;
@@ -24,88 +27,6 @@ END $$;
 /// stand-alone schema is refused.
 pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<String> {
     status.require_known()?;
-    let pending: Vec<i64> = status
-        .pending()
-        .map(|migration| migration.version)
-        .collect();
-    let mut text = format!("-- Migrations of whizbang {}.\n", env!("CARGO_PKG_VERSION"));
-
-    let service = match stand_alone.map(|wanted| (&wanted.task, quoted(&wanted.schema))) {
-        None | Some((Task::Nothing, _)) => None,
-        Some((Task::Create, schema)) => Some((
-            None,
-            format!(
-                "-- An empty Whizbang schema.\nCREATE SCHEMA IF NOT EXISTS {schema};\n\
-                 SET LOCAL search_path = {schema}, pg_temp;\n"
-            ),
-        )),
-        Some((Task::TakeOver(from), schema)) => Some((
-            Some(*from),
-            format!(
-                "-- Upgrade an older Whizbang schema, keeping its data.\n\
-                 SET LOCAL search_path = {schema}, pg_temp;\n{NO_SERVICE}"
-            ),
-        )),
-        Some((Task::Refuse { why, .. }, _)) => {
-            return Err(Error::conflict(why.clone()).hint(
-                "remove --stand-alone; a live service only needs the whizbang_operator schema",
-            ));
-        }
-    };
-
-    if pending.is_empty() && service.is_none() {
-        text.push_str("-- Schema whizbang_operator is up to date: nothing to do.\n");
-        return Ok(text);
-    }
-
-    text.push_str("-- Run it with: psql -v ON_ERROR_STOP=1 -f FILE\n\nBEGIN;\n\n");
-    text.push_str(include_str!("lock.sql").trim_end());
-    text.push_str(";\n");
-
-    if let Some((from, enter)) = service {
-        let _ = write!(text, "\n{enter}");
-        for (name, sql) in whizbang_schema::files_between(from, Shape::NEWEST) {
-            let _ = write!(text, "\n-- {name}\n\n{}\n", sql.trim_end());
-        }
-    }
-
-    if !pending.is_empty() {
-        if !status.schema_exists {
-            let _ = write!(
-                text,
-                "\n{};\n",
-                include_str!("create_schema.sql").trim_end()
-            );
-        }
-
-        text.push_str("\nSET LOCAL search_path = whizbang_operator, pg_temp;\n\n");
-        text.push_str(include_str!("plan/bookkeeping.sql"));
-    }
-
-    for migration in operator()
-        .iter()
-        .filter(|migration| pending.contains(&migration.version))
-    {
-        let checksum: String = migration
-            .checksum
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect();
-
-        let _ = write!(
-            text,
-            "\n-- Migration {} ({})\n\n{}\n\n\
-             INSERT INTO _sqlx_migrations (version, description, success, checksum, \
-             execution_time)\nVALUES ({}, '{}', true, '\\x{checksum}', 0);\n",
-            migration.version,
-            migration.description,
-            migration.sql.as_str().trim_end(),
-            migration.version,
-            migration.description.replace('\'', "''"),
-        );
-    }
-
-    text.push_str("\nCOMMIT;\n");
     debug_assert!(
         status
             .migrations
@@ -113,5 +34,105 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             .all(|migration| migration.state != State::Unknown)
     );
 
+    let service_section = match stand_alone {
+        Some(plan) => service_section(plan)?,
+        None => String::new(),
+    };
+    let operator_section = operator_section(status);
+
+    let mut text = format!("-- Migrations of whizbang {}.\n", env!("CARGO_PKG_VERSION"));
+    if service_section.is_empty() && operator_section.is_empty() {
+        text.push_str("-- Schema whizbang_operator is up to date: nothing to do.\n");
+        return Ok(text);
+    }
+
+    text.push_str("-- Run it with: psql -v ON_ERROR_STOP=1 -f FILE\n\nBEGIN;\n\n");
+    text.push_str(include_str!("lock.sql").trim_end());
+    text.push_str(";\n");
+    text.push_str(&service_section);
+    text.push_str(&operator_section);
+    text.push_str("\nCOMMIT;\n");
     Ok(text)
+}
+
+/// The statements that create or upgrade the stand-alone schema. Empty if it is up to date.
+fn service_section(plan: &StandAlone) -> Result<String> {
+    let schema = quoted(&plan.schema);
+    let (from, mut text) = match &plan.task {
+        Task::Nothing => return Ok(String::new()),
+        Task::Refuse { why, .. } => {
+            return Err(Error::conflict(why.clone()).hint(
+                "remove --stand-alone; a live service only needs the whizbang_operator schema",
+            ));
+        }
+        Task::Create => (
+            None,
+            format!(
+                "\n-- An empty Whizbang schema.\n\
+                 CREATE SCHEMA IF NOT EXISTS {schema};\n\
+                 SET LOCAL search_path = {schema}, pg_temp;\n"
+            ),
+        ),
+        Task::TakeOver(from) => (
+            Some(*from),
+            format!(
+                "\n-- Upgrade an older Whizbang schema, keeping its data.\n\
+                 SET LOCAL search_path = {schema}, pg_temp;\n\
+                 {NO_SERVICE}"
+            ),
+        ),
+    };
+
+    for (name, sql) in whizbang_schema::files_between(from, Shape::NEWEST) {
+        let _ = write!(text, "\n-- {name}\n\n{}\n", sql.trim_end());
+    }
+    Ok(text)
+}
+
+/// The statements that apply our pending migrations. Empty if there are none.
+fn operator_section(status: &Status) -> String {
+    let pending: Vec<i64> = status
+        .pending()
+        .map(|migration| migration.version)
+        .collect();
+    if pending.is_empty() {
+        return String::new();
+    }
+
+    let mut text = String::new();
+    if !status.schema_exists {
+        let create_schema = include_str!("create_schema.sql").trim_end();
+        let _ = write!(text, "\n{create_schema};\n");
+    }
+    text.push_str("\nSET LOCAL search_path = whizbang_operator, pg_temp;\n\n");
+    text.push_str(include_str!("plan/bookkeeping.sql"));
+
+    for migration in operator_migrator().iter() {
+        if pending.contains(&migration.version) {
+            text.push_str(&migration_section(migration));
+        }
+    }
+    text
+}
+
+/// A migration, followed by the row that marks it as applied.
+fn migration_section(migration: &SqlxMigration) -> String {
+    let SqlxMigration {
+        version,
+        description,
+        ..
+    } = migration;
+    let sql = migration.sql.as_str().trim_end();
+    let escaped_description = description.replace('\'', "''");
+    let checksum: String = migration
+        .checksum
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
+
+    format!(
+        "\n-- Migration {version} ({description})\n\n{sql}\n\n\
+         INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time)\n\
+         VALUES ({version}, '{escaped_description}', true, '\\x{checksum}', 0);\n"
+    )
 }

@@ -19,7 +19,8 @@ queries! {
     MARK = ["
         SELECT v.library_version::text AS mark
         FROM wh_schema_versions AS v
-        WHERE v.library_version LIKE 'stand-alone%' AND NOT EXISTS (SELECT FROM wh_schema_migrations)
+        WHERE v.library_version LIKE 'stand-alone%'
+          AND NOT EXISTS (SELECT FROM wh_schema_migrations)
         ORDER BY v.id DESC
         LIMIT 1"],
         needs: ["wh_schema_versions", "wh_schema_migrations"];
@@ -59,28 +60,32 @@ pub async fn stand_alone(
     named: Option<&str>,
     status: &Status,
 ) -> Result<StandAlone> {
-    let found = tx.capabilities().service.clone();
-    let named = named.or(Some(found.as_str()).filter(|found| !found.is_empty()));
-    let schema = named.unwrap_or("public").to_owned();
+    let existing = tx.capabilities().service.clone();
+    let schema = match named {
+        Some(named) => named.to_owned(),
+        None if existing.is_empty() => "public".to_owned(),
+        None => existing.clone(),
+    };
+
     let task = if status.whizbang_tables.is_empty() {
         Task::Create
-    } else if schema != found {
+    } else if schema != existing {
         refuse_foreign_tables(&status.whizbang_tables)
     } else {
-        task(tx, status).await?
+        task_for_existing(tx, status).await?
     };
 
     Ok(StandAlone { schema, task })
 }
 
 /// Decides what to do with a schema that already has Whizbang tables.
-async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
+async fn task_for_existing(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
         .all(|table| tx.capabilities().table(table));
     let marked: Option<SchemaMark> = if has_bookkeeping {
-        let ask = statement(MARK);
-        tx.optional("check who created the schema", ask).await?
+        let query = statement(MARK);
+        tx.optional("check who created the schema", query).await?
     } else {
         None
     };
@@ -140,26 +145,25 @@ impl StandAlone {
 
     /// The report item, as planned or as done. `None` if there is nothing to do.
     pub fn outcome(&self, done: bool) -> Option<Outcome> {
-        let (result, code, message) = match (&self.task, done) {
-            (Task::Nothing, _) => return None,
-            (Task::Refuse { code, why }, _) => {
+        let (result, tense) = if done {
+            (ItemResult::Done, "")
+        } else {
+            (ItemResult::Pending, "would be ")
+        };
+        let (result, code, message) = match &self.task {
+            Task::Nothing => return None,
+            Task::Refuse { code, why } => {
                 (ItemResult::Skipped, Some((*code).to_owned()), why.clone())
             }
-            (Task::Create, false) => (ItemResult::Pending, None, "would be created".to_owned()),
-            (Task::Create, true) => (ItemResult::Done, None, "created".to_owned()),
-            (Task::TakeOver(from), false) => (
-                ItemResult::Pending,
-                None,
-                format!(
-                    "would be upgraded {}, keeping its data",
-                    upgrade_phrase(*from)
-                ),
-            ),
-            (Task::TakeOver(from), true) => (
-                ItemResult::Done,
-                None,
-                format!("upgraded {}, keeping its data", upgrade_phrase(*from)),
-            ),
+            Task::Create => (result, None, format!("{tense}created")),
+            Task::TakeOver(from) => {
+                let upgrade = upgrade_phrase(*from);
+                (
+                    result,
+                    None,
+                    format!("{tense}upgraded {upgrade}, keeping its data"),
+                )
+            }
         };
 
         Some(Outcome {
