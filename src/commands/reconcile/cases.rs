@@ -30,6 +30,7 @@ pub struct Problem {
     pub invariant: String,
     /// `None` defers to the policies of the saga's other problems.
     pub policy: Option<RepairPolicy>,
+    /// What is wrong, for the report.
     pub what: String,
     urgency: Urgency,
 }
@@ -55,7 +56,7 @@ pub struct Case {
     /// Since when the saga has been past its deadline plus the settle time.
     pub overdue: Option<Instant>,
     /// Its open repair, if any.
-    pub begun: Option<RecordedRepair>,
+    pub open_repair: Option<RecordedRepair>,
     /// What the participants say.
     pub answers: Vec<ParticipantAnswer>,
     /// `None` until the participants have been asked.
@@ -66,22 +67,22 @@ pub struct Case {
 impl Case {
     /// The problem that decides the repair: the one whose policy leaves the most to people.
     pub fn chief(&self) -> Option<&Problem> {
-        let of = |policy| {
+        let with_policy = |policy| {
             self.problems
                 .iter()
                 .find(move |problem| problem.policy == policy)
         };
 
-        of(Some(RepairPolicy::Human))
-            .or_else(|| of(Some(RepairPolicy::Compensate)))
-            .or_else(|| of(Some(RepairPolicy::ProbeAndComplete)))
-            .or_else(|| of(None))
+        with_policy(Some(RepairPolicy::Human))
+            .or_else(|| with_policy(Some(RepairPolicy::Compensate)))
+            .or_else(|| with_policy(Some(RepairPolicy::ProbeAndComplete)))
+            .or_else(|| with_policy(None))
     }
 
     /// The policy of the deciding problem.
     pub fn policy(&self) -> RepairPolicy {
         self.chief()
-            .and_then(|chief| chief.policy)
+            .and_then(|problem| problem.policy)
             .unwrap_or(RepairPolicy::Human)
     }
 
@@ -95,56 +96,59 @@ impl Case {
     /// Either the participants can tell how it ended, or it was interrupted before its effect and
     /// can be made or abandoned.
     pub fn resumable(&self) -> Option<&RecordedRepair> {
-        self.begun
+        self.open_repair
             .as_ref()
-            .filter(|begun| matches!(begun.next(), Next::Ask | Next::Make))
+            .filter(|open_repair| matches!(open_repair.next(), Next::Ask | Next::Make))
     }
 
     fn urgency(&self) -> Urgency {
-        let of_repair = self.resumable().map(|_| Urgency::Inconsistent);
-        self.problems
+        let most_urgent = self
+            .problems
             .iter()
             .map(|problem| problem.urgency)
-            .chain(of_repair)
             .min()
-            .unwrap_or(Urgency::Late)
+            .unwrap_or(Urgency::Late);
+        if self.resumable().is_some() {
+            most_urgent.min(Urgency::Inconsistent)
+        } else {
+            most_urgent
+        }
     }
 
     fn propose(&self, definition: &Definition) -> Proposal {
-        if let Some(begun) = &self.begun {
-            let repair = begun.repair;
-            let state = begun.state.name();
-            let invariant = &begun.invariant;
-            match begun.next() {
+        if let Some(open_repair) = &self.open_repair {
+            let repair = open_repair.repair;
+            let state = open_repair.state.name();
+            let invariant = &open_repair.invariant;
+            match open_repair.next() {
                 Next::Ask => return Proposal::Wait(format!("{repair} for {invariant} is {state}")),
                 Next::Human => {
-                    let why = begun.why.as_deref().unwrap_or("it failed");
+                    let why = open_repair.why.as_deref().unwrap_or("it failed");
                     return Proposal::Human(format!(
                         "{state}: {why}; remaining: {}",
-                        begun.remains.join(", ")
+                        open_repair.remains.join(", ")
                     ));
                 }
                 Next::Make if self.problems.is_empty() => {
-                    let why =
-                        format!("{repair} for {invariant} was interrupted before it took effect");
-                    return Proposal::Wait(format!("{why}, and the saga has no problems now"));
+                    return Proposal::Wait(format!(
+                        "{repair} for {invariant} was interrupted before it took effect, \
+     and the saga has no problems now"
+                    ));
                 }
                 Next::Make | Next::Nothing => {}
             }
         }
 
-        match &self.saga {
-            Some(saga) => {
-                let standing = definition.standing(saga);
-                definition.propose(
-                    self.policy(),
-                    standing,
-                    self.overdue.is_some(),
-                    &self.answers,
-                )
-            }
-            None => Proposal::Human("saga not found".to_owned()),
-        }
+        let Some(saga) = &self.saga else {
+            return Proposal::Human("saga not found".to_owned());
+        };
+        let is_overdue = self.overdue.is_some();
+        definition.propose(
+            self.policy(),
+            definition.standing(saga),
+            is_overdue,
+            &self.answers,
+        )
     }
 }
 
@@ -166,82 +170,128 @@ pub(super) struct Reconciliation {
 }
 
 /// The state of a single pass over all sagas.
-struct Sweep<'s> {
+struct SagaScan<'s> {
     definition: &'s Definition,
     ledger: Option<Ledger>,
     overdue: DescribedViolations,
     differences: DescribedViolations,
+    /// The sagas that are overdue or differ from the ledger, by id.
     sagas: BTreeMap<String, Case>,
-    found: Reconciliation,
+    reconciliation: Reconciliation,
 }
 
 /// Violations with their descriptions.
 type DescribedViolations = Vec<(Violation, String)>;
 
-impl Sweep<'_> {
-    fn take(&mut self, saga: Saga, now: Instant) {
+impl<'s> SagaScan<'s> {
+    /// Checks every saga against its deadline and the ledger.
+    async fn run(
+        context: &mut Context<'_>,
+        definition: &'s Definition,
+        ledger: Option<Ledger>,
+    ) -> Result<Self> {
+        let mut scan = Self {
+            definition,
+            ledger,
+            overdue: Vec::new(),
+            differences: Vec::new(),
+            sagas: BTreeMap::new(),
+            reconciliation: Reconciliation::default(),
+        };
+
+        let fixed_now = context.clock_is_given.then(|| context.now());
+        context
+            .store
+            .read(async |tx| {
+                let now = fixed_now.unwrap_or(tx.now());
+                sagas::each(tx, definition, |saga| scan.add(saga, now)).await
+            })
+            .await?;
+
+        if let Some(ledger) = scan.ledger.take() {
+            scan.add_orphans(ledger)?;
+        }
+        Ok(scan)
+    }
+
+    fn add(&mut self, saga: Saga, now: Instant) {
         let definition = self.definition;
         // A saga without an id cannot be probed.
         if saga.saga_id.is_empty() {
-            self.found.unknown += 1;
+            self.reconciliation.unknown += 1;
             return;
         }
 
-        let difference = self
+        if definition.is_overdue_unknown(&saga, now) {
+            self.reconciliation.unknown += 1;
+        }
+        let overdue = definition.overdue(&saga, now);
+        if let Some(since) = overdue {
+            let details = json!({
+                "state": saga.state,
+                "since": since,
+                "amount": saga.amount.map(|amount| amount.to_string()),
+                "currency": saga.currency,
+            });
+            let description = format!("past its deadline{}", for_so_long(now, since));
+            self.overdue
+                .push((saga_violation(&saga.saga_id, details), description));
+        }
+
+        let comparison = self
             .ledger
             .as_mut()
             .and_then(|ledger| ledger.compare(definition, &saga));
-        let overdue = definition.overdue(&saga, now);
-        self.found.unknown += u64::from(definition.is_overdue_unknown(&saga, now));
-
-        if let Some(since) = overdue {
-            let amount = saga.amount.map(|amount| amount.to_string());
-            let details = json!({"state": saga.state, "since": since, "amount": amount, "currency": saga.currency});
-            self.overdue.push((
-                about(&saga.saga_id, details),
-                format!("past its deadline{}", for_so_long(now, since)),
-            ));
-        }
-
-        let differs = match difference {
-            Some(found) if found.difference == Difference::NotYetReported => {
-                self.found.not_yet_reported += 1;
+        let differs = match comparison {
+            Some(comparison) if comparison.difference == Difference::NotYetReported => {
+                self.reconciliation.not_yet_reported += 1;
                 false
             }
-            Some(found) => {
-                self.note(&saga.saga_id, found);
+            Some(comparison) => {
+                self.add_difference(&saga.saga_id, comparison);
                 true
             }
             None => false,
         };
 
         if overdue.is_some() || differs {
+            let saga_id = saga.saga_id.clone();
             let case = Case {
+                saga: Some(saga),
                 overdue,
                 ..Case::default()
             };
-
-            self.sagas.insert(
-                saga.saga_id.clone(),
-                Case {
-                    saga: Some(saga),
-                    ..case
-                },
-            );
+            self.sagas.insert(saga_id, case);
         }
     }
 
-    fn note(&mut self, saga_id: &str, found: ledger::SagaDifference) {
-        let name = found.difference.name();
-        let expected = found.expected;
-        let reported = found.reported;
-        let words = format!("{name}: reported {reported}, expected {expected}");
+    /// Adds the payments that matched no saga.
+    fn add_orphans(&mut self, ledger: Ledger) -> Result<()> {
+        self.reconciliation.uncompared = ledger.uncompared;
+
+        let name = ledger.name.clone();
+        let orphans = ledger.orphans().map_err(|why| {
+            Error::usage(format!("{name}: {why}"))
+                .hint("nothing was changed, and findings were not updated")
+        })?;
+        for (key, comparison) in orphans {
+            self.add_difference(&key, comparison);
+        }
+        Ok(())
+    }
+
+    fn add_difference(&mut self, saga_id: &str, comparison: ledger::SagaDifference) {
+        let name = comparison.difference.name();
+        let expected = comparison.expected;
+        let reported = comparison.reported;
+        let description = format!("{name}: reported {reported}, expected {expected}");
         let details = json!({"difference": name, "amount": reported, "expected": expected});
-        self.differences.push((about(saga_id, details), words));
+        self.differences
+            .push((saga_violation(saga_id, details), description));
     }
 }
 
-fn about(saga_id: &str, details: Value) -> Violation {
+fn saga_violation(saga_id: &str, details: Value) -> Violation {
     Violation {
         key: saga_id.to_owned(),
         saga_id: Some(saga_id.to_owned()),
@@ -249,7 +299,7 @@ fn about(saga_id: &str, details: Value) -> Violation {
     }
 }
 
-/// Finds all problems and records them as findings. Those that a person has settled do not become
+/// Finds all problems and records them as findings. Those that a person has resolved do not become
 /// cases.
 pub(super) async fn find(
     context: &mut Context<'_>,
@@ -258,41 +308,9 @@ pub(super) async fn find(
     ledger: Option<Ledger>,
     limit: usize,
 ) -> Result<Reconciliation> {
-    let (overdue, differences, sagas, found) = Default::default();
-    let compared = ledger.is_some();
-    let mut sweep = Sweep {
-        definition,
-        ledger,
-        overdue,
-        differences,
-        sagas,
-        found,
-    };
-
-    let given = context.clock_is_given.then(|| context.now());
-    let read = context.store.read(async |tx| {
-        let now = given.unwrap_or(tx.now());
-        sagas::each(tx, definition, |saga| sweep.take(saga, now)).await
-    });
-    read.await?;
-
-    if let Some(ledger) = sweep.ledger.take() {
-        sweep.found.uncompared = ledger.uncompared;
-        let name = ledger.name.clone();
-        let orphans = ledger.orphans().map_err(|why| {
-            Error::usage(format!("{name}: {why}"))
-                .hint("nothing was changed, and findings were not updated")
-        })?;
-        orphans.for_each(|(key, found)| sweep.note(&key, found));
-    }
-
-    let Sweep {
-        overdue,
-        differences,
-        mut sagas,
-        mut found,
-        ..
-    } = sweep;
+    let has_ledger = ledger.is_some();
+    let mut scan = SagaScan::run(context, definition, ledger).await?;
+    let mut reconciliation = scan.reconciliation;
 
     let mut problems = record_findings(
         context,
@@ -300,100 +318,107 @@ pub(super) async fn find(
         service,
         PAST_DEADLINE,
         definition.repair,
-        overdue,
+        scan.overdue,
     )
     .await?;
-
-    if compared {
-        problems.extend(
-            record_findings(
-                context,
-                definition,
-                service,
-                "ledger",
-                Some(RepairPolicy::Human),
-                differences,
-            )
-            .await?,
-        );
+    if has_ledger {
+        let policy = Some(RepairPolicy::Human);
+        let differences = record_findings(
+            context,
+            definition,
+            service,
+            "ledger",
+            policy,
+            scan.differences,
+        )
+        .await?;
+        problems.extend(differences);
     }
+    problems.extend(
+        check_invariants(context, definition, service, &mut reconciliation.unchecked).await?,
+    );
 
-    problems.extend(check_invariants(context, definition, service, &mut found.unchecked).await?);
     let mut cases: BTreeMap<String, Case> = BTreeMap::new();
     for (violation, problem) in problems {
         let id = violation.saga_id.unwrap_or(violation.key);
         let case = cases
             .entry(id)
-            .or_insert_with_key(|id| sagas.remove(id).unwrap_or_default());
+            .or_insert_with_key(|id| scan.sagas.remove(id).unwrap_or_default());
         case.problems.push(problem);
     }
-
     add_repairs_and_sagas(context, definition, &mut cases).await?;
-    for (saga_id, case) in cases {
-        let standing = case.saga.as_ref().map(|saga| definition.standing(saga));
-        found.cases.push(Case {
-            saga_id,
-            standing,
-            ..case
-        });
-    }
 
-    found.cases.sort_by_key(|case| {
-        (
-            case.urgency(),
-            case.overdue.unwrap_or(Instant::NegInfinity),
-            case.saga_id.clone(),
-        )
-    });
-
-    found.left_out = found.cases.len().saturating_sub(limit) as u64;
-    found.cases.truncate(limit);
-    Ok(found)
+    reconciliation.left_out = cases.len().saturating_sub(limit) as u64;
+    reconciliation.cases = by_urgency(definition, cases);
+    reconciliation.cases.truncate(limit);
+    Ok(reconciliation)
 }
 
-/// Records violations as findings, and returns those that nobody has settled.
+/// Fills in each case's id and standing, and sorts them as [`Reconciliation::cases`] describes.
+fn by_urgency(definition: &Definition, cases: BTreeMap<String, Case>) -> Vec<Case> {
+    let mut cases: Vec<Case> = cases
+        .into_iter()
+        .map(|(saga_id, case)| Case {
+            saga_id,
+            standing: case.saga.as_ref().map(|saga| definition.standing(saga)),
+            ..case
+        })
+        .collect();
+
+    cases.sort_by_key(|case| {
+        let overdue = case.overdue.unwrap_or(Instant::NegInfinity);
+        (case.urgency(), overdue, case.saga_id.clone())
+    });
+    cases
+}
+
+/// Records violations of a built-in `check` as findings, and returns those that nobody has
+/// resolved.
 async fn record_findings(
     context: &mut Context<'_>,
     definition: &Definition,
     service: &str,
-    what: &str,
+    check: &str,
     policy: Option<RepairPolicy>,
-    noted: DescribedViolations,
+    described: DescribedViolations,
 ) -> Result<Vec<(Violation, Problem)>> {
-    let words: BTreeMap<String, String> = noted
-        .iter()
-        .map(|(violation, words)| (violation.key.clone(), words.clone()))
-        .collect();
-    let violations = noted.into_iter().map(|(violation, _)| violation).collect();
+    let mut descriptions = BTreeMap::new();
+    let mut violations = Vec::new();
+    for (violation, description) in described {
+        descriptions.insert(violation.key.clone(), description);
+        violations.push(violation);
+    }
+
+    let recorded_policy = policy.unwrap_or(RepairPolicy::Human);
     let open = findings::keep(
         context,
         definition,
         service,
-        what,
-        policy.unwrap_or(RepairPolicy::Human),
+        check,
+        recorded_policy,
         violations,
     )
     .await?;
 
-    let urgency = if what == PAST_DEADLINE {
+    let urgency = if check == PAST_DEADLINE {
         Urgency::Late
     } else {
         Urgency::Inconsistent
     };
-    let with_problem = |violation: Violation| {
-        let what_is_wrong = words.get(&violation.key).cloned().unwrap_or_default();
-        (
-            violation,
-            Problem {
-                invariant: definition.own_invariant(what),
-                policy,
-                what: what_is_wrong,
-                urgency,
-            },
-        )
-    };
-
-    Ok(open.into_iter().map(with_problem).collect())
+    let mut problems = Vec::new();
+    for violation in open {
+        let problem = Problem {
+            invariant: definition.own_invariant(check),
+            policy,
+            what: descriptions
+                .get(&violation.key)
+                .cloned()
+                .unwrap_or_default(),
+            urgency,
+        };
+        problems.push((violation, problem));
+    }
+    Ok(problems)
 }
 
 /// Checks the configured invariants of this kind of saga.
@@ -411,30 +436,27 @@ async fn check_invariants(
         .value
         .clone();
 
-    for invariant in invariants
-        .iter()
-        .filter(|one| one.saga.as_ref() == Some(&definition.name))
-    {
-        let name = &invariant.name;
-        let policy = Some(invariant.repair);
-        let urgency = match invariant.severity {
-            Severity::Critical => Urgency::Critical,
-            Severity::Warning => Urgency::Inconsistent,
-        };
+    for invariant in &invariants {
+        if invariant.saga.as_ref() != Some(&definition.name) {
+            continue;
+        }
 
+        let name = &invariant.name;
+        let problem = Problem {
+            invariant: name.clone(),
+            policy: Some(invariant.repair),
+            what: format!("violates {name}"),
+            urgency: match invariant.severity {
+                Severity::Critical => Urgency::Critical,
+                Severity::Warning => Urgency::Inconsistent,
+            },
+        };
         match violations(context, invariant, service).await? {
-            Ok(violations) => problems.extend(violations.into_iter().map(|violation| {
-                let what = format!("violates {name}");
-                (
-                    violation,
-                    Problem {
-                        invariant: name.clone(),
-                        policy,
-                        what,
-                        urgency,
-                    },
-                )
-            })),
+            Ok(violations) => {
+                for violation in violations {
+                    problems.push((violation, problem.clone()));
+                }
+            }
             Err(error) => unchecked.push((name.clone(), error)),
         }
     }
@@ -452,10 +474,9 @@ async fn add_repairs_and_sagas(
         .store
         .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
         .await?;
-
-    for begun in open {
-        let case = cases.entry(begun.saga_id.clone()).or_default();
-        case.begun = Some(begun);
+    for open_repair in open {
+        let case = cases.entry(open_repair.saga_id.clone()).or_default();
+        case.open_repair = Some(open_repair);
     }
 
     let missing: Vec<String> = cases
@@ -463,13 +484,11 @@ async fn add_repairs_and_sagas(
         .filter(|(_, case)| case.saga.is_none())
         .map(|(id, _)| id.clone())
         .collect();
-
     if !missing.is_empty() {
         let sagas = context
             .store
             .read(async |tx| sagas::find(tx, definition, &missing).await)
             .await?;
-
         for saga in sagas {
             let case = cases.entry(saga.saga_id.clone()).or_default();
             case.saga = Some(saga);
@@ -481,12 +500,10 @@ async fn add_repairs_and_sagas(
 
 impl Reconciliation {
     pub(super) fn repaired(&self) -> bool {
-        let done = |case: &Case| {
-            case.repaired
-                .as_ref()
-                .is_some_and(|repaired| repaired.outcome.result == ItemResult::Done)
-        };
-        self.cases.iter().any(done)
+        self.cases
+            .iter()
+            .filter_map(|case| case.repaired.as_ref())
+            .any(|repaired| repaired.outcome.result == ItemResult::Done)
     }
 
     /// Probes each saga and proposes what to do.
@@ -499,11 +516,15 @@ impl Reconciliation {
         questions: &mut Questions,
         limits: Limits,
     ) -> Result<()> {
-        let each = definition.probes.len() as u64;
-        let mut left = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64 * each;
-        let progress = context.console.progress("probing participants", Some(left));
+        let probes_per_saga = definition.probes.len() as u64;
+        let sagas = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64;
+        let mut remaining = sagas * probes_per_saga;
+        let progress = context
+            .console
+            .progress("probing participants", Some(remaining));
+
         for case in &mut self.cases {
-            if limits.too_many_unanswered(*questions, left) {
+            if limits.too_many_unanswered(*questions, remaining) {
                 break;
             }
 
@@ -511,8 +532,8 @@ impl Reconciliation {
                 case.answers = questions
                     .ask_all(context, definition, &case.saga_id)
                     .await?;
-                left -= each;
-                progress.add(each);
+                remaining -= probes_per_saga;
+                progress.add(probes_per_saga);
             }
 
             case.proposal = Some(case.propose(definition));

@@ -1,10 +1,11 @@
 //! Reads a payment provider's report from a CSV file.
 
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 
+use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
 use crate::domain::saga::ledger::Ledger;
 use crate::error::{Error, Result};
@@ -49,8 +50,8 @@ pub(super) struct LedgerFlags {
     as_of: Option<String>,
 }
 
-/// A line of the report.
-struct Entry {
+/// A line of the report. Its amount can be parsed only once the decimal mark is known.
+struct LedgerLine {
     line: u64,
     key: String,
     amount: String,
@@ -66,55 +67,75 @@ impl LedgerFlags {
         let (Some(path), Some(as_of)) = (&self.ledger, &self.as_of) else {
             return Ok(None);
         };
-
-        let now = context.now();
-        let as_of =
-            parse_time(as_of, now).map_err(|why| Error::usage(format!("--as-of: {why}")))?;
-        if as_of > now {
-            return Err(Error::usage("--as-of can't be in the future")
-                .hint("pass the time when the report was generated"));
-        }
+        let as_of = parse_as_of(as_of, context.now())?;
 
         let name = path.display().to_string();
+        let mut amounts = Column::default();
+        let lines = self.read_lines(path, &name, &mut amounts)?;
+        if lines.is_empty() {
+            return Err(Error::usage(format!(
+                "{name} has a header row but no payments; findings were not updated"
+            )));
+        }
+
+        let decimal = amounts.mark(self.decimal).map_err(|(line, why)| {
+            refuse(&name, line, Some(&self.amount), &why)
+                .hint("specify `--decimal point` or `--decimal comma`")
+        })?;
+        if let Some((text, line)) = decimal.decided {
+            let mark = decimal.mark.name();
+            context.console.note(&format!(
+                "{name}: reading '{text}' with a {mark} because line {line} uses one"
+            ));
+        }
+
+        let mut ledger = Ledger::new(&name, as_of);
+        for payment in lines {
+            let money = parse(&payment.amount, decimal.mark).map_err(|why| {
+                let why = format!("'{}' is {why}", payment.amount);
+                refuse(&name, payment.line, Some(&self.amount), &why)
+            })?;
+            ledger.add(
+                payment.line,
+                &payment.key,
+                money,
+                payment.currency.as_deref(),
+            );
+        }
+        Ok(Some(ledger))
+    }
+
+    /// Reads the lines of the report, and shows each amount to `amounts`.
+    fn read_lines(&self, path: &Path, name: &str, amounts: &mut Column) -> Result<Vec<LedgerLine>> {
         let source = File::open(path)
             .and_then(utf8)
-            .map_err(|error| unreadable(&name, error))?;
-        let mut records = Records::new(&name, source, LEDGER_ROW_BYTES)?;
-        let named: Vec<&str> = [Some(&self.key), Some(&self.amount), self.currency.as_ref()]
-            .into_iter()
-            .flatten()
-            .map(String::as_str)
-            .collect();
-        let heading = Heading::find(&mut records, &named).map_err(|error| match error.hints() {
-            [] => error,
-            _ => error.hint("choose different columns with --key, --amount and --currency"),
-        })?;
-        let [key_at, amount_at, currency_at] = [
-            &self.key,
-            &self.amount,
-            self.currency.as_deref().unwrap_or("currency"),
-        ]
-        .map(|name| heading.place(name));
+            .map_err(|error| unreadable(name, error))?;
+        let mut records = Records::new(name, source, LEDGER_ROW_BYTES)?;
 
-        let mut entries = Vec::new();
-        let mut amounts = Column::default();
+        let mut required = vec![self.key.as_str(), self.amount.as_str()];
+        required.extend(self.currency.as_deref());
+        let heading =
+            Heading::find(&mut records, &required).map_err(|error| match error.hints() {
+                [] => error,
+                _ => error.hint("choose different columns with --key, --amount and --currency"),
+            })?;
+        let key_index = heading.place(&self.key);
+        let amount_index = heading.place(&self.amount);
+        let currency_index = heading.place(self.currency.as_deref().unwrap_or("currency"));
+
+        let mut lines = Vec::new();
         while records.next_record()? {
             let row = records.text().and_then(|text| heading.fields(text));
             let Some(row) = row.map_err(|why| records.refuse(None, &why))? else {
                 continue;
             };
-
-            let field = |at: Option<usize>| {
-                at.and_then(|at| row[at].as_deref())
-                    .unwrap_or_default()
-                    .trim()
-                    .to_owned()
+            let field = |index: Option<usize>| {
+                let text = index.and_then(|index| row[index].as_deref());
+                text.unwrap_or_default().trim().to_owned()
             };
 
             let line = records.line();
-            let key = field(key_at);
-            let amount = field(amount_at);
-
+            let key = field(key_index);
             if key.is_empty() {
                 return Err(records.refuse(
                     Some(&self.key),
@@ -122,58 +143,28 @@ impl LedgerFlags {
                 ));
             }
 
-            let seen = amounts.see(line, &amount);
-            seen.map_err(|why| {
-                records.refuse(Some(&self.amount), &format!("'{amount}' is {why}"))
-            })?;
+            let amount = field(amount_index);
+            if let Err(why) = amounts.see(line, &amount) {
+                return Err(records.refuse(Some(&self.amount), &format!("'{amount}' is {why}")));
+            }
 
-            entries.push(Entry {
+            let currency = Some(field(currency_index)).filter(|text| !text.is_empty());
+            lines.push(LedgerLine {
                 line,
                 key,
                 amount,
-                currency: Some(field(currency_at)).filter(|text| !text.is_empty()),
+                currency,
             });
         }
-
-        if entries.is_empty() {
-            return Err(Error::usage(format!(
-                "{name} has a header row but no payments; findings were not updated"
-            )));
-        }
-
-        let shown = amounts.mark(self.decimal).map_err(|(line, why)| {
-            refuse(&name, line, Some(&self.amount), &why)
-                .hint("specify `--decimal point` or `--decimal comma`")
-        })?;
-
-        if let Some((text, line)) = shown.decided {
-            let mark = shown.mark.name();
-            context.console.note(&format!(
-                "{name}: reading '{text}' with a {mark} because line {line} uses one"
-            ));
-        }
-
-        let mut ledger = Ledger::new(&name, as_of);
-        for Entry {
-            line,
-            key,
-            amount,
-            currency,
-        } in entries
-        {
-            let money = parse(&amount, shown.mark);
-            let money = money.map_err(|why| {
-                refuse(
-                    &name,
-                    line,
-                    Some(&self.amount),
-                    &format!("'{amount}' is {why}"),
-                )
-            })?;
-
-            ledger.add(line, &key, money, currency.as_deref());
-        }
-
-        Ok(Some(ledger))
+        Ok(lines)
     }
+}
+
+fn parse_as_of(text: &str, now: Instant) -> Result<Instant> {
+    let as_of = parse_time(text, now).map_err(|why| Error::usage(format!("--as-of: {why}")))?;
+    if as_of > now {
+        return Err(Error::usage("--as-of can't be in the future")
+            .hint("pass the time when the report was generated"));
+    }
+    Ok(as_of)
 }

@@ -8,6 +8,7 @@ pub mod report;
 
 use clap::Args;
 
+use self::cases::Reconciliation;
 use self::ledger::LedgerFlags;
 use crate::base::text::counted;
 use crate::changes::engine::bulk::pace::parse_percent;
@@ -22,15 +23,22 @@ use crate::sagas::probe::Questions;
 use crate::sagas::{findings, repair};
 use crate::session::context::Context;
 use crate::session::single_run::AloneFlags;
+use crate::store::ReadTx;
 use crate::store::service::configured::unanswered;
 
-const MAX_UNKNOWN: &str = "10%";
-const LIMIT: u32 = 500;
+const DEFAULT_MAX_UNKNOWN: &str = "10%";
+const DEFAULT_LIMIT: u32 = 500;
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("yes", |arg| arg.help("Skip the confirmation prompt (--apply only prompts on a terminal)")),
-          mut_arg("dry_run", |arg| arg.help("Only propose repairs, even with --apply")),
-          mut_arg("expect", |arg| arg.help("Repair nothing unless exactly this many repairs are proposed")))]
+#[command(
+    mut_arg("yes", |arg| {
+        arg.help("Skip the confirmation prompt (--apply only prompts on a terminal)")
+    }),
+    mut_arg("dry_run", |arg| arg.help("Only propose repairs, even with --apply")),
+    mut_arg("expect", |arg| {
+        arg.help("Repair nothing unless exactly this many repairs are proposed")
+    })
+)]
 pub struct Reconcile {
     /// Kind of saga, as named by a `[saga.NAME]` section in the configuration
     #[arg(value_name = "NAME")]
@@ -43,13 +51,13 @@ pub struct Reconcile {
     max_repairs: u64,
     /// Repair nothing if more than this percentage of probes get no answer, which suggests a
     /// participant is down
-    #[arg(long, value_name = "P%", value_parser = parse_percent, default_value = MAX_UNKNOWN)]
+    #[arg(long, value_name = "P%", value_parser = parse_percent, default_value = DEFAULT_MAX_UNKNOWN)]
     max_unknown: u32,
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
     /// Maximum number of sagas to examine; invariant violations come first, then the most overdue
-    #[arg(long, value_name = "N", default_value_t = LIMIT, value_parser = at_least(1_u32))]
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_LIMIT, value_parser = at_least(1_u32))]
     limit: u32,
     #[command(flatten)]
     ledger: LedgerFlags,
@@ -61,16 +69,19 @@ pub struct Reconcile {
 
 #[derive(Clone, Copy, Debug)]
 struct Limits {
+    /// The maximum number of new repairs.
     repairs: u64,
+    /// The percentage of probes that may go unanswered.
     unknown: u32,
+    /// The maximum number of sagas to examine.
     cases: usize,
 }
 
 impl Limits {
-    /// Whether too many questions are unanswered to repair anything, even if the remaining `left`
-    /// all get answers.
-    fn too_many_unanswered(self, questions: Questions, left: u64) -> bool {
-        questions.unknown * 100 > u64::from(self.unknown) * (questions.asked + left)
+    /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all get
+    /// answers.
+    fn too_many_unanswered(self, questions: Questions, remaining: u64) -> bool {
+        questions.unknown * 100 > u64::from(self.unknown) * (questions.asked + remaining)
     }
 }
 
@@ -91,7 +102,7 @@ impl Reconcile {
             .await?
             .swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
-        let why = if apply {
+        let reason = if apply {
             Some(changes::reason(context, &self.change)?)
         } else {
             None
@@ -102,35 +113,19 @@ impl Reconcile {
             self.change.break_glass.then_some("--break-glass"),
             "on this command",
         );
-
         let ledger = self.ledger.read(context)?;
-        let service = context.store.read(async |tx| {
-            if apply {
-                tx.capabilities().require_repairs()?;
-            }
-            tx.capabilities().require_findings()?;
-            Ok(tx.capabilities().service.clone())
-        });
-        let service = service.await?;
-        let lock = self
-            .alone
-            .lock(
-                context,
-                &[format!("reconcile {service} {}", definition.name)],
-            )
+
+        let service = context
+            .store
+            .read(async |tx| checked_service(tx, apply))
             .await?;
-        let Some(mut lock) = lock else {
+        let lock_name = format!("reconcile {service} {}", definition.name);
+        let Some(mut lock) = self.alone.lock(context, &[lock_name]).await? else {
             return Ok(ExitStatus::Ok);
         };
 
-        let limits = Limits {
-            repairs: self.max_repairs,
-            unknown: self.max_unknown,
-            cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
-        };
-        let mut questions = Questions::at(self.rate);
+        let limits = self.limits();
         let mut found = cases::find(context, &definition, &service, ledger, limits.cases).await?;
-
         if apply && let Some((invariant, error)) = found.unchecked.pop() {
             let unknown =
                 format!("which sagas violate {invariant}, which affects how they are repaired");
@@ -141,68 +136,81 @@ impl Reconcile {
             ));
         }
 
+        let mut questions = Questions::at(self.rate);
         found
             .ask(context, &definition, &mut questions, limits)
             .await?;
+        if limits.too_many_unanswered(questions, 0) {
+            report::report(context, &definition, &found, questions, Intent::Refuse)?;
+            context
+                .console
+                .warn(&self.participant_down_warning(&found, questions));
+            return Ok(ExitStatus::Failed);
+        }
 
-        let too_many_unanswered = limits.too_many_unanswered(questions, 0);
         let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
-        if !too_many_unanswered {
-            check_expected(proposed, self.change.expect)?;
-        }
+        check_expected(proposed, self.change.expect)?;
+        let Some(reason) = reason else {
+            return report::report(context, &definition, &found, questions, Intent::Propose);
+        };
 
-        if let (Some(why), false) = (&why, too_many_unanswered) {
-            OneStep::with_reason(context, Action::Reconcile, why, self.change.yes)?
-                .service(&service)
-                .items(repairs::preview(&definition, &found, limits))
-                .prompt(Prompt::OnTerminal)
-                .approve(context)
-                .await?;
-
-            repairs::make(
-                context,
-                &definition,
-                &mut found,
-                why,
-                &mut questions,
-                limits,
-                &mut lock,
-            )
+        OneStep::with_reason(context, Action::Reconcile, &reason, self.change.yes)?
+            .service(&service)
+            .items(repairs::preview(&definition, &found, limits))
+            .prompt(Prompt::OnTerminal)
+            .approve(context)
             .await?;
+        repairs::make(
+            context,
+            &definition,
+            &mut found,
+            &reason,
+            &mut questions,
+            limits,
+            &mut lock,
+        )
+        .await?;
 
-            findings::failed_compensations(context, &definition, &service).await?;
-            if found.repaired() {
-                refresh_findings(context, &definition, &service).await;
-            }
+        findings::failed_compensations(context, &definition, &service).await?;
+        if found.repaired() {
+            refresh_findings(context, &definition, &service).await;
         }
-
-        let intent = match (too_many_unanswered, apply) {
-            (true, _) => Intent::Refuse,
-            (false, true) => Intent::Apply,
-            (false, false) => Intent::Propose,
-        };
-        let status = report::report(context, &definition, &found, questions, intent)?;
-        if !too_many_unanswered {
-            return Ok(status);
-        }
-
-        let Questions { asked, unknown, .. } = questions;
-        let rest = match found.unasked() {
-            0 => String::new(),
-            rest => format!(
-                "; {} not probed",
-                counted(rest, "remaining saga was", "remaining sagas were")
-            ),
-        };
-
-        context.console.warn(&format!(
-            "repairs were skipped because a participant seems to be down: {unknown} of {asked} \
-             probes got no answer, and --max-unknown allows {}%{rest}",
-            self.max_unknown
-        ));
-
-        Ok(ExitStatus::Failed)
+        report::report(context, &definition, &found, questions, Intent::Apply)
     }
+
+    fn limits(&self) -> Limits {
+        Limits {
+            repairs: self.max_repairs,
+            unknown: self.max_unknown,
+            cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
+        }
+    }
+
+    fn participant_down_warning(&self, found: &Reconciliation, questions: Questions) -> String {
+        let Questions { asked, unknown, .. } = questions;
+        let mut warning = format!(
+            "repairs were skipped because a participant seems to be down: \
+         {unknown} of {asked} probes got no answer, and --max-unknown allows {}%",
+            self.max_unknown
+        );
+
+        let unprobed = found.unasked();
+        if unprobed > 0 {
+            let sagas = counted(unprobed, "remaining saga was", "remaining sagas were");
+            warning.push_str(&format!("; {sagas} not probed"));
+        }
+        warning
+    }
+}
+
+/// Returns the service's name, if our schema can record its findings and, to `apply`, its repairs.
+fn checked_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
+    let capabilities = tx.capabilities();
+    if apply {
+        capabilities.require_repairs()?;
+    }
+    capabilities.require_findings()?;
+    Ok(capabilities.service.clone())
 }
 
 /// Checks a kind of saga again after a repair, which closes the findings that no longer apply.

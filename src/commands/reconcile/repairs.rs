@@ -15,23 +15,19 @@ use crate::store::postgres::named_lock::NamedLock;
 /// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit
 /// allows.
 fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
-    let mut new = 0;
-    let is_due = |case: &Case, new: u64| {
-        if case.is_repair() {
-            new <= limits.repairs
-        } else {
-            case.resumable().is_some()
-        }
-    };
-
+    let mut new_repairs = 0;
     let mut due = Vec::new();
     for (index, case) in found.cases.iter().enumerate() {
-        new += u64::from(case.is_repair());
-        if is_due(case, new) {
+        let is_due = if case.is_repair() {
+            new_repairs += 1;
+            new_repairs <= limits.repairs
+        } else {
+            case.resumable().is_some()
+        };
+        if is_due {
             due.push(index);
         }
     }
-
     due
 }
 
@@ -41,34 +37,30 @@ pub(super) fn preview(
     found: &Reconciliation,
     limits: Limits,
 ) -> Vec<Outcome> {
-    let describe = |index: usize| {
-        let case = &found.cases[index];
-        let message = format!(
-            "{} ({})",
-            task(definition, case)?.repair,
-            super::report::message(case)
-        );
-        Some(Outcome::new(&case.saga_id, ItemResult::Pending, message))
-    };
-
     let due = due(found, limits);
-    let later = found
-        .cases
-        .iter()
-        .enumerate()
-        .filter(|(index, case)| case.is_repair() && !due.contains(index));
+    let mut outcomes = Vec::new();
+    for &index in &due {
+        let case = &found.cases[index];
+        if let Some(task) = task(definition, case) {
+            let message = format!("{} ({})", task.repair, super::report::message(case));
+            outcomes.push(Outcome::new(&case.saga_id, ItemResult::Pending, message));
+        }
+    }
+
     let why = format!(
         "left for the next run (--max-repairs is {})",
         limits.repairs
     );
-    let later =
-        later.map(|(_, case)| Outcome::new(&case.saga_id, ItemResult::Skipped, why.clone()));
-
-    due.iter()
-        .copied()
-        .filter_map(describe)
-        .chain(later)
-        .collect()
+    for (index, case) in found.cases.iter().enumerate() {
+        if case.is_repair() && !due.contains(&index) {
+            outcomes.push(Outcome::new(
+                &case.saga_id,
+                ItemResult::Skipped,
+                why.clone(),
+            ));
+        }
+    }
+    outcomes
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
@@ -79,7 +71,7 @@ pub(super) async fn make(
     context: &mut Context<'_>,
     definition: &Definition,
     found: &mut Reconciliation,
-    why: &ActionReason,
+    reason: &ActionReason,
     questions: &mut Questions,
     limits: Limits,
     lock: &mut NamedLock,
@@ -95,7 +87,7 @@ pub(super) async fn make(
             continue;
         };
 
-        let repaired = repair::run(context, &task, why, questions).await?;
+        let repaired = repair::run(context, &task, reason, questions).await?;
         case.repaired = Some(repaired);
     }
     Ok(())
@@ -114,8 +106,10 @@ fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
         _ => None,
     };
     let (invariant, repair) = match (case.resumable(), proposed) {
-        (Some(begun), proposed) if proposed.is_none_or(|repair| repair == begun.repair) => {
-            (begun.invariant.as_str(), begun.repair)
+        (Some(open_repair), proposed)
+            if proposed.is_none_or(|repair| repair == open_repair.repair) =>
+        {
+            (open_repair.invariant.as_str(), open_repair.repair)
         }
         (_, repair) => (chief?.invariant.as_str(), repair?),
     };

@@ -2,6 +2,7 @@
 //! the repair.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use super::Intent;
 use super::cases::{Case, Reconciliation};
@@ -23,20 +24,28 @@ pub(super) fn report(
     intent: Intent,
 ) -> Result<ExitStatus> {
     let applied = intent == Intent::Apply;
-    let count = |wanted: &str| {
-        found
-            .cases
-            .iter()
-            .filter(|case| proposed(case).0 == wanted)
-            .count()
+    let status = context.emit(&KIND, &found.cases, &summary(found, questions, applied))?;
+    print_warnings(context, found);
+    print_next_steps(context, definition, found, intent);
+    print_omissions(context, found);
+
+    let results = if applied {
+        repair_results(found)
+    } else {
+        Vec::new()
     };
+    Ok(match super::status(&results) {
+        ExitStatus::Ok if !found.unchecked.is_empty() => ExitStatus::Partial,
+        ExitStatus::Ok => status,
+        status => status,
+    })
+}
 
-    let names = ["compensate", "complete", "record", "wait", "human"];
-    let mut summary: Summary = names
-        .iter()
-        .map(|name| ((*name).to_owned(), json!(count(name))))
-        .collect();
-
+fn summary(found: &Reconciliation, questions: Questions, applied: bool) -> Summary {
+    let mut summary = Summary::new();
+    for name in ["compensate", "complete", "record", "wait", "human"] {
+        summary.insert(name.to_owned(), json!(count_proposals(found, name)));
+    }
     for (name, number) in [
         ("left_out", found.left_out),
         ("asked", questions.asked),
@@ -47,36 +56,32 @@ pub(super) fn report(
     ] {
         summary.insert(name.to_owned(), json!(number));
     }
-
     summary.insert("applied".to_owned(), json!(applied));
-    let status = context.emit(&KIND, &found.cases, &summary)?;
-    notes(context, definition, found, intent);
-
-    let results: Vec<ItemResult> = found
-        .cases
-        .iter()
-        .filter(|case| applied && (case.repaired.is_some() || case.is_repair()))
-        .map(|case| {
-            case.repaired
-                .as_ref()
-                .map_or(ItemResult::Skipped, |repaired| repaired.outcome.result)
-        })
-        .collect();
-
-    Ok(match super::status(&results) {
-        ExitStatus::Ok if !found.unchecked.is_empty() => ExitStatus::Partial,
-        ExitStatus::Ok => status,
-        status => status,
-    })
+    summary
 }
 
-fn notes(
-    context: &mut Context<'_>,
-    definition: &Definition,
-    found: &Reconciliation,
-    intent: Intent,
-) {
-    let name = &definition.name;
+fn count_proposals(found: &Reconciliation, name: &str) -> usize {
+    found
+        .cases
+        .iter()
+        .filter(|case| proposal_name(case) == name)
+        .count()
+}
+
+/// The result of each repair. One that was proposed but not attempted counts as skipped.
+fn repair_results(found: &Reconciliation) -> Vec<ItemResult> {
+    found
+        .cases
+        .iter()
+        .filter_map(|case| match &case.repaired {
+            Some(repaired) => Some(repaired.outcome.result),
+            None if case.is_repair() => Some(ItemResult::Skipped),
+            None => None,
+        })
+        .collect()
+}
+
+fn print_warnings(context: &mut Context<'_>, found: &Reconciliation) {
     for (invariant, error) in &found.unchecked {
         let why = error.with_causes();
         context.console.warn(&format!(
@@ -84,24 +89,27 @@ fn notes(
         ));
     }
 
-    for outcome in found
-        .cases
-        .iter()
-        .filter_map(|case| Some(&case.repaired.as_ref()?.outcome))
-    {
-        outcome.warnings.iter().for_each(|warning| {
+    for repaired in found.cases.iter().filter_map(|case| case.repaired.as_ref()) {
+        let outcome = &repaired.outcome;
+        for warning in &outcome.warnings {
             context
                 .console
-                .warn(&format!("{}: {warning}", outcome.named))
-        });
+                .warn(&format!("{}: {warning}", outcome.named));
+        }
     }
+}
 
+fn print_next_steps(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    found: &Reconciliation,
+    intent: Intent,
+) {
     let repairs = found
         .cases
         .iter()
         .filter(|case| case.is_repair() && case.repaired.is_none())
         .count();
-
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
@@ -120,55 +128,65 @@ fn notes(
         _ => {}
     }
 
-    let human = found
-        .cases
-        .iter()
-        .filter(|case| proposed(case).0 == "human")
-        .count();
-
-    if human > 0 {
+    let for_review = count_proposals(found, "human");
+    if for_review > 0 {
         context.console.note(&format!(
             "{} manual review; list open findings with {}",
-            counted(human, "saga needs", "sagas need"),
-            command!("finding list --saga {} --state open", quote(name))
+            counted(for_review, "saga needs", "sagas need"),
+            command!(
+                "finding list --saga {} --state open",
+                quote(&definition.name)
+            )
         ));
-    }
-
-    for (count, what) in [
-        (
-            found.left_out,
-            "not examined; raise `--limit` to include more",
-        ),
-        (
-            found.unknown,
-            "not checked for delays because the id or a timestamp is missing",
-        ),
-        (
-            found.not_yet_reported,
-            "not in the ledger yet (changed after it was generated)",
-        ),
-        (
-            found.uncompared,
-            "not compared with the ledger because of a missing amount, a missing timestamp or a \
-             duplicate id",
-        ),
-    ] {
-        if count > 0 {
-            context
-                .console
-                .note(&format!("{} {what}", counted(count, "saga", "sagas")));
-        }
     }
 }
 
-/// The stable name of the proposal, and the reason if no repair is made.
-fn proposed(case: &Case) -> (&'static str, Option<&str>) {
+/// Notes how many sagas were not fully checked, and why.
+fn print_omissions(context: &mut Context<'_>, found: &Reconciliation) {
+    let mut note = |count: u64, why: &str| {
+        if count > 0 {
+            context
+                .console
+                .note(&format!("{} {why}", counted(count, "saga", "sagas")));
+        }
+    };
+
+    note(
+        found.left_out,
+        "not examined; raise `--limit` to include more",
+    );
+    note(
+        found.unknown,
+        "not checked for delays because the id or a timestamp is missing",
+    );
+    note(
+        found.not_yet_reported,
+        "not in the ledger yet (changed after it was generated)",
+    );
+    note(
+        found.uncompared,
+        "not compared with the ledger because of a missing amount, a missing timestamp or a \
+         duplicate id",
+    );
+}
+
+/// The stable name of the proposal.
+fn proposal_name(case: &Case) -> &'static str {
     match &case.proposal {
-        Some(Proposal::Make(repair)) => (repair.name(), None),
-        Some(Proposal::NotUndone) => ("record", Some("its own compensation did not finish")),
-        Some(Proposal::Wait(why)) => ("wait", Some(why)),
-        Some(Proposal::Human(why)) => ("human", Some(why)),
-        None => ("wait", Some("not probed")),
+        Some(Proposal::Make(repair)) => repair.name(),
+        Some(Proposal::NotUndone) => "record",
+        Some(Proposal::Human(_)) => "human",
+        Some(Proposal::Wait(_)) | None => "wait",
+    }
+}
+
+/// Why no repair is made. Empty if one is.
+fn why_not_repaired(case: &Case) -> &str {
+    match &case.proposal {
+        Some(Proposal::Make(_)) => "",
+        Some(Proposal::NotUndone) => "its own compensation did not finish",
+        Some(Proposal::Wait(why) | Proposal::Human(why)) => why,
+        None => "not probed",
     }
 }
 
@@ -191,18 +209,37 @@ pub(super) fn message(case: &Case) -> String {
         return repaired.outcome.message.clone();
     }
 
-    let why = proposed(case).1.unwrap_or_default();
-    let parts = [
+    let mut parts = vec![
         problems(case).join(", "),
         answers(case).join(", "),
-        why.to_owned(),
+        why_not_repaired(case).to_owned(),
     ];
+    parts.retain(|part| !part.is_empty());
+    parts.join("; ")
+}
 
-    parts
-        .into_iter()
-        .filter(|part| !part.is_empty())
-        .collect::<Vec<_>>()
-        .join("; ")
+fn state(case: &Case) -> Option<String> {
+    case.saga.as_ref()?.state.clone()
+}
+
+fn amount(case: &Case) -> Option<String> {
+    Some(case.saga.as_ref()?.amount?.to_string())
+}
+
+fn currency(case: &Case) -> Option<String> {
+    case.saga.as_ref()?.currency.clone()
+}
+
+fn repair_result(case: &Case) -> Option<&'static str> {
+    Some(case.repaired.as_ref()?.outcome.result.name())
+}
+
+fn repair_state(case: &Case) -> Option<&'static str> {
+    Some(case.repaired.as_ref()?.state?.name())
+}
+
+fn repair_operation(case: &Case) -> Option<Uuid> {
+    Some(case.repaired.as_ref()?.operation_id)
 }
 
 pub static KIND: Kind<Case> = Kind {
@@ -218,46 +255,26 @@ pub static KIND: Kind<Case> = Kind {
             "its state, as named by the service; null if the saga was not found",
         )
         .spare_last()
-        .shows(|case| {
-            case.saga
-                .as_ref()
-                .and_then(|saga| saga.state.clone())
-                .into()
-        }),
+        .shows(|case| state(case).into()),
         Column::new(
             "repair",
             "the proposed action: compensate, complete, record (its own compensation failed), wait \
              (a participant is not responding, or a repair is running) or human (needs a manual \
              decision)",
         )
-        .shows(|case| proposed(case).0.into()),
+        .shows(|case| proposal_name(case).into()),
         Column::new(
             "result",
             "done, skipped, failed or pending (not confirmed yet); null if nothing was attempted",
         )
-        .shows(|case| {
-            case.repaired
-                .as_ref()
-                .map(|repaired| repaired.outcome.result.name())
-                .into()
-        }),
+        .shows(|case| repair_result(case).into()),
         Column::new("amount", "money at risk, as an exact decimal string")
             .right()
             .spare_last()
-            .shows(|case| {
-                case.saga
-                    .as_ref()
-                    .and_then(|saga| Some(saga.amount?.to_string()))
-                    .into()
-            }),
+            .shows(|case| amount(case).into()),
         Column::new("currency", "the currency of the amount")
             .spare()
-            .shows(|case| {
-                case.saga
-                    .as_ref()
-                    .and_then(|saga| saga.currency.clone())
-                    .into()
-            }),
+            .shows(|case| currency(case).into()),
         Column::new("wrong", "what is wrong with it")
             .wide()
             .shows(|case| problems(case).into()),
@@ -273,12 +290,7 @@ pub static KIND: Kind<Case> = Kind {
              failed",
         )
         .wide()
-        .shows(|case| {
-            case.repaired
-                .as_ref()
-                .and_then(|repaired| Some(repaired.state?.name()))
-                .into()
-        }),
+        .shows(|case| repair_state(case).into()),
         Column::new("invariant", "the invariant that the repair is for")
             .wide()
             .shows(|case| case.chief().map(|problem| problem.invariant.clone()).into()),
@@ -290,12 +302,7 @@ pub static KIND: Kind<Case> = Kind {
             .shows(|case| case.overdue.into()),
         Column::new("operation_id", "the repair's operation in the audit log")
             .wide()
-            .shows(|case| {
-                case.repaired
-                    .as_ref()
-                    .map(|repaired| repaired.operation_id)
-                    .into()
-            }),
+            .shows(|case| repair_operation(case).into()),
         Column::new(
             "message",
             "the problem, the probe answers and why no repair was made, or the result of the \

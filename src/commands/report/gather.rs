@@ -27,18 +27,20 @@ use crate::health::attention;
 use crate::health::vitals::Vitals;
 use crate::invocation::suggest::{Command, command};
 use crate::session::context::Context;
+use crate::settings::Settings;
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::checks;
 use crate::store::service::dead_letters::groups::{self, Details};
 use crate::store::service::health::incident::{self, Affected};
+use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
 
-const WITHIN: Duration = Duration::from_secs(2);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many errors, tenants and customers are listed.
-const LISTED: i64 = 20;
-const CHARTED_STREAMS: i64 = 500;
-const CHANGES: usize = 200;
+const MAX_LISTED: i64 = 20;
+const MAX_CHARTED_STREAMS: i64 = 500;
+const MAX_CHANGES: usize = 200;
 /// The resolution of the database's times. It turns a limit that excludes its time into one that
 /// includes it.
 const TICK: Duration = Duration::from_micros(1);
@@ -46,16 +48,16 @@ const TICK: Duration = Duration::from_micros(1);
 impl Report {
     /// Reads the report of each service in scope. It prints nothing.
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
-        let usual = context.store.limits().statement;
-        let within = self.within.unwrap_or(usual.min(WITHIN));
+        let usual_timeout = context.store.limits().statement;
+        let within = self.within.unwrap_or(usual_timeout.min(DEFAULT_TIMEOUT));
 
         // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
         context
             .store
             .limit_statements(within.max(Duration::from_millis(1)));
-
         let incidents = self.read_services(context).await;
-        context.store.limit_statements(usual);
+        context.store.limit_statements(usual_timeout);
+
         context.adopt_server_clock();
         incidents
     }
@@ -71,75 +73,85 @@ impl Report {
             return Ok(Vec::new());
         };
 
-        let [since, until] = [since, until].map(|time| time.map_or(now, |time| time.fix(now)));
-        let until = until.min(now);
+        let since = since.map_or(now, |time| time.fix(now));
+        let until = until.map_or(now, |time| time.fix(now)).min(now);
         let window = &Window::new(since, until).ok_or_else(|| {
             Error::usage(format!("invalid report period: {since} to {until}"))
                 .hint("`--since` must be in the past and before `--until`")
         })?;
+
         let options = Vitals::options(context, DEFAULT_MAX_ATTEMPTS);
         let vitals = Vitals::fetch(&mut context.store, &options).await;
-        let database = context.store.target().database.value.clone();
         let redactor = &context.settings.redactor();
-        let mut incidents = Vec::new();
         let mut summed = money::Summed::new();
-
-        for (found, read_at) in services {
-            let mut reader = Reader {
+        let mut incidents = Vec::new();
+        for (capabilities, read_at) in services {
+            let reader = Reader {
                 store: &mut context.store,
-                service: &found.service,
+                capabilities: &capabilities,
+                service: &capabilities.service,
+                read_at,
                 window,
                 redactor,
                 gaps: Vec::new(),
             };
-
-            if found.partial_view {
-                reader.left_out(
-                    Part::DeadLetters,
-                    "All figures are partial: row-level security may hide rows.",
-                );
-            }
-
-            let deaths = reader
-                .read(Part::DeadLetters, "the dead letters", async |tx| {
-                    incident::deaths(tx, window).await
-                })
+            let mut incident = self
+                .read_service(reader, &context.settings, &vitals, &mut summed)
                 .await;
-            let (tenants, customers) = reader.affected().await.unzip();
-            let mut sums =
-                money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
-            sums.extend(money::in_sagas(&mut reader, &context.settings, &mut summed).await);
-
-            incidents.push(Incident {
-                service: found.service.clone(),
-                database: database.clone(),
-                profile: context
-                    .settings
-                    .profile
-                    .as_ref()
-                    .map(|profile| profile.value.clone()),
-                read_at,
-                window: window.clone(),
-                shared_dead_letters: found.dead_letters_in_public,
-                deaths,
-                stuck: reader.stuck().await,
-                backlog: reader.backlog().await,
-                errors: reader.errors().await,
-                tenants,
-                customers,
-                money: sums,
-                changes: reader.changes().await,
-                needs: reader.needs(&vitals),
-                on_hold: reader.on_hold(&vitals).await,
-                left_out: reader.gaps,
-            });
+            incident.redact(redactor);
+            incidents.push(incident);
         }
 
-        incidents
-            .iter_mut()
-            .for_each(|incident| incident.redact(redactor));
-
         Ok(incidents)
+    }
+
+    async fn read_service(
+        &self,
+        mut reader: Reader<'_>,
+        settings: &Settings,
+        vitals: &Result<Vec<Vitals>>,
+        summed: &mut money::Summed,
+    ) -> Incident {
+        if reader.capabilities.partial_view {
+            reader.left_out(
+                Part::DeadLetters,
+                "All figures are partial: row-level security may hide rows.",
+            );
+        }
+
+        let window = reader.window;
+        let deaths = reader
+            .read(Part::DeadLetters, "the dead letters", async |tx| {
+                incident::deaths(tx, window).await
+            })
+            .await;
+        let (tenants, customers) = reader.affected().await.unzip();
+        let mut sums =
+            money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
+        sums.extend(money::in_sagas(&mut reader, settings, summed).await);
+
+        Incident {
+            service: reader.service.to_owned(),
+            database: reader.store.target().database.value.clone(),
+            profile: settings
+                .profile
+                .as_ref()
+                .map(|profile| profile.value.clone()),
+            read_at: reader.read_at,
+            window: window.clone(),
+            shared_dead_letters: reader.capabilities.dead_letters_in_public,
+            deaths,
+            stuck: reader.stuck().await,
+            backlog: reader.backlog().await,
+            errors: reader.errors().await,
+            tenants,
+            customers,
+            money: sums,
+            changes: reader.changes().await,
+            needs: reader.needs(vitals),
+            on_hold: reader.on_hold(vitals).await,
+            left_out: reader.gaps,
+        }
     }
 }
 
@@ -147,6 +159,8 @@ impl Report {
 pub(super) struct Reader<'r> {
     store: &'r mut Store,
     service: &'r str,
+    capabilities: &'r Capabilities,
+    read_at: Instant,
     pub window: &'r Window,
     /// For errors, which must be redacted before they are normalized: that breaks up tokens and
     /// checksums.
@@ -159,21 +173,28 @@ impl Reader<'_> {
         self.store.limits().statement
     }
 
-    /// Reads one part, and notes a gap if that fails. `what` completes the sentence "Could not read
-    /// ..".
+    /// Reads one part, and notes a gap if that fails. `what` completes the sentence
+    /// "Could not read ...".
     pub async fn read<T>(
         &mut self,
         part: Part,
         what: &str,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
-        let answer = self.store.read_of(self.service, work).await;
-        answer
-            .map_err(|error| self.failed(part, what, Some(error.status()), &error.with_causes()))
-            .ok()
+        match self.store.read_of(self.service, work).await {
+            Ok(value) => Some(value),
+            Err(error) => {
+                self.note_error(part, what, &error);
+                None
+            }
+        }
     }
 
-    pub fn failed(&mut self, part: Part, what: &str, status: Option<ExitStatus>, error: &str) {
+    pub fn note_error(&mut self, part: Part, what: &str, error: &Error) {
+        self.note_failure(part, what, Some(error.status()), &error.with_causes());
+    }
+
+    fn note_failure(&mut self, part: Part, what: &str, status: Option<ExitStatus>, error: &str) {
         let why = match status {
             Some(ExitStatus::Timeout) => {
                 let longer = self.within().as_secs().saturating_mul(4).max(60);
@@ -211,9 +232,10 @@ impl Reader<'_> {
         let window = self.window;
         let rows = self
             .read(Part::Customers, "the customers", async |tx| {
-                incident::affected(tx, window, LISTED).await
+                incident::affected(tx, window, MAX_LISTED).await
             })
             .await?;
+
         let (tenants, customers): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| row.customer.is_none());
         let largest = |rows: Vec<Affected>| Largest {
@@ -246,39 +268,35 @@ impl Reader<'_> {
             ..BlockedFilter::default()
         };
         let search = async |tx: &mut ReadTx<'_>| {
-            let around = streams::circumstances(tx).await?;
-            streams::blocked(tx, &filter, None, &around, CHARTED_STREAMS).await
+            let circumstances = streams::circumstances(tx).await?;
+            streams::blocked(tx, &filter, None, &circumstances, MAX_CHARTED_STREAMS).await
         };
         let found = self
             .read(Part::StuckStreams, "the stuck streams", search)
             .await?;
 
         if !found.gaps.is_empty() {
-            self.failed(
-                Part::StuckStreams,
-                "all streams",
-                Some(ExitStatus::Timeout),
-                "",
-            );
+            let timeout = Some(ExitStatus::Timeout);
+            self.note_failure(Part::StuckStreams, "all streams", timeout, "");
         }
 
         // A stream that is stuck in several tables counts once, by its oldest message.
         let mut seen = BTreeSet::new();
-        let firsts = found
+        let oldest_lanes = found
             .lanes
             .iter()
             .filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.head)));
         let series = self
             .window
-            .series(firsts.map(|lane| (self.window.period_of(lane.place.since), 1)));
+            .series(oldest_lanes.map(|lane| (self.window.period_of(lane.place.since), 1)));
 
         if series.total() < found.streams.stuck || found.streams.more {
             let all = command!("stream blocked --stalled").of(self.service);
             self.left_out(
                 Part::StuckStreams,
                 format!(
-                    "The chart shows only the oldest stuck streams ({}). Run {all} to list them \
-                     all.",
+                    "The chart shows only the oldest stuck streams ({}). \
+                     Run {all} to list them all.",
                     series.total()
                 ),
             );
@@ -302,9 +320,10 @@ impl Reader<'_> {
         };
         let found = self
             .read(Part::Errors, "the errors", async |tx| {
-                groups::groups(tx, &filter, LISTED, Details::default()).await
+                groups::groups(tx, &filter, MAX_LISTED, Details::default()).await
             })
             .await?;
+
         let rows = found.groups.into_iter().map(|group| ErrorGroup {
             signature: group.signature.map(|signature| signature.to_string()),
             error: normalized(&self.redactor.redact_text(&group.error.unwrap_or_default())),
@@ -340,17 +359,18 @@ impl Reader<'_> {
         };
 
         let list = async |tx: &mut ReadTx<'_>| {
-            audit::list(tx, &filter, TimeOrder::Newest, None, CHANGES as i64 + 1).await
+            audit::list(tx, &filter, TimeOrder::Newest, None, MAX_CHANGES as i64 + 1).await
         };
         let mut operations = self.read(Part::Changes, "the audit log", list).await?;
-        if operations.len() > CHANGES {
-            operations.truncate(CHANGES);
+
+        if operations.len() > MAX_CHANGES {
+            operations.truncate(MAX_CHANGES);
             let all = command!("audit list --since {}", self.window.since).of(self.service);
             self.left_out(
                 Part::Changes,
                 format!(
-                    "Showing {CHANGES} changes (each actor's most recent). Run {all} to list them \
-                     all."
+                    "Showing {MAX_CHANGES} changes (each actor's most recent). \
+                     Run {all} to list them all."
                 ),
             );
         }
@@ -381,98 +401,56 @@ impl Reader<'_> {
         let service = self.service;
         let held = self
             .read(Part::OnHold, "the held dead letters", async |tx| {
-                incident::held(tx, LISTED + 1).await
+                incident::held(tx, MAX_LISTED + 1).await
             })
             .await;
         let parked = self
             .read(Part::OnHold, "the parked messages", async |tx| {
-                checks::parked(tx, LISTED + 1).await
+                checks::parked(tx, MAX_LISTED + 1).await
             })
             .await;
         let held = held.unwrap_or_default();
         let parked = parked.unwrap_or_default();
 
-        if held.len().max(parked.len()) > LISTED as usize {
+        if held.len().max(parked.len()) > MAX_LISTED as usize {
             self.left_out(
                 Part::OnHold,
-                format!("Showing the latest {LISTED} holds and parks."),
+                format!("Showing the latest {MAX_LISTED} holds and parks."),
             );
         }
 
-        let held = held.iter().take(LISTED as usize).map(|(line, count)| {
-            let decision = holder::decision(line);
-            Hold {
-                what: counted(*count, "held dead letter", "held dead letters"),
-                actor: decision.map(|(_, actor, _)| actor.to_owned()),
-                since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
-                reason: decision
-                    .map_or(line.as_str(), |(.., reason)| reason)
-                    .to_owned(),
-                command: command!("dlq list --status held-by-operator")
-                    .of(service)
-                    .line(),
+        let mut holds = Vec::new();
+        for (note, count) in held.iter().take(MAX_LISTED as usize) {
+            holds.push(held_dead_letters(service, note, *count));
+        }
+        for operation in parked.into_iter().take(MAX_LISTED as usize) {
+            holds.push(parked_messages(service, operation));
+        }
+        for vitals in vitals.as_deref().unwrap_or_default() {
+            if vitals.service == service {
+                holds.extend(acknowledged_checks(vitals));
             }
-        });
-
-        let parked = parked
-            .into_iter()
-            .take(LISTED as usize)
-            .map(|operation| Hold {
-                what: counted(operation.count, "parked message", "parked messages"),
-                actor: Some(operation.actor),
-                since: Some(operation.started_at),
-                reason: operation.reason,
-                command: command!("audit show {}", operation.operation_id)
-                    .of(service)
-                    .line(),
-            });
-
-        let own = vitals
-            .iter()
-            .flatten()
-            .filter(|vitals| vitals.service == service);
-        let acknowledged = own
-            .flat_map(|vitals| &vitals.findings)
-            .filter_map(|finding| {
-                let (by, terms) = finding.acknowledged.as_ref()?;
-                Some(Hold {
-                    what: format!(
-                        "Acknowledged until {}: {}",
-                        terms.until.rfc3339(),
-                        finding.message
-                    ),
-                    actor: Some(by.actor.clone()),
-                    since: Some(terms.at),
-                    reason: by.reason.clone(),
-                    command: Command::new(&finding.command).of(service).line(),
-                })
-            });
-
-        held.chain(parked).chain(acknowledged).collect()
+        }
+        holds
     }
 
     fn needs(&mut self, vitals: &Result<Vec<Vitals>>) -> Option<Vec<Task>> {
-        let services = vitals.as_ref().map_err(|error| {
-            self.failed(
-                Part::Needs,
-                "the checks",
-                Some(error.status()),
-                &error.with_causes(),
-            )
-        });
-
+        let services = match vitals {
+            Ok(services) => services,
+            Err(error) => {
+                self.note_error(Part::Needs, "the checks", error);
+                return None;
+            }
+        };
         let findings = &services
-            .ok()?
             .iter()
             .find(|vitals| vitals.service == self.service)?
             .findings;
 
         for finding in attention::unknown(findings) {
-            let what = format!(
-                "the result of {}",
-                command!("check {name}", name = finding.name).of(self.service)
-            );
-            self.failed(Part::Needs, &what, finding.failed, &finding.message);
+            let check = command!("check {name}", name = finding.name).of(self.service);
+            let what = format!("the result of {check}");
+            self.note_failure(Part::Needs, &what, finding.failed, &finding.message);
         }
 
         let tasks = attention::needs(findings).into_iter().map(|need| Task {
@@ -481,7 +459,51 @@ impl Reader<'_> {
             text: need.text.to_owned(),
             command: need.command.line(),
         });
-
         Some(tasks.collect())
     }
+}
+
+/// The dead letters that share a `note`. Who held them, and when, is known only if we wrote it.
+fn held_dead_letters(service: &str, note: &str, count: i64) -> Hold {
+    let decision = holder::decision(note);
+    Hold {
+        what: counted(count, "held dead letter", "held dead letters"),
+        actor: decision.map(|(_, actor, _)| actor.to_owned()),
+        since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
+        reason: decision.map_or(note, |(.., reason)| reason).to_owned(),
+        command: command!("dlq list --status held-by-operator")
+            .of(service)
+            .line(),
+    }
+}
+
+fn parked_messages(service: &str, operation: checks::Parked) -> Hold {
+    Hold {
+        what: counted(operation.count, "parked message", "parked messages"),
+        actor: Some(operation.actor),
+        since: Some(operation.started_at),
+        reason: operation.reason,
+        command: command!("audit show {}", operation.operation_id)
+            .of(service)
+            .line(),
+    }
+}
+
+fn acknowledged_checks(vitals: &Vitals) -> Vec<Hold> {
+    let mut holds = Vec::new();
+    for finding in &vitals.findings {
+        if let Some((acknowledgement, terms)) = &finding.acknowledged {
+            let until = terms.until.rfc3339();
+            holds.push(Hold {
+                what: format!("Acknowledged until {until}: {}", finding.message),
+                actor: Some(acknowledgement.actor.clone()),
+                since: Some(terms.at),
+                reason: acknowledgement.reason.clone(),
+                command: Command::new(&finding.command)
+                    .of(vitals.service.as_str())
+                    .line(),
+            });
+        }
+    }
+    holds
 }

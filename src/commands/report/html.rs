@@ -24,8 +24,9 @@ impl Markup for Option<Html> {
 impl Markup for str {
     fn markup(&self) -> String {
         // Characters that hide or reorder text mislead in a browser as they do in a terminal.
-        let text = escape_terminal(self).replace('&', "&amp;");
-        text.replace('<', "&lt;")
+        escape_terminal(self)
+            .replace('&', "&amp;")
+            .replace('<', "&lt;")
             .replace('>', "&gt;")
             .replace('"', "&quot;")
             .replace('\'', "&#39;")
@@ -63,10 +64,10 @@ pub(super) use html;
 
 /// A sentence in which backquotes mark code.
 pub(super) fn prose(text: &str) -> Html {
-    let parts = text.split('`').zip([false, true].into_iter().cycle());
-    parts
-        .map(|(part, code)| {
-            if code {
+    text.split('`')
+        .enumerate()
+        .map(|(index, part)| {
+            if index % 2 == 1 {
                 html!("<code>{}</code>", part)
             } else {
                 html!("{}", part)

@@ -37,6 +37,7 @@ pub struct Incident {
 /// The first rows of a longer list.
 pub struct Largest<T> {
     pub rows: Vec<T>,
+    /// The length of the whole list.
     pub among: i64,
 }
 
@@ -82,7 +83,7 @@ pub struct Change {
     pub actor: String,
     pub action: String,
     pub state: String,
-    /// `5 replayed, 3 skipped`.
+    /// A summary of its items, such as `5 replayed, 3 skipped`.
     pub result: String,
     pub done: i64,
     pub undone: Option<i64>,
@@ -104,6 +105,7 @@ impl Change {
     }
 }
 
+/// A problem that needs attention.
 pub struct Task {
     pub check: &'static str,
     pub state: &'static str,
@@ -121,7 +123,7 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// `3 held dead letters (maria: waiting for the fix)`.
+    /// A summary, such as `3 held dead letters (maria: waiting for the fix)`.
     pub fn sentence(&self) -> String {
         let actor = self
             .actor
@@ -177,41 +179,32 @@ impl Incident {
     /// Redacts the texts that come from rows or from people, because a report is made to be shared.
     pub(super) fn redact(&mut self, redactor: &Redactor) {
         let mut texts: Vec<&mut String> = Vec::new();
-        for affected in self
-            .tenants
-            .iter_mut()
-            .chain(&mut self.customers)
-            .flat_map(|list| &mut list.rows)
+        for list in [&mut self.tenants, &mut self.customers]
+            .into_iter()
+            .flatten()
         {
-            texts.extend(affected.tenant.iter_mut().chain(&mut affected.customer));
+            for affected in &mut list.rows {
+                texts.extend(&mut affected.tenant);
+                texts.extend(&mut affected.customer);
+            }
         }
-
         for change in self.changes.iter_mut().flatten() {
-            texts.extend(
-                [&mut change.actor, &mut change.reason]
-                    .into_iter()
-                    .chain(&mut change.ticket),
-            );
+            texts.extend([&mut change.actor, &mut change.reason]);
+            texts.extend(&mut change.ticket);
         }
-
         for task in self.needs.iter_mut().flatten() {
             texts.extend([&mut task.text, &mut task.command]);
         }
-
         for hold in &mut self.on_hold {
-            texts.extend(
-                [&mut hold.what, &mut hold.reason]
-                    .into_iter()
-                    .chain(&mut hold.actor),
-            );
+            texts.extend([&mut hold.what, &mut hold.reason]);
+            texts.extend(&mut hold.actor);
         }
-
-        texts.extend(
-            self.money
-                .iter_mut()
-                .filter_map(|sum| sum.currency.as_mut()),
-        );
-        texts.extend(self.left_out.iter_mut().map(|gap| &mut gap.why));
+        for sum in &mut self.money {
+            texts.extend(&mut sum.currency);
+        }
+        for gap in &mut self.left_out {
+            texts.push(&mut gap.why);
+        }
 
         for text in texts {
             *text = redactor.redact_text(text);
@@ -220,12 +213,15 @@ impl Incident {
 
     /// The name, such as `orders on shop`. The profile is added if it differs from both names.
     pub fn name(&self) -> String {
-        let profile = self
-            .profile
-            .as_ref()
-            .filter(|name| **name != self.service && **name != self.database);
-        let profile = profile.map(|name| format!(" ({name})")).unwrap_or_default();
-        format!("{} on {}{profile}", self.service, self.database)
+        let Self {
+            service, database, ..
+        } = self;
+        match &self.profile {
+            Some(profile) if profile != service && profile != database => {
+                format!("{service} on {database} ({profile})")
+            }
+            _ => format!("{service} on {database}"),
+        }
     }
 
     pub fn dead_letters(&self) -> Option<i64> {
@@ -234,10 +230,18 @@ impl Incident {
             .map(|deaths| deaths.recovered.total() + deaths.not_recovered.total())
     }
 
+    pub fn not_recovered(&self) -> Option<i64> {
+        self.deaths
+            .as_ref()
+            .map(|deaths| deaths.not_recovered.total())
+    }
+
     /// The unprocessed messages, if all tables could be read.
     pub fn unprocessed(&self) -> Option<i64> {
-        (!self.lacks(Part::Backlog))
-            .then(|| self.backlog.iter().map(|(_, series)| series.total()).sum())
+        if self.lacks(Part::Backlog) {
+            return None;
+        }
+        Some(self.backlog.iter().map(|(_, series)| series.total()).sum())
     }
 
     pub fn lacks(&self, part: Part) -> bool {

@@ -1,13 +1,13 @@
 //! The report in machine formats. It has the same numbers as the page.
 
-use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Sum, Task};
+use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Largest, Sum, Task};
 use crate::base::instant::Instant;
 use crate::base::time_window::Series;
 use crate::domain::tables::WorkTable;
 use crate::output::format::{Column, Field, Kind, Rows, Shape};
 use crate::store::service::health::incident::Affected;
 
-struct Period {
+struct TimelineRow {
     from: Option<Instant>,
     until: Option<Instant>,
     recovered: Option<i64>,
@@ -20,44 +20,69 @@ struct Period {
 
 /// The periods of the window, between a row for all earlier times and a row for all later times.
 fn timeline(incident: &Incident) -> Rows {
-    let edges = &incident.window.edges;
-    let period = |number: usize| {
-        let from = number.checked_sub(1).map(|edge| edges[edge]);
-        let until = edges.get(number).copied();
-        let count = |series: &Series| match (from, until) {
-            (None, _) => series.before,
-            (_, None) => series.after,
-            _ => series.periods[number - 1],
-        };
-        let backlog = |wanted: WorkTable| {
-            incident
-                .backlog
-                .iter()
-                .find(|(table, _)| *table == wanted)
-                .map(|(_, series)| count(series))
-        };
-
-        let deaths = incident
-            .deaths
-            .as_ref()
-            .filter(|_| from.is_some() && until.is_some());
-
-        Period {
-            from,
-            until,
-            recovered: deaths.map(|deaths| count(&deaths.recovered)),
-            not_recovered: deaths.map(|deaths| count(&deaths.not_recovered)),
-            stuck_streams: incident.stuck.as_ref().map(|stuck| count(&stuck.series)),
-            outbox: backlog(WorkTable::Outbox),
-            inbox: backlog(WorkTable::Inbox),
-            perspective: backlog(WorkTable::Perspective),
-        }
-    };
-
-    Rows::of(TIMELINE, (0..=edges.len()).map(period))
+    let rows = (0..=incident.window.edges.len()).map(|index| timeline_row(incident, index));
+    Rows::of(TIMELINE, rows)
 }
 
-const TIMELINE: &[Field<Period>] = &[
+fn timeline_row(incident: &Incident, index: usize) -> TimelineRow {
+    let edges = &incident.window.edges;
+    let from = index.checked_sub(1).map(|edge| edges[edge]);
+    let until = edges.get(index).copied();
+
+    let count = |series: &Series| match (from, until) {
+        (None, _) => series.before,
+        (_, None) => series.after,
+        _ => series.periods[index - 1],
+    };
+    let backlog = |wanted: WorkTable| {
+        let (_, series) = incident
+            .backlog
+            .iter()
+            .find(|(table, _)| *table == wanted)?;
+        Some(count(series))
+    };
+
+    // Dead letters are counted only within the window.
+    let is_in_window = from.is_some() && until.is_some();
+    let deaths = if is_in_window {
+        incident.deaths.as_ref()
+    } else {
+        None
+    };
+
+    TimelineRow {
+        from,
+        until,
+        recovered: deaths.map(|deaths| count(&deaths.recovered)),
+        not_recovered: deaths.map(|deaths| count(&deaths.not_recovered)),
+        stuck_streams: incident.stuck.as_ref().map(|stuck| count(&stuck.series)),
+        outbox: backlog(WorkTable::Outbox),
+        inbox: backlog(WorkTable::Inbox),
+        perspective: backlog(WorkTable::Perspective),
+    }
+}
+
+fn total<T>(list: Option<&Largest<T>>) -> Option<i64> {
+    list.map(|list| list.among)
+}
+
+fn error_rows(incident: &Incident) -> Option<Rows> {
+    Some(Rows::of(ERRORS, &incident.errors.as_ref()?.rows))
+}
+
+fn affected_rows(list: Option<&Largest<Affected>>) -> Option<Rows> {
+    Some(Rows::of(AFFECTED, &list?.rows))
+}
+
+fn change_rows(incident: &Incident) -> Option<Rows> {
+    Some(Rows::of(CHANGES, incident.changes.as_ref()?))
+}
+
+fn need_rows(incident: &Incident) -> Option<Rows> {
+    Some(Rows::of(NEEDS, incident.needs.as_ref()?))
+}
+
+const TIMELINE: &[Field<TimelineRow>] = &[
     Column::new(
         "from",
         "start of the period; null for the open-ended first period",
@@ -218,12 +243,8 @@ pub static KIND: Kind<Incident> = Kind {
             "dead letters from this period that are still stored",
         )
         .shows(|row| row.dead_letters().into()),
-        Column::new("not_recovered", "how many of them were not recovered").shows(|row| {
-            row.deaths
-                .as_ref()
-                .map(|deaths| deaths.not_recovered.total())
-                .into()
-        }),
+        Column::new("not_recovered", "how many of them were not recovered")
+            .shows(|row| row.not_recovered().into()),
         Column::new(
             "shared_dead_letters",
             "whether the dead letters are shared by all services in the database",
@@ -240,15 +261,11 @@ pub static KIND: Kind<Incident> = Kind {
             "error_count",
             "number of distinct errors among the dead letters",
         )
-        .shows(|row| row.errors.as_ref().map(|errors| errors.among).into()),
+        .shows(|row| total(row.errors.as_ref()).into()),
         Column::new("tenant_count", "number of tenants with dead letters")
-            .shows(|row| row.tenants.as_ref().map(|tenants| tenants.among).into()),
-        Column::new("customer_count", "number of customers with dead letters").shows(|row| {
-            row.customers
-                .as_ref()
-                .map(|customers| customers.among)
-                .into()
-        }),
+            .shows(|row| total(row.tenants.as_ref()).into()),
+        Column::new("customer_count", "number of customers with dead letters")
+            .shows(|row| total(row.customers.as_ref()).into()),
         Column::nested("timeline", "the data behind the charts", &TIMELINE)
             .shows(|row| timeline(row).into()),
         Column::nested(
@@ -256,34 +273,19 @@ pub static KIND: Kind<Incident> = Kind {
             "the 20 errors with the most dead letters",
             &ERRORS,
         )
-        .shows(|row| {
-            row.errors
-                .as_ref()
-                .map(|errors| Rows::of(ERRORS, &errors.rows))
-                .into()
-        }),
+        .shows(|row| error_rows(row).into()),
         Column::nested(
             "tenants",
             "the 20 tenants with the most dead letters",
             &AFFECTED,
         )
-        .shows(|row| {
-            row.tenants
-                .as_ref()
-                .map(|tenants| Rows::of(AFFECTED, &tenants.rows))
-                .into()
-        }),
+        .shows(|row| affected_rows(row.tenants.as_ref()).into()),
         Column::nested(
             "customers",
             "the 20 customers with the most dead letters",
             &AFFECTED,
         )
-        .shows(|row| {
-            row.customers
-                .as_ref()
-                .map(|customers| Rows::of(AFFECTED, &customers.rows))
-                .into()
-        }),
+        .shows(|row| affected_rows(row.customers.as_ref()).into()),
         Column::nested(
             "money",
             "the totals that could be read; left_out lists the others",
@@ -296,23 +298,13 @@ pub static KIND: Kind<Incident> = Kind {
              runs that changed nothing",
             &CHANGES,
         )
-        .shows(|row| {
-            row.changes
-                .as_ref()
-                .map(|changes| Rows::of(CHANGES, changes))
-                .into()
-        }),
+        .shows(|row| change_rows(row).into()),
         Column::nested(
             "needs",
             "what currently needs attention, as in `overview`",
             &NEEDS,
         )
-        .shows(|row| {
-            row.needs
-                .as_ref()
-                .map(|needs| Rows::of(NEEDS, needs))
-                .into()
-        }),
+        .shows(|row| need_rows(row).into()),
         Column::nested(
             "on_hold",
             "held dead letters, messages parked with whizbang, and acknowledged checks",

@@ -1,17 +1,17 @@
 //! The report as Markdown, for a ticket or a job summary. It has no charts.
 
-use super::incident::{Incident, Part};
-use super::summary::{self, Figure, grouped};
+use super::incident::{Change, ErrorGroup, Hold, Incident, Part};
+use super::summary::{self, grouped};
 use super::time_format::Clock;
 use crate::output::format::markdown::{code, table, text};
-use crate::output::format::short_error;
 
 pub(super) fn document(incidents: &[Incident], missing: &[String], clock: Clock) -> String {
-    let missing = missing.iter().map(|why| format!("> {}\n", text(why)));
-    missing
-        .chain(incidents.iter().map(|incident| service(incident, clock)))
-        .collect::<Vec<_>>()
-        .join("\n")
+    let mut blocks: Vec<String> = missing
+        .iter()
+        .map(|why| format!("> {}\n", text(why)))
+        .collect();
+    blocks.extend(incidents.iter().map(|incident| service(incident, clock)));
+    blocks.join("\n")
 }
 
 fn service(incident: &Incident, clock: Clock) -> String {
@@ -20,159 +20,135 @@ fn service(incident: &Incident, clock: Clock) -> String {
         text(&incident.name()),
         clock.window(&incident.window)
     );
-    let mut section =
-        |title: &str, parts: &[Part], headings: &[&str], rows: Vec<Vec<String>>, empty: &str| {
-            let body = if rows.is_empty() {
-                format!("{empty}\n")
-            } else {
-                table(headings, rows)
-            };
-            let gaps = incident
-                .left_out
-                .iter()
-                .filter(|gap| parts.contains(&gap.part));
-            document += &format!("\n## {title}\n\n{body}");
 
-            document.extend(gaps.map(|gap| format!("\n> {}\n", text(&gap.why))));
-        };
+    let impact_parts = [
+        Part::DeadLetters,
+        Part::StuckStreams,
+        Part::Backlog,
+        Part::Money,
+    ];
+    let sections: [(&str, String, &[Part]); 6] = [
+        ("Needs attention", tasks(incident), &[Part::Needs]),
+        ("On hold", holds(incident, clock), &[Part::OnHold]),
+        ("Actions taken", changes(incident, clock), &[Part::Changes]),
+        ("Impact", impact(incident), &impact_parts),
+        (
+            "Most frequent errors",
+            errors(incident, clock),
+            &[Part::Errors],
+        ),
+        (
+            "Most affected tenants",
+            tenants(incident),
+            &[Part::Customers],
+        ),
+    ];
+    for (title, body, parts) in sections {
+        document += &format!("\n## {title}\n\n{body}");
+        for gap in &incident.left_out {
+            if parts.contains(&gap.part) {
+                document += &format!("\n> {}\n", text(&gap.why));
+            }
+        }
+    }
 
-    let none = |known: bool, sentence| if known { sentence } else { "Unknown." };
+    document
+}
 
-    let tasks = incident
+/// The body of a section whose part could not be read.
+const UNKNOWN: &str = "Unknown.\n";
+
+/// Renders a table, or the sentence `empty` if there are no rows.
+fn table_or(empty: &str, headings: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
+    let rows: Vec<Vec<String>> = rows.collect();
+    if rows.is_empty() {
+        format!("{empty}\n")
+    } else {
+        table(headings, rows)
+    }
+}
+
+fn tasks(incident: &Incident) -> String {
+    let (_, verdict) = summary::verdict(incident);
+    let rows = incident
         .needs
         .iter()
         .flatten()
         .map(|task| vec![task.state.to_owned(), text(&task.text), code(&task.command)]);
-    section(
-        "Needs attention",
-        &[Part::Needs],
-        &["State", "Problem", "Command"],
-        tasks.collect(),
-        &summary::verdict(incident).1,
-    );
+    table_or(&verdict, &["State", "Problem", "Command"], rows)
+}
 
-    let holds = incident.on_hold.iter().map(|hold| {
-        let since = hold
-            .since
-            .map(|since| clock.short(since))
-            .unwrap_or_default();
-
-        vec![
-            text(&hold.what),
-            text(hold.actor.as_deref().unwrap_or_default()),
-            since,
-            text(&hold.reason),
-            code(&hold.command),
-        ]
-    });
-
-    section(
-        "On hold",
-        &[Part::OnHold],
-        &["What", "By", "Since", "Reason", "Command"],
-        holds.collect(),
+fn holds(incident: &Incident, clock: Clock) -> String {
+    table_or(
         summary::no_holds(incident),
-    );
+        &["What", "By", "Since", "Reason", "Command"],
+        incident.on_hold.iter().map(|hold| hold_row(hold, clock)),
+    )
+}
 
-    let changes = incident.changes.iter().flatten().map(|change| {
-        let remarks = [
-            Some(change.result.clone()),
-            (change.state != "settled").then(|| change.state.clone()),
-            change
-                .approval_skipped
-                .then(|| "approval skipped".to_owned()),
-            change.undone.map(|undone| format!("{undone} since undone")),
-        ];
+fn hold_row(hold: &Hold, clock: Clock) -> Vec<String> {
+    let since = hold.since.map(|since| clock.short(since));
+    vec![
+        text(&hold.what),
+        text(hold.actor.as_deref().unwrap_or_default()),
+        since.unwrap_or_default(),
+        text(&hold.reason),
+        code(&hold.command),
+    ]
+}
 
-        let ticket = change
-            .ticket
-            .as_ref()
-            .map(|ticket| format!(" ({ticket})"))
-            .unwrap_or_default();
-
-        vec![
-            clock.short(change.started_at),
-            text(&change.action),
-            text(&change.actor),
-            text(&remarks.into_iter().flatten().collect::<Vec<_>>().join("; ")),
-            text(&format!("{}{ticket}", change.reason)),
-            code(&change.operation_id.to_string()),
-        ]
-    });
-
-    let unchanged = none(
-        incident.changes.is_some(),
+fn changes(incident: &Incident, clock: Clock) -> String {
+    let Some(changes) = &incident.changes else {
+        return UNKNOWN.to_owned();
+    };
+    table_or(
         "No changes were recorded in this period.",
-    );
-    section(
-        "Actions taken",
-        &[Part::Changes],
         &["When", "Action", "By", "Result", "Reason", "Operation"],
-        changes.collect(),
-        unchanged,
-    );
+        changes.iter().map(|change| change_row(change, clock)),
+    )
+}
 
-    let figures = summary::figures(incident).map(
-        |Figure {
-             label,
-             value,
-             detail,
-         }| {
-            (
-                label,
-                if detail.is_empty() {
-                    value
-                } else {
-                    format!("{value} ({detail})")
-                },
-            )
-        },
-    );
+fn change_row(change: &Change, clock: Clock) -> Vec<String> {
+    let mut remarks = vec![change.result.clone()];
+    if change.state != "settled" {
+        remarks.push(change.state.clone());
+    }
+    if change.approval_skipped {
+        remarks.push("approval skipped".to_owned());
+    }
+    if let Some(undone) = change.undone {
+        remarks.push(format!("{undone} since undone"));
+    }
 
-    let figures = figures
+    let reason = match &change.ticket {
+        Some(ticket) => format!("{} ({ticket})", change.reason),
+        None => change.reason.clone(),
+    };
+
+    vec![
+        clock.short(change.started_at),
+        text(&change.action),
+        text(&change.actor),
+        text(&remarks.join("; ")),
+        text(&reason),
+        code(&change.operation_id.to_string()),
+    ]
+}
+
+fn impact(incident: &Incident) -> String {
+    let rows: Vec<Vec<String>> = summary::figures_and_facts(incident)
         .into_iter()
-        .chain(summary::facts(incident))
-        .map(|(label, value)| vec![label.to_owned(), text(&value)]);
-    section(
-        "Impact",
-        &[
-            Part::DeadLetters,
-            Part::StuckStreams,
-            Part::Backlog,
-            Part::Money,
-        ],
-        &["Figure", "Value"],
-        figures.collect(),
-        "",
-    );
+        .map(|(label, value)| vec![label.to_owned(), text(&value)])
+        .collect();
+    table(&["Figure", "Value"], rows)
+}
 
-    let errors = incident
-        .errors
-        .iter()
-        .flat_map(|errors| &errors.rows)
-        .map(|group| {
-            let error = if group.error.is_empty() {
-                "No error text"
-            } else {
-                short_error(&group.error)
-            };
-
-            vec![
-                grouped(group.count),
-                grouped(group.needs_decision),
-                text(error),
-                clock.short(group.last_seen),
-                code(&group.command),
-            ]
-        });
-
-    let no_errors = none(
-        incident.errors.is_some(),
+fn errors(incident: &Incident, clock: Clock) -> String {
+    let Some(errors) = &incident.errors else {
+        return UNKNOWN.to_owned();
+    };
+    table_or(
         "No dead letters were found in this period.",
-    );
-    section(
-        "Most frequent errors",
-        &[Part::Errors],
         &[
             "Count:",
             "Need a decision:",
@@ -180,29 +156,34 @@ fn service(incident: &Incident, clock: Clock) -> String {
             "Last seen",
             "Example",
         ],
-        errors.collect(),
-        no_errors,
-    );
+        errors.rows.iter().map(|group| error_row(group, clock)),
+    )
+}
 
-    let tenants = incident
-        .tenants
-        .iter()
-        .flat_map(|tenants| &tenants.rows)
-        .map(|row| {
-            vec![
-                text(row.tenant.as_deref().unwrap_or("(no tenant)")),
-                grouped(row.count),
-                grouped(row.not_recovered),
-            ]
-        });
-    let no_tenants = none(incident.tenants.is_some(), "None.");
-    section(
-        "Most affected tenants",
-        &[Part::Customers],
+fn error_row(group: &ErrorGroup, clock: Clock) -> Vec<String> {
+    vec![
+        grouped(group.count),
+        grouped(group.needs_decision),
+        text(summary::error_text(group)),
+        clock.short(group.last_seen),
+        code(&group.command),
+    ]
+}
+
+fn tenants(incident: &Incident) -> String {
+    let Some(tenants) = &incident.tenants else {
+        return UNKNOWN.to_owned();
+    };
+    let rows = tenants.rows.iter().map(|row| {
+        vec![
+            text(row.tenant.as_deref().unwrap_or("(no tenant)")),
+            grouped(row.count),
+            grouped(row.not_recovered),
+        ]
+    });
+    table_or(
+        "None.",
         &["Tenant", "Dead letters:", "Not recovered:"],
-        tenants.collect(),
-        no_tenants,
-    );
-
-    document
+        rows,
+    )
 }

@@ -69,8 +69,9 @@ impl Report {
         // Mistakes in the flags are found before the database does any work.
         context.console.layout().shown(&KIND)?;
         self.destination()?;
+
         let incidents = self.gather(context).await?;
-        if is_rows(context.console.layout()) {
+        if prints_fields(context.console.layout()) {
             context.emit(&KIND, &incidents, &Summary::new())?;
         }
 
@@ -85,16 +86,15 @@ impl Report {
             .flat_map(|answer| answer.value)
             .collect();
 
-        if is_rows(fleet.console.layout()) {
+        if prints_fields(fleet.console.layout()) {
             let report =
                 Recorded::by_profile(&KIND, &incidents, |incident| incident.profile.as_deref());
             fleet.emit_recorded(report, Summary::new())?;
         }
 
-        let missing = fleet
+        let missing: Vec<String> = fleet
             .failures()
-            .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()));
-        let missing: Vec<String> = missing
+            .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()))
             .map(|text| Redactor::default().redact_text(&text))
             .collect();
         if incidents.is_empty() {
@@ -118,25 +118,17 @@ impl Report {
         } else {
             Clock::Local
         };
-        let short = is_summary(layout);
+        let has_summary = prints_summary(layout);
         let prints_markdown = layout.format == Format::Markdown;
         let width = layout.width.unwrap_or(usize::MAX);
 
         if let Some(mut file) = self.destination()? {
-            let extension = self
-                .to
-                .as_deref()
-                .and_then(Path::extension)
-                .unwrap_or_default();
-            let is_markdown = ["md", "markdown"]
-                .iter()
-                .any(|name| extension.eq_ignore_ascii_case(name));
-            let render = if is_markdown {
-                markdown::document
+            let document = if self.writes_markdown() {
+                markdown::document(incidents, missing, clock)
             } else {
-                page::page
+                page::page(incidents, missing, clock)
             };
-            file.write(&render(incidents, missing, clock))?;
+            file.write(&document)?;
             file.finish()?;
         }
 
@@ -144,11 +136,11 @@ impl Report {
             console.print(&markdown::document(incidents, missing, clock))?;
         }
 
-        if short {
+        if has_summary {
             let several = incidents.len() + missing.len() > 1;
             let texts: Vec<String> = incidents
                 .iter()
-                .map(|one| summary::text(one, clock, width, several))
+                .map(|incident| summary::text(incident, clock, width, several))
                 .collect();
             console.print(&texts.join("\n"))?;
         }
@@ -168,11 +160,22 @@ impl Report {
 
         match &self.to {
             Some(path) => console.note(&format!("report written to {}", path.display())),
-            None if short => console.note("add --to incident.html for the full report with charts"),
+            None if has_summary => {
+                console.note("add --to incident.html for the full report with charts")
+            }
             None => {}
         }
 
         Ok(Conclusion::from(status).with_alert(alert(incidents, missing)))
+    }
+
+    fn writes_markdown(&self) -> bool {
+        let extension = self
+            .to
+            .as_deref()
+            .and_then(Path::extension)
+            .unwrap_or_default();
+        extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
     }
 
     fn destination(&self) -> Result<Option<Destination>> {
@@ -187,70 +190,71 @@ impl Report {
 fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
     let mut alert = Alert::new("report", names.join(", "));
-    let problem = |state, text: String, command| Problem {
+    for why in missing {
+        alert
+            .problems
+            .push(problem(State::Unknown, why.clone(), None));
+    }
+
+    for (incident, name) in incidents.iter().zip(&names) {
+        let prefix = if names.len() > 1 {
+            format!("{name}: ")
+        } else {
+            String::new()
+        };
+        add_to_alert(&mut alert, incident, &prefix);
+    }
+    alert
+}
+
+/// Adds one service to the alert. Each of its texts starts with `prefix`.
+fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
+    for task in incident.needs.iter().flatten() {
+        let state = State::from_word(task.state).unwrap_or(State::Unknown);
+        let text = format!("{prefix}{}", task.text);
+        alert
+            .problems
+            .push(problem(state, text, Some(task.command.clone())));
+    }
+    for gap in incident.failures() {
+        let text = format!("{prefix}{}", gap.why);
+        alert.problems.push(problem(State::Unknown, text, None));
+    }
+
+    for hold in &incident.on_hold {
+        alert
+            .notes
+            .push(format!("{prefix}On hold: {}", hold.sentence()));
+    }
+    let figures =
+        summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
+    alert.notes.push(format!("{prefix}{}", figures.join(". ")));
+
+    if let Some(tenants) = &incident.tenants {
+        let named = tenants
+            .rows
+            .iter()
+            .filter_map(|row| Some((row.tenant.clone()?, row.not_recovered)));
+        alert.tenants.extend(named);
+    }
+}
+
+fn problem(state: State, text: String, command: Option<String>) -> Problem {
+    Problem {
         key: None,
         state,
         count: 0,
         text,
         command,
-    };
-
-    alert.problems.extend(
-        missing
-            .iter()
-            .map(|why| problem(State::Unknown, why.clone(), None)),
-    );
-
-    for (incident, name) in incidents.iter().zip(&names) {
-        let about = |text: &str| {
-            if names.len() > 1 {
-                format!("{name}: {text}")
-            } else {
-                text.to_owned()
-            }
-        };
-
-        for task in incident.needs.iter().flatten() {
-            let state = State::from_word(task.state).unwrap_or(State::Unknown);
-            alert.problems.push(problem(
-                state,
-                about(&task.text),
-                Some(task.command.clone()),
-            ));
-        }
-
-        alert.problems.extend(
-            incident
-                .failures()
-                .map(|gap| problem(State::Unknown, about(&gap.why), None)),
-        );
-
-        alert.notes.extend(
-            incident
-                .on_hold
-                .iter()
-                .map(|hold| about(&format!("On hold: {}", hold.sentence()))),
-        );
-
-        let figures =
-            summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
-        alert.notes.push(about(&figures.join(". ")));
-
-        let tenants = incident.tenants.iter().flat_map(|tenants| &tenants.rows);
-        alert
-            .tenants
-            .extend(tenants.filter_map(|row| Some((row.tenant.clone()?, row.not_recovered))));
     }
-
-    alert
 }
 
 /// Whether standard output gets the report's fields rather than a text for people.
-fn is_rows(layout: &Layout) -> bool {
-    !is_summary(layout) && layout.format != Format::Markdown
+fn prints_fields(layout: &Layout) -> bool {
+    !prints_summary(layout) && layout.format != Format::Markdown
 }
 
 /// Whether standard output gets a few lines for people rather than all fields.
-fn is_summary(layout: &Layout) -> bool {
+fn prints_summary(layout: &Layout) -> bool {
     layout.is_for_people() && !layout.wide && layout.columns.is_none()
 }

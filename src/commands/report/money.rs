@@ -15,9 +15,9 @@ use crate::store::ReadTx;
 use crate::store::service::health::incident;
 use crate::store::service::sagas;
 
-const NO_PATH: &str = "Dead letter amounts are unknown. Specify the amount's path in the message \
-                       body, for example `--amount payload.total.amount --currency \
-                       payload.total.currency`.";
+const NO_PATH: &str = "Dead letter amounts are unknown. \
+                       Specify the amount's path in the message body, for example \
+                       `--amount payload.total.amount --currency payload.total.currency`.";
 const NO_SAGAS: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query returns \
                         `amount` and `currency` columns.";
 
@@ -39,7 +39,9 @@ impl BodyPath {
 
         match path[0].as_str() {
             "payload" => path[0] = "p".to_owned(),
-            "body" => drop(path.remove(0)),
+            "body" => {
+                path.remove(0);
+            }
             _ => {}
         }
 
@@ -90,13 +92,19 @@ pub(super) async fn in_bodies(
     sums.collect()
 }
 
-/// Kind, id, start and amount of a saga. The id alone is not enough, because two services may both
+/// Identifies a saga across services. The id alone is not enough, because two services may both
 /// count from 1.
-type Identity = (String, String, Option<Instant>, Option<String>);
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct SagaIdentity {
+    kind: String,
+    saga_id: String,
+    started_at: Option<Instant>,
+    amount: Option<String>,
+}
 
 /// The sagas that were already summed for earlier services. A query that names its schema returns
 /// the same sagas for every service.
-pub(super) type Summed = BTreeSet<Identity>;
+pub(super) type Summed = BTreeSet<SagaIdentity>;
 
 pub(super) async fn in_sagas(
     reader: &mut Reader<'_>,
@@ -104,14 +112,9 @@ pub(super) async fn in_sagas(
     summed: &mut Summed,
 ) -> Vec<Sum> {
     let definitions = match settings.sagas.known("which sagas there are") {
-        Ok(known) => known.value.clone(),
+        Ok(sagas) => sagas.value.clone(),
         Err(error) => {
-            reader.failed(
-                Part::Money,
-                "the sagas",
-                Some(error.status()),
-                &error.with_causes(),
-            );
+            reader.note_error(Part::Money, "the sagas", &error);
             return Vec::new();
         }
     };
@@ -125,78 +128,76 @@ pub(super) async fn in_sagas(
         definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
         let name = &definition.name;
         let what = format!("the {name} sagas");
-        let found = reader
-            .read(Part::Money, &what, async |tx| {
-                of_kind(tx, &definition, until, summed).await
-            })
-            .await;
-        let Some((found, unknown, repeated)) = found else {
+        let read = async |tx: &mut ReadTx<'_>| sum_open_sagas(tx, &definition, until, summed).await;
+        let Some(totals) = reader.read(Part::Money, &what, read).await else {
             continue;
         };
 
+        let SagaTotals {
+            unknown, repeated, ..
+        } = totals;
         if repeated > 0 {
-            reader.left_out(
-                Part::Money,
-                format!("An earlier service's totals already include {repeated} of {what}."),
-            );
+            let why = format!("An earlier service's totals already include {repeated} of {what}.");
+            reader.left_out(Part::Money, why);
         }
-
-        if !found.is_empty() && found.iter().all(|sum| sum.counted == 0) {
-            reader.left_out(
-                Part::Money,
-                format!("The `[saga.{name}]` query returns no `amount`."),
-            );
+        if !totals.sums.is_empty() && totals.sums.iter().all(|sum| sum.counted == 0) {
+            let why = format!("The `[saga.{name}]` query returns no `amount`.");
+            reader.left_out(Part::Money, why);
         }
-
         if unknown > 0 {
-            reader.left_out(
-                Part::Money,
-                format!("Excluded {unknown} of {what} because they may or may not have ended."),
-            );
+            let why =
+                format!("Excluded {unknown} of {what} because they may or may not have ended.");
+            reader.left_out(Part::Money, why);
         }
 
-        sums.extend(found);
+        sums.extend(totals.sums);
     }
 
     sums
 }
 
-/// Sums the sagas that began before `until` and have not ended.
-///
-/// Also returns how many sagas have an unknown standing, and how many were left out because they
-/// are in `summed`.
-async fn of_kind(
+/// The money in one kind of saga.
+#[derive(Default)]
+struct SagaTotals {
+    sums: Vec<Sum>,
+    /// How many sagas may or may not have ended.
+    unknown: i64,
+    /// How many sagas were left out because they were summed for an earlier service.
+    repeated: i64,
+}
+
+/// Sums the sagas that began before `until` and have not ended, and adds them to `summed`.
+async fn sum_open_sagas(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
     until: Instant,
     summed: &mut Summed,
-) -> Result<(Vec<Sum>, i64, i64)> {
+) -> Result<SagaTotals> {
     let now = tx.now();
+    let mut totals = SagaTotals::default();
     let mut open = Tally::default();
     let mut stuck = Tally::default();
-    let mut unknown = 0_i64;
     let mut added = Summed::new();
-    let mut repeated = 0_i64;
+
     sagas::each(tx, definition, |saga| {
         if saga.started_at.is_some_and(|began| began >= until) {
             return;
         }
-
-        unknown += i64::from(definition.standing(&saga).terminal().is_none());
+        if definition.standing(&saga).terminal().is_none() {
+            totals.unknown += 1;
+        }
         let Some(judgement) = definition.judge(&saga, now) else {
             return;
         };
 
-        let amount = saga.amount.map(|amount| amount.to_string());
-        let identity = (
-            definition.name.clone(),
-            saga.saga_id.clone(),
-            saga.started_at,
-            amount,
-        );
-
+        let identity = SagaIdentity {
+            kind: definition.name.clone(),
+            saga_id: saga.saga_id.clone(),
+            started_at: saga.started_at,
+            amount: saga.amount.map(|amount| amount.to_string()),
+        };
         if summed.contains(&identity) {
-            repeated += 1;
+            totals.repeated += 1;
             return;
         }
 
@@ -207,24 +208,27 @@ async fn of_kind(
         }
     })
     .await?;
-
     summed.append(&mut added);
-    let mut sums = Vec::new();
-    for (source, tally) in [(Source::OpenSagas, open), (Source::StuckSagas, stuck)] {
-        sums.extend(tally.at_risk.into_iter().map(|(currency, money)| {
-            Sum {
-                source,
-                saga: Some(definition.name.clone()),
-                currency,
-                amount: money
-                    .amount
-                    .filter(|_| money.sagas > 0)
-                    .map(|amount| amount.to_string()),
-                counted: money.sagas,
-                unknown: money.unknown,
-            }
-        }));
-    }
 
-    Ok((sums, unknown, repeated))
+    totals.sums = sums_by_currency(Source::OpenSagas, definition, open);
+    totals
+        .sums
+        .extend(sums_by_currency(Source::StuckSagas, definition, stuck));
+    Ok(totals)
+}
+
+fn sums_by_currency(source: Source, definition: &Definition, tally: Tally) -> Vec<Sum> {
+    let mut sums = Vec::new();
+    for (currency, money) in tally.at_risk {
+        let amount = if money.sagas > 0 { money.amount } else { None };
+        sums.push(Sum {
+            source,
+            saga: Some(definition.name.clone()),
+            currency,
+            amount: amount.map(|amount| amount.to_string()),
+            counted: money.sagas,
+            unknown: money.unknown,
+        });
+    }
+    sums
 }

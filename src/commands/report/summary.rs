@@ -1,6 +1,6 @@
 //! The few figures that a report begins with, on the page and in the terminal.
 
-use super::incident::{Change, Incident, Part, Source, Sum};
+use super::incident::{Change, ErrorGroup, Incident, Part, Source, Sum};
 use super::time_format::Clock;
 use crate::base::text::escape_terminal;
 use crate::output::format::{short_error, wrap};
@@ -13,13 +13,41 @@ pub(super) struct Figure {
     pub detail: String,
 }
 
+impl Figure {
+    /// The count gets a `+` if its part is incomplete. The detail is shown only for a positive
+    /// count.
+    fn new(
+        incident: &Incident,
+        label: &'static str,
+        part: Part,
+        count: Option<i64>,
+        detail: Option<String>,
+    ) -> Self {
+        let value = match count {
+            None => UNKNOWN.to_owned(),
+            Some(count) if incident.lacks(part) => grouped(count) + "+",
+            Some(count) => grouped(count),
+        };
+        let detail = match count {
+            Some(1..) => detail.unwrap_or_default(),
+            _ => String::new(),
+        };
+        Self {
+            label,
+            value,
+            detail,
+        }
+    }
+}
+
 /// Adds thousands separators, as in `1,234,567.50`.
 pub(super) fn grouped(number: impl ToString) -> String {
     let mut text = number.to_string();
-    let mut at = text.find('.').unwrap_or(text.len());
-    while at > 3 + usize::from(text.starts_with('-')) {
-        at -= 3;
-        text.insert(at, ',');
+    let sign_length = if text.starts_with('-') { 1 } else { 0 };
+    let mut group_end = text.find('.').unwrap_or(text.len());
+    while group_end > sign_length + 3 {
+        group_end -= 3;
+        text.insert(group_end, ',');
     }
     text
 }
@@ -46,19 +74,13 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
             } else {
                 "warning"
             };
-            let least = if incident.lacks(Part::Needs) {
+            let at_least = if incident.lacks(Part::Needs) {
                 "At least "
             } else {
                 ""
             };
-
-            (
-                state,
-                format!(
-                    "{least}{} attention.",
-                    counted(tasks.len() as i64, "problem needs", "problems need")
-                ),
-            )
+            let problems = counted(tasks.len() as i64, "problem needs", "problems need");
+            (state, format!("{at_least}{problems} attention."))
         }
     }
 }
@@ -72,99 +94,88 @@ pub(super) fn no_holds(incident: &Incident) -> &'static str {
     }
 }
 
-pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
-    let figure = |label: &'static str, part: Part, count: Option<i64>, detail: Option<String>| {
-        let more = if incident.lacks(part) { "+" } else { "" };
-        let value = count.map_or_else(|| UNKNOWN.to_owned(), |count| grouped(count) + more);
-        Figure {
-            label,
-            value,
-            detail: detail.filter(|_| count > Some(0)).unwrap_or_default(),
-        }
-    };
+pub(super) fn error_text(group: &ErrorGroup) -> &str {
+    if group.error.is_empty() {
+        "No error text"
+    } else {
+        short_error(&group.error)
+    }
+}
 
-    let older = |count: i64| format!("{} from before this period", grouped(count));
-    let left = incident
-        .deaths
-        .as_ref()
-        .map(|deaths| format!("{} not recovered", grouped(deaths.not_recovered.total())));
+pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
+    let figure = |label, part, count, detail| Figure::new(incident, label, part, count, detail);
+
+    let not_recovered = incident
+        .not_recovered()
+        .map(|count| format!("{} not recovered", grouped(count)));
+    let errors = incident.errors.as_ref().map(|errors| errors.among);
 
     // Dead letters that name no tenant do not prove that none was affected.
     let tenants = incident
         .tenants
         .as_ref()
-        .filter(|tenants| tenants.among > 0 || tenants.rows.is_empty());
+        .filter(|tenants| tenants.among > 0 || tenants.rows.is_empty())
+        .map(|tenants| tenants.among);
     let customers = incident
         .customers
         .as_ref()
-        .filter(|customers| customers.among > 0);
-    let customers = customers.map(|customers| counted(customers.among, "customer", "customers"));
-    let changes = incident.changes.as_ref();
-    let items = changes.map(|changes| {
-        counted(
-            changes.iter().map(Change::items_changed).sum(),
-            "item changed",
-            "items changed",
-        )
-    });
+        .filter(|customers| customers.among > 0)
+        .map(|customers| counted(customers.among, "customer", "customers"));
 
-    let before = older(
-        incident
-            .backlog
-            .iter()
-            .map(|(_, series)| series.before)
-            .sum(),
-    );
+    let stuck = incident.stuck.as_ref().map(|stuck| stuck.count);
+    let backlog = incident.unprocessed();
+    let older: i64 = incident
+        .backlog
+        .iter()
+        .map(|(_, series)| series.before)
+        .sum();
+    let older = format!("{} from before this period", grouped(older));
+
+    let changes = incident.changes.as_ref();
+    let change_count = changes.map(|changes| changes.len() as i64);
+    let items = changes.map(|changes| {
+        let items = changes.iter().map(Change::items_changed).sum();
+        counted(items, "item changed", "items changed")
+    });
 
     [
         figure(
             "Dead letters",
             Part::DeadLetters,
             incident.dead_letters(),
-            left,
+            not_recovered,
         ),
-        figure(
-            "Distinct errors",
-            Part::Errors,
-            incident.errors.as_ref().map(|errors| errors.among),
-            None,
-        ),
-        figure(
-            "Tenants affected",
-            Part::Customers,
-            tenants.map(|tenants| tenants.among),
-            customers,
-        ),
-        figure(
-            "Stuck streams now",
-            Part::StuckStreams,
-            incident.stuck.as_ref().map(|stuck| stuck.count),
-            None,
-        ),
-        figure(
-            "Backlog now",
-            Part::Backlog,
-            incident.unprocessed(),
-            Some(before),
-        ),
-        figure(
-            "Recorded changes",
-            Part::Changes,
-            changes.map(|changes| changes.len() as i64),
-            items,
-        ),
+        figure("Distinct errors", Part::Errors, errors, None),
+        figure("Tenants affected", Part::Customers, tenants, customers),
+        figure("Stuck streams now", Part::StuckStreams, stuck, None),
+        figure("Backlog now", Part::Backlog, backlog, Some(older)),
+        figure("Recorded changes", Part::Changes, change_count, items),
     ]
+}
+
+/// The [`figures`] followed by the [`facts`], as labels and values in plain text.
+pub(super) fn figures_and_facts(incident: &Incident) -> Vec<(&'static str, String)> {
+    let mut rows = Vec::new();
+    for figure in figures(incident) {
+        let value = if figure.detail.is_empty() {
+            figure.value
+        } else {
+            format!("{} ({})", figure.value, figure.detail)
+        };
+        rows.push((figure.label, value));
+    }
+    rows.extend(facts(incident));
+    rows
 }
 
 /// The most frequent error and the money, each with its label.
 pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
     let mut facts = Vec::new();
-    let first = incident
+    let most_frequent = incident
         .errors
         .as_ref()
         .and_then(|errors| errors.rows.first());
-
-    if let Some(group) = first.filter(|group| !group.error.is_empty()) {
+    if let Some(group) = most_frequent.filter(|group| !group.error.is_empty()) {
         let count = counted(group.count, "dead letter", "dead letters");
         facts.push((
             "Most frequent error",
@@ -172,34 +183,32 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         ));
     }
 
-    let known: Vec<&[Sum]> = by_source(incident)
+    let with_amounts: Vec<&[Sum]> = by_source(incident)
         .filter(|sums| sums.iter().any(|sum| sum.amount.is_some()))
         .collect();
-
-    for (place, sums) in known.iter().enumerate() {
+    for (index, sums) in with_amounts.iter().enumerate() {
         let amounts: Vec<String> = sums
             .iter()
             .filter(|sum| sum.amount.is_some())
             .map(amount)
             .collect();
 
-        let more = if sums
+        let is_partial = sums
             .iter()
-            .any(|sum| sum.unknown > 0 || sum.amount.is_none())
-        {
+            .any(|sum| sum.unknown > 0 || sum.amount.is_none());
+        let more = if is_partial {
             "; some have no amount"
         } else {
             ""
         };
-
-        let label = if place == 0 { "Money" } else { "" };
+        let label = if index == 0 { "Money" } else { "" };
         facts.push((
             label,
             format!("{} in {}{more}", amounts.join(" + "), source(&sums[0])),
         ));
     }
 
-    if known.is_empty() && incident.lacks(Part::Money) {
+    if with_amounts.is_empty() && incident.lacks(Part::Money) {
         facts.push(("Money", UNKNOWN.to_owned()));
     }
 
@@ -238,57 +247,39 @@ pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: boo
         format!("{}, {}", incident.name(), clock.window(&incident.window)),
         String::new(),
     ];
-    let about = if several {
-        format!("{}: ", incident.name())
+
+    let (_, verdict) = verdict(incident);
+    lines.push(if several {
+        format!("{}: {verdict}", incident.name())
     } else {
-        String::new()
-    };
-    lines.push(format!("{about}{}", verdict(incident).1));
-
+        verdict
+    });
     for task in incident.needs.iter().flatten() {
-        lines.extend([
-            format!("  {}", task.text),
-            format!("      {}", task.command),
-        ]);
+        lines.push(format!("  {}", task.text));
+        lines.push(format!("      {}", task.command));
     }
 
-    lines.extend((!incident.on_hold.is_empty()).then(|| "On hold:".to_owned()));
+    if !incident.on_hold.is_empty() {
+        lines.push("On hold:".to_owned());
+    }
     for hold in &incident.on_hold {
-        lines.extend(
-            wrap(&hold.sentence(), width.saturating_sub(2))
-                .iter()
-                .map(|line| format!("  {line}")),
-        );
+        for line in wrap(&hold.sentence(), width.saturating_sub(2)) {
+            lines.push(format!("  {line}"));
+        }
     }
-
     lines.push(String::new());
-    let figures = figures(incident).map(
-        |Figure {
-             label,
-             value,
-             detail,
-         }| {
-            (
-                label,
-                if detail.is_empty() {
-                    value
-                } else {
-                    format!("{value} ({detail})")
-                },
-            )
-        },
-    );
 
-    // A part that the schema lacks is noted once already, under another part that needs it.
-    let gaps = incident
-        .left_out
-        .iter()
-        .filter(|gap| !gap.failed && gap.part != Part::OnHold)
-        .map(|gap| ("Note", gap.why.clone()));
-
-    for (mut label, value) in figures.into_iter().chain(facts(incident)).chain(gaps) {
+    let mut rows = figures_and_facts(incident);
+    for gap in &incident.left_out {
+        // A part that the schema lacks is noted once already, under another part that needs it.
+        if !gap.failed && gap.part != Part::OnHold {
+            rows.push(("Note", gap.why.clone()));
+        }
+    }
+    for (mut label, value) in rows {
         for line in wrap(&value, width.saturating_sub(23)) {
-            lines.push(format!("  {:<21}{line}", std::mem::take(&mut label)));
+            lines.push(format!("  {label:<21}{line}"));
+            label = "";
         }
     }
 

@@ -12,20 +12,21 @@ pub(super) enum Clock {
 }
 
 impl Clock {
-    /// `24 Dec 22:00`.
+    /// Formats a time like `24 Dec 22:00`.
     pub fn short(self, time: Instant) -> String {
         self.format(time, "%-d %b %H:%M")
     }
 
-    /// `24 Dec 2026, 22:00 UTC+01:00`.
+    /// Formats a time like `24 Dec 2026, 22:00 UTC+01:00`.
     pub fn long(self, time: Instant) -> String {
         self.format(time, "%-d %b %Y, %H:%M UTC%:z")
             .replace("+00:00", "")
     }
 
     pub fn window(self, window: &Window) -> String {
-        let same = self.format(window.since, "%Y%z") == self.format(window.until, "%Y%z");
-        let since = if same {
+        let same_year_and_offset =
+            self.format(window.since, "%Y%z") == self.format(window.until, "%Y%z");
+        let since = if same_year_and_offset {
             self.format(window.since, "%-d %b, %H:%M")
         } else {
             self.long(window.since)
@@ -34,17 +35,17 @@ impl Clock {
     }
 
     pub fn format(self, time: Instant, format: &str) -> String {
-        self.read(time)
+        self.in_zone(time)
             .map_or_else(|| time.to_string(), |time| time.format(format).to_string())
     }
 
     /// Seconds ahead of UTC.
     pub fn offset(self, time: Instant) -> i32 {
-        self.read(time)
+        self.in_zone(time)
             .map_or(0, |time| time.offset().local_minus_utc())
     }
 
-    fn read(self, time: Instant) -> Option<DateTime<FixedOffset>> {
+    fn in_zone(self, time: Instant) -> Option<DateTime<FixedOffset>> {
         let time = DateTime::from_timestamp_micros(time.unix_micros()?)?;
         Some(match self {
             Self::Local => time.with_timezone(&Local).fixed_offset(),

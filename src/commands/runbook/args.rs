@@ -78,11 +78,11 @@ impl RunbookArgs {
             return Ok(None);
         }
 
-        let book = file::read(self.file(), program)?;
+        let runbook = file::read(self.file(), program)?;
         console.note(&format!(
             "runbook {} is valid: {}",
-            book.name,
-            counted(book.steps.len(), "step", "steps")
+            runbook.name,
+            counted(runbook.steps.len(), "step", "steps")
         ));
 
         let Some(redactor) = configured_redactor(env) else {
@@ -90,12 +90,11 @@ impl RunbookArgs {
             return Ok(Some(ExitStatus::Ok));
         };
 
-        for (number, step) in (1..).zip(&book.steps) {
+        for (number, step) in (1..).zip(&runbook.steps) {
             let words: Vec<String> = redact_argv(&step.run, &redactor)
                 .iter()
                 .map(|word| quote_argument(word))
                 .collect();
-
             console.note(&format!(
                 "  {number}. {}: whizbang {}",
                 step.name,
@@ -117,53 +116,42 @@ impl RunbookArgs {
         context: &mut Context<'_>,
         program: clap::Command,
     ) -> Result<Conclusion> {
-        let book = file::read(self.file(), program)?;
+        let runbook = file::read(self.file(), program)?;
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
             return Err(Error::usage("a runbook can only run against one service")
                 .hint("pass a single `--schema`"));
         }
 
-        let book = self.with_reason_and_ticket(book, context)?;
-        let Some(_lock) = self
-            .alone
-            .lock(context, &[format!("runbook:{}", book.name)])
-            .await?
-        else {
+        let runbook = self.with_reason_and_ticket(runbook, context)?;
+        let lock_name = format!("runbook:{}", runbook.name);
+        let Some(_lock) = self.alone.lock(context, &[lock_name]).await? else {
             return Ok(ExitStatus::Ok.into());
         };
 
-        let redactor = context.settings.redactor();
-        Steps {
-            book: &book,
+        let steps = Steps {
+            book: &runbook,
             dry_run: self.dry_run,
-            yes: self.yes || book.yes,
-            redactor,
-        }
-        .run(context)
-        .await
+            yes: self.yes || runbook.yes,
+            redactor: context.settings.redactor(),
+        };
+        steps.run(context).await
     }
 
     /// Takes the reason and the ticket from the flags, the file or the environment, in that order.
-    fn with_reason_and_ticket(&self, mut book: Runbook, context: &Context<'_>) -> Result<Runbook> {
+    fn with_reason_and_ticket(
+        &self,
+        mut runbook: Runbook,
+        context: &Context<'_>,
+    ) -> Result<Runbook> {
         let settings = &context.settings;
-        let of = |flag: &Option<String>, file: Option<String>, variable: Option<&String>| {
-            flag.clone().or(file).or(variable.cloned())
-        };
-        book.reason = of(
-            &self.reason,
-            book.reason,
-            settings.reason.as_ref().map(|reason| &reason.value),
-        );
-        book.ticket = of(
-            &self.ticket,
-            book.ticket,
-            settings.ticket.as_ref().map(|ticket| &ticket.value),
-        );
+        let env_reason = settings.reason.as_ref().map(|reason| reason.value.clone());
+        let env_ticket = settings.ticket.as_ref().map(|ticket| ticket.value.clone());
+        runbook.reason = self.reason.clone().or(runbook.reason).or(env_reason);
+        runbook.ticket = self.ticket.clone().or(runbook.ticket).or(env_ticket);
 
-        for (name, text) in [("reason", &book.reason), ("ticket", &book.ticket)] {
-            if text
-                .as_deref()
-                .is_some_and(|text| text.trim().is_empty() || contains_control(text))
+        for (name, text) in [("reason", &runbook.reason), ("ticket", &runbook.ticket)] {
+            if let Some(text) = text
+                && (text.trim().is_empty() || contains_control(text))
             {
                 return Err(Error::usage(format!(
                     "the {name} is empty or contains control characters"
@@ -171,19 +159,19 @@ impl RunbookArgs {
             }
         }
 
-        Ok(book)
+        Ok(runbook)
     }
 }
 
 /// Passes the runbook's settings on to its steps.
 pub fn launcher(
     context: &Context<'_>,
-    book: &Runbook,
+    runbook: &Runbook,
     parent: Option<uuid::Uuid>,
 ) -> Result<Launcher> {
-    let own = [
-        ("WHIZBANG_REASON", book.reason.clone()),
-        ("WHIZBANG_TICKET", book.ticket.clone()),
+    let variables = [
+        ("WHIZBANG_REASON", runbook.reason.clone()),
+        ("WHIZBANG_TICKET", runbook.ticket.clone()),
         (
             PARENT_OPERATION,
             Some(parent.map(|parent| parent.to_string()).unwrap_or_default()),
@@ -198,10 +186,9 @@ pub fn launcher(
     if output.no_color {
         flags.push("--no-color");
     }
+    for _ in 0..output.verbose {
+        flags.push("--verbose");
+    }
 
-    flags.extend(std::iter::repeat_n(
-        "--verbose",
-        usize::from(output.verbose),
-    ));
-    Launcher::new(flags, child_process::environment(context, own))
+    Launcher::new(flags, child_process::environment(context, variables))
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use clap::FromArgMatches;
+use clap::{ArgMatches, FromArgMatches};
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
@@ -88,13 +88,13 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
         let value = toml::Value::deserialize(deserializer)?;
         let values = match value {
             toml::Value::Array(values) => values,
-            one => vec![one],
+            value => vec![value],
         };
-        let read = values
+        let values = values
             .into_iter()
-            .map(|value| T::deserialize(value).map_err(serde::de::Error::custom));
-
-        read.collect::<std::result::Result<_, _>>().map(Self)
+            .map(T::deserialize)
+            .collect::<std::result::Result<_, _>>();
+        values.map(Self).map_err(serde::de::Error::custom)
     }
 }
 
@@ -133,170 +133,133 @@ fn comparisons<'de, D: Deserializer<'de>>(
         .collect()
 }
 
-/// A mistake in the file, with its byte offset.
-struct Mistake {
-    at: usize,
-    what: String,
+/// A mistake in the file.
+struct RunbookMistake {
+    /// The position in the file, in bytes.
+    offset: usize,
+    message: String,
+}
+
+impl RunbookMistake {
+    fn new(offset: usize, message: impl Into<String>) -> Self {
+        Self {
+            offset,
+            message: message.into(),
+        }
+    }
 }
 
 /// Reads a runbook and validates all of it before anything runs.
 pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
-    let shown = path.display();
+    let name = path.display();
     let text = read_file(path, SETTINGS_BYTES)
-        .map_err(|cause| Error::config(format!("could not read runbook {shown}")).because(cause))?;
-    let line_of = |at: usize| text[..at].matches('\n').count() + 1;
+        .map_err(|cause| Error::config(format!("could not read runbook {name}")).because(cause))?;
+    let line_at = |offset: usize| text[..offset].matches('\n').count() + 1;
+
     let file: RunbookFile = toml::from_str(&text).map_err(|cause| {
-        let line = line_of(cause.span().map_or(0, |span| span.start));
-        let written = text.lines().nth(line - 1).unwrap_or_default();
-        Error::config(format!(
-            "invalid runbook {shown}, line {line}: {}",
-            abbreviate(cause.message())
-        ))
-        .hint(abbreviate(&suggest_fix(written)))
+        let line = line_at(cause.span().map_or(0, |span| span.start));
+        let line_text = text.lines().nth(line - 1).unwrap_or_default();
+        let message = abbreviate(cause.message());
+        Error::config(format!("invalid runbook {name}, line {line}: {message}"))
+            .hint(abbreviate(&suggest_fix(line_text)))
     })?;
 
-    let stem = || {
-        path.file_stem()
-            .map(|stem| stem.to_string_lossy().into_owned())
-            .unwrap_or_default()
-    };
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    validate(file, &stem, &program).map_err(|mistakes| {
+        let mut descriptions = mistakes.iter().take(REPORTED_MISTAKES).map(|mistake| {
+            format!(
+                "line {}: {}",
+                line_at(mistake.offset),
+                abbreviate(&mistake.message)
+            )
+        });
 
-    runbook(file, stem, &program).map_err(|all| {
-        let mut descriptions = all
-            .iter()
-            .take(REPORTED_MISTAKES)
-            .map(|Mistake { at, what }| format!("line {}: {}", line_of(*at), abbreviate(what)));
-        let first = Error::config(format!(
-            "invalid runbook {shown}, {}",
-            descriptions.next().unwrap_or_default()
-        ));
-
-        descriptions.fold(first, |error, more| error.hint(format!("also {more}")))
+        let first = descriptions.next().unwrap_or_default();
+        let mut error = Error::config(format!("invalid runbook {name}, {first}"));
+        for description in descriptions {
+            error = error.hint(format!("also {description}"));
+        }
+        error
     })
 }
 
 /// Suggests how to fix a line, using the format description of its key.
 fn suggest_fix(line: &str) -> String {
-    let key = line.split('=').next().unwrap_or_default().trim();
-    if let Some(toml::Value::String(words)) = line
-        .parse::<toml::Table>()
-        .ok()
-        .and_then(|mut table| table.remove("run"))
+    if let Ok(table) = line.parse::<toml::Table>()
+        && let Some(toml::Value::String(words)) = table.get("run")
     {
-        return format!(
-            "use an array of arguments: {}",
-            array(words.split_whitespace())
-        );
+        let run = run_array(words.split_whitespace());
+        return format!("use an array of arguments: {run}");
     }
 
-    let known = FORMAT
-        .lines()
-        .map(str::trim)
-        .find(|form| form.split('=').next().map(str::trim) == Some(key));
-
-    match known
-        .and_then(|form| form.split_once("  "))
-        .filter(|_| line.contains('='))
+    let key = key_of(line);
+    if line.contains('=')
+        && let Some(description) = FORMAT
+            .lines()
+            .map(str::trim)
+            .find(|form| key_of(form) == key)
+        && let Some((form, meaning)) = description.split_once("  ")
     {
-        Some((form, meaning)) => format!("write it as {form} ({})", meaning.trim()),
-        None if key.starts_with('[') => "start each step with a [[step]] line".to_owned(),
-        None => format!(
-            "see {} for the format, or start from {}",
-            command!("help runbook"),
-            command!("runbook --example")
-        ),
+        return format!("write it as {form} ({})", meaning.trim());
     }
+
+    if key.starts_with('[') {
+        return "start each step with a [[step]] line".to_owned();
+    }
+    format!(
+        "see {} for the format, or start from {}",
+        command!("help runbook"),
+        command!("runbook --example")
+    )
+}
+
+fn key_of(line: &str) -> &str {
+    line.split('=').next().unwrap_or_default().trim()
 }
 
 /// Formats the words as a `run = [..]` line.
-fn array<'w>(words: impl Iterator<Item = &'w str>) -> String {
+fn run_array<'w>(words: impl Iterator<Item = &'w str>) -> String {
     let words: Vec<String> = words
         .map(|word| serde_json::Value::from(word).to_string())
         .collect();
     format!("run = [{}]", words.join(", "))
 }
 
-fn runbook(
+fn is_blank_or_unprintable(text: &str) -> bool {
+    text.trim().is_empty() || contains_control(text)
+}
+
+/// Turns a parsed file into a runbook, or lists all its mistakes.
+fn validate(
     file: RunbookFile,
-    stem: impl Fn() -> String,
+    default_name: &str,
     program: &clap::Command,
-) -> std::result::Result<Runbook, Vec<Mistake>> {
-    let name = file.name.unwrap_or_else(stem);
-    let mut wrong = Vec::new();
-    for (what, text) in [
-        ("name", Some(&name)),
-        ("reason", file.reason.as_ref()),
-        ("ticket", file.ticket.as_ref()),
+) -> std::result::Result<Runbook, Vec<RunbookMistake>> {
+    let name = file.name.unwrap_or_else(|| default_name.to_owned());
+    let mut mistakes = Vec::new();
+    for (key, text) in [
+        ("name", Some(name.as_str())),
+        ("reason", file.reason.as_deref()),
+        ("ticket", file.ticket.as_deref()),
     ] {
-        if text.is_some_and(|text| text.trim().is_empty() || contains_control(text)) {
-            wrong.push(Mistake {
-                at: 0,
-                what: format!("the {what} is empty or contains control characters"),
-            });
+        if text.is_some_and(is_blank_or_unprintable) {
+            let message = format!("the {key} is empty or contains control characters");
+            mistakes.push(RunbookMistake::new(0, message));
         }
     }
-
     if file.step.is_empty() {
-        wrong.push(Mistake {
-            at: 0,
-            what: "the file has no [[step]]".to_owned(),
-        });
+        mistakes.push(RunbookMistake::new(0, "the file has no [[step]]"));
     }
 
-    let mut steps: Vec<Step> = Vec::with_capacity(file.step.len());
+    let mut steps = Vec::with_capacity(file.step.len());
     for step in file.step {
-        let named_at = step.name.span().start;
-        let run_at = step.run.span().start;
-        let name = step.name.into_inner();
-        let run = step.run.into_inner();
-        let before: Vec<&str> = steps.iter().map(|step| step.name.as_str()).collect();
-        if name.trim().is_empty() || contains_control(&name) {
-            let what = "a step has an empty name or a name with control characters".to_owned();
-            wrong.push(Mistake { at: named_at, what });
-        } else if before.contains(&name.as_str()) {
-            wrong.push(Mistake {
-                at: named_at,
-                what: format!("duplicate step name `{name}`"),
-            });
-        }
-
-        let unknown = step
-            .when
-            .0
-            .iter()
-            .filter(|condition| !before.contains(&condition.step.as_str()));
-        wrong.extend(unknown.map(|condition| Mistake {
-            at: named_at,
-            what: format!(
-                "step `{name}` has a condition on `{}`, which is not an earlier step",
-                condition.step
-            ),
-        }));
-
-        let access = parse_command(&run, program).unwrap_or_else(|what| {
-            wrong.push(Mistake {
-                at: run_at,
-                what: format!("step `{name}` {what}"),
-            });
-            StepAccess::default()
-        });
-
-        steps.push(Step {
-            access,
-            when: step.when.0.into_iter().map(condition).collect(),
-            allow: step.allow.0.into_iter().collect(),
-            allow_skipped: step.allow_skipped,
-            timeout: step.timeout,
-            reports: matches!(step.output, OutputFile::Json),
-            name,
-            run,
-        });
+        let step = validate_step(step, &steps, program, &mut mistakes);
+        steps.push(step);
     }
 
-    if !wrong.is_empty() {
-        return Err(wrong);
+    if !mistakes.is_empty() {
+        return Err(mistakes);
     }
-
     Ok(Runbook {
         name,
         reason: file.reason,
@@ -304,6 +267,58 @@ fn runbook(
         yes: file.yes,
         steps,
     })
+}
+
+/// Returns a step even if it has `mistakes`, so that later steps can refer to it.
+fn validate_step(
+    step: StepFile,
+    earlier: &[Step],
+    program: &clap::Command,
+    mistakes: &mut Vec<RunbookMistake>,
+) -> Step {
+    let name_offset = step.name.span().start;
+    let run_offset = step.run.span().start;
+    let name = step.name.into_inner();
+    let run = step.run.into_inner();
+    let is_earlier = |name: &str| earlier.iter().any(|step| step.name == name);
+
+    if is_blank_or_unprintable(&name) {
+        let message = "a step has an empty name or a name with control characters";
+        mistakes.push(RunbookMistake::new(name_offset, message));
+    } else if is_earlier(&name) {
+        let message = format!("duplicate step name `{name}`");
+        mistakes.push(RunbookMistake::new(name_offset, message));
+    }
+
+    let when: Vec<Condition> = step.when.0.into_iter().map(condition).collect();
+    for condition in &when {
+        if !is_earlier(&condition.step) {
+            let message = format!(
+                "step `{name}` has a condition on `{}`, which is not an earlier step",
+                condition.step
+            );
+            mistakes.push(RunbookMistake::new(name_offset, message));
+        }
+    }
+
+    let access = parse_command(&run, program).unwrap_or_else(|why| {
+        mistakes.push(RunbookMistake::new(
+            run_offset,
+            format!("step `{name}` {why}"),
+        ));
+        StepAccess::default()
+    });
+
+    Step {
+        access,
+        when,
+        allow: step.allow.0.into_iter().collect(),
+        allow_skipped: step.allow_skipped,
+        timeout: step.timeout,
+        reports: matches!(step.output, OutputFile::Json),
+        name,
+        run,
+    }
 }
 
 fn condition(file: ConditionFile) -> Condition {
@@ -326,12 +341,15 @@ fn parse_command(
     match run {
         [name, rest @ ..] if name == "whizbang" => {
             let words = rest.iter().map(String::as_str);
-            return Err(format!("must not start with `whizbang`: {}", array(words)));
+            return Err(format!(
+                "must not start with `whizbang`: {}",
+                run_array(words)
+            ));
         }
         [line] if line.contains(' ') => {
             return Err(format!(
                 "must list each argument separately: {}",
-                array(line.split_whitespace())
+                run_array(line.split_whitespace())
             ));
         }
         _ => {}
@@ -343,23 +361,7 @@ fn parse_command(
     let matches = program
         .clone()
         .try_get_matches_from(argv)
-        .map_err(|error| {
-            let text = error.render().to_string();
-            let line = text
-                .lines()
-                .find(|line| !line.trim().is_empty())
-                .unwrap_or_default();
-            let tip = text
-                .lines()
-                .find_map(|line| line.trim().strip_prefix("tip: "));
-            let tip = tip.map(|tip| format!(" ({tip})")).unwrap_or_default();
-
-            format!(
-                "has an invalid command: {}{tip}",
-                line.strip_prefix("error: ").unwrap_or(line)
-            )
-        })?;
-
+        .map_err(|error| invalid_command(&error))?;
     match matches.subcommand_name() {
         None => return Err("has an invalid command: no subcommand was given".to_owned()),
         Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
@@ -369,36 +371,56 @@ fn parse_command(
     }
 
     let globals = Globals::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+    check_globals(&globals)?;
+
+    Ok(step_access(&matches))
+}
+
+/// Reduces an error of clap to its first line and its tip.
+fn invalid_command(error: &clap::Error) -> String {
+    let text = error.render().to_string();
+    let line = text
+        .lines()
+        .find(|line| !line.trim().is_empty())
+        .unwrap_or_default();
+    let message = line.strip_prefix("error: ").unwrap_or(line);
+
+    match text
+        .lines()
+        .find_map(|line| line.trim().strip_prefix("tip: "))
+    {
+        Some(tip) => format!("has an invalid command: {message} ({tip})"),
+        None => format!("has an invalid command: {message}"),
+    }
+}
+
+/// Rejects the global flags that a step may not set.
+fn check_globals(globals: &Globals) -> std::result::Result<(), &'static str> {
     let connection = &globals.connection;
-    let elsewhere = connection.database_url.is_some()
+    if connection.database_url.is_some()
         || connection.profile.is_some()
         || connection.fleet.is_some()
         || !connection.schemas.is_empty()
         || connection.all_schemas
-        || connection.actor.is_some();
-
-    if elsewhere {
-        return Err(
-            "sets a database, service or actor; set it for the whole runbook instead".to_owned(),
-        );
+        || connection.actor.is_some()
+    {
+        return Err("sets a database, service or actor; set it for the whole runbook instead");
     }
-
     if globals.output.quick {
-        return Err(
-            "can't use --quick, because later steps must not depend on partial results".to_owned(),
-        );
+        return Err("can't use --quick, because later steps must not depend on partial results");
     }
-
     if globals.output.format != Format::Table {
-        return Err(
-            "can't set an output format; runbooks read JSON, or the default output with `output = \
-             \"text\"`"
-                .to_owned(),
-        );
+        return Err("can't set an output format; \
+                    runbooks read JSON, or the default output with `output = \"text\"`");
     }
+    Ok(())
+}
 
-    let (path, arguments) = innermost_command(&matches);
+fn step_access(matches: &ArgMatches) -> StepAccess {
+    let (path, arguments) = innermost_command(matches);
+    // `None` if the command has no such flag.
     let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
+
     let changes = is_change(&path);
     let acknowledges = arguments.try_contains_id("ack").unwrap_or(false);
     let dry_run_flag = if changes || acknowledges {
@@ -407,11 +429,11 @@ fn parse_command(
         (flag("no_record") == Some(false)).then_some("--no-record")
     };
 
-    Ok(StepAccess {
+    StepAccess {
         changes,
         dry_run_flag,
         lacks_yes: changes && flag("yes") != Some(true),
-    })
+    }
 }
 
 #[cfg(test)]
@@ -421,19 +443,14 @@ mod tests {
 
     fn read_text(text: &str) -> std::result::Result<Runbook, String> {
         let file: RunbookFile = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-        let all = |all: Vec<Mistake>| {
-            all.into_iter()
-                .map(|wrong| wrong.what)
-                .collect::<Vec<_>>()
-                .join("; ")
-        };
-
-        runbook(
-            file,
-            || "stem".to_owned(),
-            &<Cli as clap::CommandFactory>::command(),
-        )
-        .map_err(all)
+        let program = <Cli as clap::CommandFactory>::command();
+        validate(file, "stem", &program).map_err(|mistakes| {
+            let messages: Vec<String> = mistakes
+                .into_iter()
+                .map(|mistake| mistake.message)
+                .collect();
+            messages.join("; ")
+        })
     }
 
     fn step(rest: &str) -> String {
@@ -443,15 +460,19 @@ mod tests {
     #[test]
     fn step_options_are_parsed() {
         let text = step("")
-            + "[[step]]\nname = \"b\"\nrun = [\"dlq\", \"list\", \"--failure-reason\", \"throttled\"]\nallow = 4\n\
-               timeout = \"2m\"\nwhen = { step = \"a\", exit = [0, 3], rows = \">0\", summary = { done = 2 } }\n";
-        let book = read_text(&text).unwrap();
+            + "[[step]]\n\
+               name = \"b\"\n\
+               run = [\"dlq\", \"list\", \"--failure-reason\", \"throttled\"]\n\
+               allow = 4\n\
+               timeout = \"2m\"\n\
+               when = { step = \"a\", exit = [0, 3], rows = \">0\", summary = { done = 2 } }\n";
+        let runbook = read_text(&text).unwrap();
         assert_eq!(
-            (book.name.as_str(), book.yes, book.steps.len()),
+            (runbook.name.as_str(), runbook.yes, runbook.steps.len()),
             ("stem", false, 2)
         );
 
-        let step = &book.steps[1];
+        let step = &runbook.steps[1];
         assert_eq!(step.allow.iter().copied().collect::<Vec<_>>(), [4]);
         assert_eq!(step.timeout, Some(Duration::from_secs(120)));
         assert_eq!(step.when.len(), 1);
@@ -461,14 +482,14 @@ mod tests {
 
     #[test]
     fn a_wrong_line_gets_a_suggested_fix() {
-        for (line, right) in [
+        for (line, fix) in [
             ("run = \"replay --all\"", "run = [\"replay\", \"--all\"]"),
             ("allow = \"four\"", "allow = [4]"),
             ("[[steps]]", "[[step]]"),
             ("color = 1", "runbook --example"),
         ] {
             assert!(
-                suggest_fix(line).contains(right),
+                suggest_fix(line).contains(fix),
                 "{line}: {}",
                 suggest_fix(line)
             );
@@ -477,7 +498,7 @@ mod tests {
 
     #[test]
     fn mistakes_are_reported_before_anything_runs() {
-        for (text, wrong) in [
+        for (text, expected) in [
             (String::new(), "has no [[step]]"),
             (step("color = 1\n"), "unknown field `color`"),
             (step("timeout = \"soon\"\n"), "duration"),
@@ -535,8 +556,8 @@ mod tests {
                 "the reason is empty",
             ),
         ] {
-            let found = read_text(&text).map(drop).unwrap_err();
-            assert!(found.contains(wrong), "{text}\n{found}");
+            let message = read_text(&text).map(drop).unwrap_err();
+            assert!(message.contains(expected), "{text}\n{message}");
         }
     }
 }

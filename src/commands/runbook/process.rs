@@ -4,12 +4,13 @@
 //! fails only that step.
 
 use std::ffi::OsString;
+use std::io;
 use std::path::PathBuf;
-use std::process::Stdio;
+use std::process::{self, Stdio};
 
 use serde_json::Value;
 use tokio::io::AsyncReadExt;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 
 use crate::base::duration;
 use crate::domain::runbook::{Step, StepOutput};
@@ -18,8 +19,8 @@ use crate::invocation::suggest::program;
 use crate::session::child_process::{ChildGuard, GRACE};
 use crate::settings::{Env, PARENT_OPERATION};
 
-/// The most bytes of a step's output that are kept. No report should come near this.
-const LONGEST_OUTPUT: u64 = 16 * 1024 * 1024;
+/// How much of a step's output is kept. No report should come near this.
+const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Starts steps with the flags and environment that they share.
 pub struct Launcher {
@@ -53,7 +54,37 @@ impl Launcher {
         step: &Step,
         extra_flags: &[&str],
     ) -> Result<(StepOutput, Option<String>)> {
-        let mut command = Command::new(&self.program);
+        let spawn_error = |cause: io::Error| {
+            let message = format!("could not run step `{}`", step.name);
+            Error::new(ExitStatus::Failed, message).because(cause)
+        };
+        let child = self
+            .command(step, extra_flags)
+            .spawn()
+            .map_err(spawn_error)?;
+        let mut guard = ChildGuard(child);
+
+        let wait = wait_with_output(&mut guard.0);
+        let ended = match step.timeout {
+            Some(timeout) => tokio::time::timeout(timeout + GRACE, wait).await,
+            None => Ok(wait.await),
+        };
+        let Ok(ended) = ended else {
+            let output = StepOutput {
+                exit: ExitStatus::Timeout as u8,
+                ..StepOutput::default()
+            };
+            return Ok((
+                output,
+                Some("the step timed out and did not stop".to_owned()),
+            ));
+        };
+
+        let (status, stdout) = ended.map_err(spawn_error)?;
+        Ok(parse_output(step, status, &stdout))
+    }
+
+    fn command(&self, step: &Step, extra_flags: &[&str]) -> Command {
         // After `--`, our flags would be taken for values.
         let end_of_flags = step
             .run
@@ -61,93 +92,71 @@ impl Launcher {
             .position(|word| word == "--")
             .unwrap_or(step.run.len());
         let (words, values) = step.run.split_at(end_of_flags);
+
+        let mut command = Command::new(&self.program);
         command
             .arg0(program())
             .args(words)
             .args(extra_flags)
             .args(&self.flags);
-
         if step.reports {
             command.args(["-o", "json"]);
         }
         if let Some(timeout) = step.timeout {
             command.arg("--timeout").arg(duration::argument(timeout));
         }
+        command.args(values);
 
         command
-            .args(values)
             .env_clear()
             .envs(self.environment.iter().map(|(name, value)| (name, value)));
-
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
-        let cannot = |cause: std::io::Error| {
-            Error::new(
-                ExitStatus::Failed,
-                format!("could not run step `{}`", step.name),
-            )
-            .because(cause)
-        };
-        let mut running = ChildGuard(command.spawn().map_err(cannot)?);
-        let ended = async {
-            let mut printed = Vec::new();
-            if let Some(pipe) = running.0.stdout.take() {
-                let mut pipe = pipe.take(LONGEST_OUTPUT);
-                // After a read error, partial output is better than none.
-                let _ = pipe.read_to_end(&mut printed).await;
-                let _ = tokio::io::copy(pipe.get_mut(), &mut tokio::io::sink()).await;
-            }
-
-            running.0.wait().await.map(|status| (status, printed))
-        };
-
-        let ended = match step.timeout {
-            Some(timeout) => tokio::time::timeout(timeout + GRACE, ended).await,
-            None => Ok(ended.await),
-        };
-        let Ok(ended) = ended else {
-            let ran = StepOutput {
-                exit: ExitStatus::Timeout as u8,
-                ..StepOutput::default()
-            };
-            return Ok((ran, Some("the step timed out and did not stop".to_owned())));
-        };
-
-        let (status, printed) = ended.map_err(cannot)?;
-        // A process killed by a signal has no exit code.
-        let exit = status
-            .code()
-            .and_then(|code| u8::try_from(code).ok())
-            .unwrap_or(ExitStatus::Failed as u8);
-        let report = step
-            .reports
-            .then(|| serde_json::from_slice::<Value>(&printed).ok())
-            .flatten();
-
-        Ok(match report {
-            Some(report) => {
-                let rows = report["data"]
-                    .as_array()
-                    .and_then(|rows| i64::try_from(rows.len()).ok());
-                (
-                    StepOutput {
-                        exit,
-                        rows,
-                        summary: report["summary"].as_object().cloned().unwrap_or_default(),
-                    },
-                    None,
-                )
-            }
-            None => (
-                StepOutput {
-                    exit,
-                    ..StepOutput::default()
-                },
-                Some(String::from_utf8_lossy(&printed).trim().to_owned())
-                    .filter(|text| !text.is_empty()),
-            ),
-        })
+        command
     }
+}
+
+/// Waits for the child to end. Output beyond [`MAX_OUTPUT_BYTES`] is read and discarded.
+async fn wait_with_output(child: &mut Child) -> io::Result<(process::ExitStatus, Vec<u8>)> {
+    let mut stdout = Vec::new();
+    if let Some(pipe) = child.stdout.take() {
+        let mut pipe = pipe.take(MAX_OUTPUT_BYTES);
+        // After a read error, partial output is better than none.
+        let _ = pipe.read_to_end(&mut stdout).await;
+        let _ = tokio::io::copy(pipe.get_mut(), &mut tokio::io::sink()).await;
+    }
+
+    Ok((child.wait().await?, stdout))
+}
+
+/// Returns a step's result, and its output if that is not a report.
+fn parse_output(
+    step: &Step,
+    status: process::ExitStatus,
+    stdout: &[u8],
+) -> (StepOutput, Option<String>) {
+    // A process killed by a signal has no exit code.
+    let exit = status
+        .code()
+        .and_then(|code| u8::try_from(code).ok())
+        .unwrap_or(ExitStatus::Failed as u8);
+    let mut output = StepOutput {
+        exit,
+        ..StepOutput::default()
+    };
+
+    if step.reports
+        && let Ok(report) = serde_json::from_slice::<Value>(stdout)
+    {
+        output.rows = report["data"]
+            .as_array()
+            .and_then(|rows| i64::try_from(rows.len()).ok());
+        output.summary = report["summary"].as_object().cloned().unwrap_or_default();
+        return (output, None);
+    }
+
+    let text = String::from_utf8_lossy(stdout).trim().to_owned();
+    (output, Some(text).filter(|text| !text.is_empty()))
 }
 
 /// If this process is a step of a runbook that makes changes, it ends when the runbook does, even

@@ -13,7 +13,7 @@ pub struct Line {
     pub result: StepResult,
     pub command: String,
     /// `None` if the step did not run.
-    pub ran: Option<StepOutput>,
+    pub output: Option<StepOutput>,
     pub took: Option<Duration>,
     /// Why the step was not done, or its output if that is not a report.
     pub message: Option<String>,
@@ -27,16 +27,18 @@ impl Line {
     }
 
     fn summary(&self) -> Option<Value> {
-        self.ran
+        self.output
             .as_ref()
-            .filter(|ran| !ran.summary.is_empty())
-            .map(|ran| json!(ran.summary))
+            .filter(|output| !output.summary.is_empty())
+            .map(|output| json!(output.summary))
     }
 
     /// The result as it is stored in the operation's item.
     pub fn after(&self) -> Value {
-        match &self.ran {
-            Some(ran) => json!({"exit_code": ran.exit, "rows": ran.rows, "summary": ran.summary}),
+        match &self.output {
+            Some(output) => {
+                json!({"exit_code": output.exit, "rows": output.rows, "summary": output.summary})
+            }
             None => Value::Null,
         }
     }
@@ -58,7 +60,12 @@ pub static KIND: Kind<Line> = Kind {
             "the command's exit code; null if it did not run",
         )
         .right()
-        .shows(|step| step.ran.as_ref().map(|ran| i32::from(ran.exit)).into()),
+        .shows(|step| {
+            step.output
+                .as_ref()
+                .map(|output| i32::from(output.exit))
+                .into()
+        }),
         Column::new("duration", "how long it ran")
             .spare()
             .shows(|step| step.duration().into()),
@@ -67,7 +74,7 @@ pub static KIND: Kind<Line> = Kind {
             "number of rows in its report; null if there was no report",
         )
         .right()
-        .shows(|step| step.ran.as_ref().and_then(|ran| ran.rows).into()),
+        .shows(|step| step.output.as_ref().and_then(|output| output.rows).into()),
         Column::new("command", "the command it runs")
             .spare()
             .shows(|step| step.command.clone().into()),

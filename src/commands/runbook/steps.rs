@@ -1,6 +1,5 @@
 //! Runs the steps of a runbook and records the operation.
 
-use std::collections::BTreeMap;
 use std::time::Instant;
 
 use serde_json::{Value, json};
@@ -24,10 +23,11 @@ use crate::output::format::Summary;
 use crate::session::context::Context;
 use crate::store::Request;
 
-const SKIPPED: &str = "The runbook stopped because the step skipped messages. To continue anyway, \
-                       set this in the step: allow_skipped = true";
+const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages. \
+                       To continue anyway, set this in the step: allow_skipped = true";
 
-const FOUND: &str = "The step failed because --fail-if-found or --fail-if-new found a match";
+const FOUND_MESSAGE: &str =
+    "The step failed because --fail-if-found or --fail-if-new found a match";
 
 pub struct Steps<'b> {
     pub book: &'b Runbook,
@@ -35,6 +35,17 @@ pub struct Steps<'b> {
     /// Whether its changes are made without asking.
     pub yes: bool,
     pub redactor: Redactor,
+}
+
+/// Whether a step's conditions let it run.
+enum ConditionCheck {
+    Met {
+        /// What a dry run had to assume about an earlier change.
+        assumption: Option<String>,
+    },
+    NotMet(String),
+    /// A condition can't be evaluated, for this reason.
+    Unknown(String),
 }
 
 impl Steps<'_> {
@@ -49,111 +60,92 @@ impl Steps<'_> {
             context.store.begin_operation(request).await?;
         }
 
-        let launcher = launcher(
-            context,
-            self.book,
-            request.as_ref().map(|request| request.operation_id),
-        )?;
-        let mut lines: Vec<Line> = Vec::with_capacity(self.book.steps.len());
-        let mut exits = Vec::new();
+        let operation = request.as_ref().map(|request| request.operation_id);
+        let launcher = launcher(context, self.book, operation)?;
+        let (lines, exit) = self.run_steps(context, &launcher).await;
 
-        for (number, step) in (1..).zip(&self.book.steps) {
-            let failed = lines.iter().any(|line| line.result == StepResult::Failed);
-            let (line, exit) = if failed {
-                (
-                    self.line(step, StepResult::NotRun, None, None),
-                    ExitStatus::Ok,
-                )
-            } else {
-                self.step(context, &launcher, step, number, &lines).await
-            };
-            exits.push(exit);
-            lines.push(line);
-        }
-
-        let exit = worst(exits);
+        // Print the report even if the result can't be recorded.
         let outcomes: Vec<Outcome> = lines.iter().map(outcome).collect();
         let recorded = match &request {
             Some(request) => context.store.end_operation(request, &outcomes).await,
             None => Ok(()),
         };
-
-        self.report(
-            context,
-            &lines,
-            &Tally::of(&outcomes),
-            request.map(|request| request.operation_id),
-            exit,
-        )?;
-
+        self.report(context, &lines, &Tally::of(&outcomes), operation, exit)?;
         recorded?;
+
         Ok(Conclusion::from(exit).with_alert(self.alert(context, &lines)))
+    }
+
+    /// Runs the steps until one fails. Returns a line for each step, and the worst exit code.
+    async fn run_steps(
+        &self,
+        context: &mut Context<'_>,
+        launcher: &Launcher,
+    ) -> (Vec<Line>, ExitStatus) {
+        let mut lines: Vec<Line> = Vec::with_capacity(self.book.steps.len());
+        let mut exits = Vec::new();
+        for (number, step) in (1..).zip(&self.book.steps) {
+            let has_failed = lines.iter().any(|line| line.result == StepResult::Failed);
+            let (line, exit) = if has_failed {
+                (self.line(step, StepResult::NotRun, None), ExitStatus::Ok)
+            } else {
+                self.run_step(context, launcher, step, number, &lines).await
+            };
+            lines.push(line);
+            exits.push(exit);
+        }
+        (lines, worst(exits))
     }
 
     /// What `--notify` posts: the step that failed, with its command.
     fn alert(&self, context: &Context<'_>, lines: &[Line]) -> Alert {
-        let failed = self
-            .book
-            .steps
-            .iter()
-            .zip(lines)
-            .filter(|(_, line)| line.result == StepResult::Failed);
-
-        let problems = failed.map(|(step, line)| {
-            let exit = line
-                .ran
-                .as_ref()
-                .map(|ran| format!(" with exit code {}", ran.exit))
-                .unwrap_or_default();
-
-            // The message of any other step is its output, which may contain a payload.
-            let why = line
-                .message
-                .as_deref()
-                .filter(|why| line.ran.is_none() || [SKIPPED, FOUND].contains(why));
-
-            // Pasting `--fail-if-new` would write its file, or find nothing new.
-            let repeatable = without_fail_if_new(step);
-            let words: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
-                .iter()
-                .map(|word| quote_argument(word))
-                .collect();
-            let count = line
-                .ran
-                .as_ref()
-                .and_then(|ran| ran.rows)
-                .unwrap_or_default();
-            let text = match why {
-                Some(FOUND) => format!(
-                    "Step `{}` found {}.",
-                    line.name,
-                    counted(count, "match", "matches")
-                ),
-                why => format!(
-                    "Step `{}` failed{exit}. {}",
-                    line.name,
-                    why.unwrap_or("Run its command to see why:")
-                ),
-            };
-
-            let is_only_new = why == Some(FOUND) && repeatable.run != step.run;
-            Problem {
-                key: (!is_only_new).then(|| line.name.clone()),
-                state: State::Critical,
-                count,
-                text,
-                command: Some(Command::new(words.join(" ")).line()),
+        let database = &context.settings.target.database.value;
+        let mut alert = Alert::new("runbook", format!("{} on {database}", self.book.name));
+        for (step, line) in self.book.steps.iter().zip(lines) {
+            if line.result == StepResult::Failed {
+                alert.problems.push(self.problem(step, line));
             }
-        });
+        }
+        alert
+    }
 
-        let subject = format!(
-            "{} on {}",
-            self.book.name, context.settings.target.database.value
-        );
+    fn problem(&self, step: &Step, line: &Line) -> Problem {
+        let name = &line.name;
+        let output = line.output.as_ref();
+        let count = output.and_then(|output| output.rows).unwrap_or_default();
 
-        Alert {
-            problems: problems.collect(),
-            ..Alert::new("runbook", subject)
+        // The message of any other step is its output, which may contain a payload.
+        let why = line
+            .message
+            .as_deref()
+            .filter(|why| output.is_none() || [SKIPPED_MESSAGE, FOUND_MESSAGE].contains(why));
+        let found_matches = why == Some(FOUND_MESSAGE);
+        let why = why.unwrap_or("Run its command to see why:");
+        let text = if found_matches {
+            format!(
+                "Step `{name}` found {}.",
+                counted(count, "match", "matches")
+            )
+        } else if let Some(output) = output {
+            format!("Step `{name}` failed with exit code {}. {why}", output.exit)
+        } else {
+            format!("Step `{name}` failed. {why}")
+        };
+
+        // Pasting `--fail-if-new` would write its file, or find nothing new.
+        let repeatable = without_fail_if_new(step);
+        let words: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
+            .iter()
+            .map(|word| quote_argument(word))
+            .collect();
+
+        let is_only_new = found_matches && repeatable.run != step.run;
+        Problem {
+            key: (!is_only_new).then(|| name.clone()),
+            state: State::Critical,
+            count,
+            text,
+            command: Some(Command::new(words.join(" ")).line()),
         }
     }
 
@@ -192,113 +184,125 @@ impl Steps<'_> {
 
     /// Runs a step if its conditions hold. Also returns what it contributes to the runbook's exit
     /// code.
-    async fn step(
+    async fn run_step(
         &self,
         context: &mut Context<'_>,
         launcher: &Launcher,
         step: &Step,
         number: usize,
-        before: &[Line],
+        earlier: &[Line],
     ) -> (Line, ExitStatus) {
-        let ran: BTreeMap<&str, &StepOutput> = before
-            .iter()
-            .filter_map(|line| Some((line.name.as_str(), line.ran.as_ref()?)))
-            .collect();
-        let mut as_if = None;
+        let assumption = match self.check_conditions(step, earlier) {
+            ConditionCheck::Met { assumption } => assumption,
+            ConditionCheck::NotMet(why) => {
+                return (
+                    self.line(step, StepResult::Skipped, Some(why)),
+                    ExitStatus::Ok,
+                );
+            }
+            ConditionCheck::Unknown(why) => {
+                return (
+                    self.line(step, StepResult::Failed, Some(why)),
+                    ExitStatus::Failed,
+                );
+            }
+        };
+
+        let total = self.book.steps.len();
+        context
+            .console
+            .note(&format!("step {number}/{total}: {}", step.name));
+
+        let started = Instant::now();
+        let (output, printed) = match self.launch(launcher, step).await {
+            Ok(ended) => ended,
+            Err(error) => {
+                let line = self.line(step, StepResult::Failed, Some(error.to_string()));
+                return (line, error.status());
+            }
+        };
+
+        let exit = exit_of(step, &output);
+        let (result, explanation) = if step.allows(&output) {
+            (StepResult::Done, None)
+        } else {
+            (StepResult::Failed, explain_failure(&output))
+        };
+        let message = explanation.map(str::to_owned).or(printed).or(assumption);
+        let line = Line {
+            output: Some(output),
+            took: Some(started.elapsed()),
+            ..self.line(step, result, message)
+        };
+        (line, exit)
+    }
+
+    fn check_conditions(&self, step: &Step, earlier: &[Line]) -> ConditionCheck {
+        let mut assumption = None;
         for condition in &step.when {
-            let effective = if self.dry_run
+            let name = &condition.step;
+            let was_previewed = self.dry_run
                 && self
                     .book
                     .steps
                     .iter()
-                    .any(|one| one.name == condition.step && one.access.changes)
-            {
+                    .any(|step| step.name == *name && step.access.changes);
+            let effective = if was_previewed {
                 condition.of_preview()
             } else {
                 condition.clone()
             };
-
             if effective != *condition {
-                as_if = Some(format!(
-                    "previewed as if its condition on `{}` were met",
-                    condition.step
+                assumption = Some(format!(
+                    "previewed as if its condition on `{name}` were met"
                 ));
             }
 
-            match effective.holds(ran.get(condition.step.as_str()).copied()) {
+            let output = earlier
+                .iter()
+                .find(|line| line.name == *name)
+                .and_then(|line| line.output.as_ref());
+            match effective.holds(output) {
                 Ok(true) => {}
                 Ok(false) => {
-                    let why = format!("its condition on `{}` was not met", condition.step);
-                    return (
-                        self.line(step, StepResult::Skipped, None, Some(why)),
-                        ExitStatus::Ok,
-                    );
+                    return ConditionCheck::NotMet(format!(
+                        "its condition on `{name}` was not met"
+                    ));
                 }
-                Err(unknown) => {
-                    return (
-                        self.line(step, StepResult::Failed, None, Some(unknown)),
-                        ExitStatus::Failed,
-                    );
-                }
+                Err(why) => return ConditionCheck::Unknown(why),
             }
         }
+        ConditionCheck::Met { assumption }
+    }
 
-        context.console.note(&format!(
-            "step {number}/{}: {}",
-            self.book.steps.len(),
-            step.name
-        ));
-
+    /// Runs a step with the flags that `--dry-run` and `--yes` call for.
+    async fn launch(
+        &self,
+        launcher: &Launcher,
+        step: &Step,
+    ) -> Result<(StepOutput, Option<String>)> {
         let mut extra_flags = Vec::new();
-        extra_flags.extend(step.access.dry_run_flag.filter(|_| self.dry_run));
-        extra_flags.extend((self.yes && step.access.lacks_yes).then_some("--yes"));
+        if self.dry_run {
+            extra_flags.extend(step.access.dry_run_flag);
+        }
+        if self.yes && step.access.lacks_yes {
+            extra_flags.push("--yes");
+        }
 
-        let begun = Instant::now();
-        let dry_step = self.dry_run.then(|| without_fail_if_new(step));
-        match launcher
-            .run(dry_step.as_ref().unwrap_or(step), &extra_flags)
-            .await
-        {
-            Ok((ran, message)) => {
-                let exit = exit_of(step, &ran);
-                let result = if step.allows(&ran) {
-                    StepResult::Done
-                } else {
-                    StepResult::Failed
-                };
-                let failed = result == StepResult::Failed;
-                let message = match () {
-                    () if failed && ran.only_skipped() => Some(SKIPPED.to_owned()),
-                    () if failed && ran.exit == ExitStatus::Found as u8 => Some(FOUND.to_owned()),
-                    () => message.or(as_if),
-                };
-                let line = Line {
-                    took: Some(begun.elapsed()),
-                    ..self.line(step, result, Some(ran), message)
-                };
-
-                (line, exit)
-            }
-            Err(error) => (
-                self.line(step, StepResult::Failed, None, Some(error.to_string())),
-                error.status(),
-            ),
+        if self.dry_run {
+            launcher.run(&without_fail_if_new(step), &extra_flags).await
+        } else {
+            launcher.run(step, &extra_flags).await
         }
     }
 
-    fn line(
-        &self,
-        step: &Step,
-        result: StepResult,
-        ran: Option<StepOutput>,
-        message: Option<String>,
-    ) -> Line {
-        let command = redact_argv(&step.run, &self.redactor).join(" ");
+    /// The line of a step that has no output.
+    fn line(&self, step: &Step, result: StepResult, message: Option<String>) -> Line {
         Line {
             name: step.name.clone(),
             result,
-            command,
-            ran,
+            command: redact_argv(&step.run, &self.redactor).join(" "),
+            output: None,
             took: None,
             message,
         }
@@ -317,13 +321,9 @@ impl Steps<'_> {
         summary.insert("dry_run".to_owned(), json!(self.dry_run));
         summary.insert("operation_id".to_owned(), json!(operation));
         summary.insert("exit_code".to_owned(), json!(exit as u8));
-
-        summary.extend(
-            tally
-                .fields()
-                .into_iter()
-                .map(|(key, value)| (key.to_owned(), value)),
-        );
+        for (key, value) in tally.fields() {
+            summary.insert(key.to_owned(), value);
+        }
 
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
         let nothing_to_say = context.globals.output.quiet && exit == ExitStatus::Ok;
@@ -332,6 +332,7 @@ impl Steps<'_> {
         }
 
         context.emit(&KIND, lines, &summary)?;
+
         let mut totals = format!(
             "runbook {}: {} steps, {} done, {} skipped, {} failed, {} not run",
             self.book.name,
@@ -353,6 +354,17 @@ impl Steps<'_> {
     }
 }
 
+/// Explains an exit code that the step's own output doesn't.
+fn explain_failure(output: &StepOutput) -> Option<&'static str> {
+    if output.only_skipped() {
+        Some(SKIPPED_MESSAGE)
+    } else if output.exit == ExitStatus::Found as u8 {
+        Some(FOUND_MESSAGE)
+    } else {
+        None
+    }
+}
+
 /// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already
 /// reported.
 fn without_fail_if_new(step: &Step) -> Step {
@@ -360,15 +372,13 @@ fn without_fail_if_new(step: &Step) -> Step {
     let mut words = step.run.iter();
     while let Some(word) = words.next() {
         if word == "--fail-if-new" {
-            words.next();
+            words.next(); // Its file.
         }
-
-        let remembers = word.split('=').next() == Some("--fail-if-new");
-        run.push(if remembers {
-            "--fail-if-found".to_owned()
+        if word == "--fail-if-new" || word.starts_with("--fail-if-new=") {
+            run.push("--fail-if-found".to_owned());
         } else {
-            word.clone()
-        });
+            run.push(word.clone());
+        }
     }
 
     Step {
