@@ -41,45 +41,50 @@ impl List {
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
         let since = bound("--since", self.since.clone())?;
         let until = bound("--until", self.until.clone())?;
+        let has_time_filter = since.is_some() || until.is_some();
+
         let mut matched = 0_u64;
-        let mut odd = 0_u64;
+        let mut unreadable = 0_u64;
         let mut undated = 0_u64;
-        let by_time = since.is_some() || until.is_some();
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let standing = definition.standing(&saga);
-            if by_time && saga.started_at.is_none() {
-                undated += u64::from(self.passes(&saga, standing));
+            if !self.matches_state(&saga, standing) {
                 return;
             }
-
-            let is_recent = since
-                .as_ref()
-                .is_none_or(|since| saga.started_at.is_some_and(|at| at > since.fix(now)));
-            let is_old = until
-                .as_ref()
-                .is_none_or(|until| saga.started_at.is_some_and(|at| at < until.fix(now)));
-
-            if is_recent && is_old && self.passes(&saga, standing) {
-                matched += 1;
-                odd += u64::from(!saga.odd.is_empty());
-                let place = place(definition, &saga);
-                collector.take(
-                    place,
-                    SagaRow {
-                        kind: definition.name.clone(),
-                        saga,
-                        standing,
-                        details: (),
-                    },
-                );
+            if has_time_filter {
+                let Some(started_at) = saga.started_at else {
+                    undated += 1;
+                    return;
+                };
+                if since
+                    .as_ref()
+                    .is_some_and(|since| started_at <= since.fix(now))
+                    || until
+                        .as_ref()
+                        .is_some_and(|until| started_at >= until.fix(now))
+                {
+                    return;
+                }
             }
+
+            matched += 1;
+            if !saga.odd.is_empty() {
+                unreadable += 1;
+            }
+            let key = sort_key(definition, &saga);
+            let row = SagaRow {
+                kind: definition.name.clone(),
+                saga,
+                standing,
+                details: (),
+            };
+            collector.take(key, row);
         })
         .await?;
 
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched))]);
         let count = collector.print(context, &KIND, &summary)?;
-        sources::note_odd(context, odd);
-
+        sources::note_odd(context, unreadable);
         if undated > 0 {
             context.console.note(&format!(
                 "excluded {} with an unknown start time",
@@ -94,19 +99,20 @@ impl List {
         })
     }
 
-    fn passes(&self, saga: &Saga, standing: Standing) -> bool {
-        let state = |wanted: &String| saga.state.as_ref() == Some(wanted);
-        (self.states.is_empty() || self.states.iter().any(state))
-            && (self.standings.is_empty()
-                || self
-                    .standings
-                    .iter()
-                    .any(|wanted| wanted == standing.name()))
+    fn matches_state(&self, saga: &Saga, standing: Standing) -> bool {
+        let state_matches = self.states.is_empty()
+            || saga
+                .state
+                .as_ref()
+                .is_some_and(|state| self.states.contains(state));
+        let standing_matches =
+            self.standings.is_empty() || self.standings.iter().any(|name| name == standing.name());
+        state_matches && standing_matches
     }
 }
 
 /// Sorts newest first. Sagas without a start time come last.
-fn place(definition: &Definition, saga: &Saga) -> Place {
+fn sort_key(definition: &Definition, saga: &Saga) -> Place {
     Place {
         order: "newest".to_owned(),
         rank: saga

@@ -21,10 +21,9 @@ use crate::sagas::repair::{self, By, PAST_DEADLINE, RepairOptions, Repaired, Tas
 use crate::session::context::Context;
 use crate::store::operator::repairs::{self, Refusal};
 use crate::store::operator::{approvals, findings};
-use crate::store::{Request, Settled};
+use crate::store::{ReadTx, Request, Settled};
 
-/// Probes per second.
-const RATE: u32 = 10;
+const PROBES_PER_SECOND: u32 = 10;
 /// The invariant that a repair is recorded under when no other one fits.
 const BY_HAND: &str = "by-hand";
 
@@ -46,21 +45,80 @@ pub struct ByHand {
     change: ChangeFlags,
 }
 
+/// What the database knows about a saga before it is repaired.
+struct RepairHistory {
+    service: String,
+    repairs: Vec<RecordedRepair>,
+    /// The invariants of the saga's open findings.
+    violated: Vec<String>,
+    needs_approval: bool,
+}
+
+impl RepairHistory {
+    async fn read(
+        tx: &mut ReadTx<'_>,
+        definition: &Definition,
+        saga_id: &str,
+        repair: Repair,
+        environment: Option<&str>,
+    ) -> Result<Self> {
+        tx.capabilities().require_repairs()?;
+        let service = tx.capabilities().service.clone();
+        let ids = [saga_id.to_owned()];
+
+        let repairs = repairs::of_sagas(tx, &definition.name, Some(&ids)).await?;
+        let violated = findings::named(tx, std::slice::from_ref(&service), &[], &ids)
+            .await?
+            .into_iter()
+            .filter(|finding| finding.is_open() && finding.saga.as_ref() == Some(&definition.name))
+            .map(|finding| finding.invariant)
+            .collect();
+        let needs_approval = approvals::needed(tx, repair.action(), environment).await?;
+
+        Ok(Self {
+            service,
+            repairs,
+            violated,
+            needs_approval,
+        })
+    }
+
+    /// Picks the invariant to record the repair under, so that one problem is not repaired twice
+    /// under two names.
+    ///
+    /// An open repair of the same kind comes first, then an earlier one, then the saga's open
+    /// finding if it has exactly one.
+    fn choose_invariant(&self, definition: &Definition, repair: Repair, overdue: bool) -> String {
+        let same_kind = || {
+            self.repairs
+                .iter()
+                .rev()
+                .filter(|earlier| earlier.repair == repair)
+        };
+        let earlier = same_kind()
+            .find(|earlier| earlier.state.is_open())
+            .or_else(|| same_kind().next());
+
+        match (earlier, self.violated.as_slice()) {
+            (Some(earlier), _) => earlier.invariant.clone(),
+            (None, [invariant]) => invariant.clone(),
+            _ if overdue => definition.own_invariant(PAST_DEADLINE),
+            _ => definition.own_invariant(BY_HAND),
+        }
+    }
+}
+
 impl ByHand {
     /// Repairs the saga, or previews the repair.
     ///
     /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if
     /// several kinds have the id.
     pub async fn run(self, context: &mut Context<'_>, repair: Repair) -> Result<Conclusion> {
-        let why = changes::reason(context, &self.change)?;
+        let reason = changes::reason(context, &self.change)?;
         let step = OneStep::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
-        let starts_program = definition
-            .probes
-            .iter()
-            .any(|probe| matches!(probe.call.what, Callee::Command(_)));
 
-        if starts_program && context.fleet_member().is_some() {
+        if runs_probe_commands(&definition) && context.fleet_member().is_some() {
             context.console.note(
                 "the saga was found, but the repair was not checked because --fleet doesn't run \
                  external probe commands",
@@ -68,52 +126,38 @@ impl ByHand {
             return Ok(Previewed::ready(1).into());
         }
 
-        let ids = [saga.saga_id.clone()];
         let environment = context.actor()?.environment;
-        let (service, known, invariant, needs_approval) = context
-            .store
-            .read(async |tx| {
-                tx.capabilities().require_repairs()?;
-                let known = repairs::of_sagas(tx, &definition.name, Some(&ids)).await?;
-                let service = tx.capabilities().service.clone();
-                let found = findings::named(tx, std::slice::from_ref(&service), &[], &ids).await?;
-                let open =
-                    |one: &&Finding| one.is_open() && one.saga.as_ref() == Some(&definition.name);
-                let invariants = found.iter().filter(open).map(|one| one.invariant.clone());
-                let needs_approval =
-                    approvals::needed(tx, repair.action(), environment.as_deref()).await?;
-
-                Ok((
-                    service,
-                    known,
-                    invariants.collect::<Vec<_>>(),
-                    needs_approval,
-                ))
-            })
-            .await?;
+        let read_history = async |tx: &mut ReadTx<'_>| {
+            RepairHistory::read(
+                tx,
+                &definition,
+                &saga.saga_id,
+                repair,
+                environment.as_deref(),
+            )
+            .await
+        };
+        let history = context.store.read(read_history).await?;
+        let needs_approval = history.needs_approval;
 
         let overdue = definition
             .judge(&saga, context.now())
             .is_some_and(|judgement| judgement.late());
-        let invariant = self
-            .invariant
-            .clone()
-            .unwrap_or_else(|| choose_invariant(&definition, &known, repair, &invariant, overdue));
-        let by = By::Person { again: self.again };
+        let invariant = match &self.invariant {
+            Some(invariant) => invariant.clone(),
+            None => history.choose_invariant(&definition, repair, overdue),
+        };
         let task = Task {
             definition: &definition,
             saga: &saga,
             invariant: &invariant,
             repair,
-            by,
+            by: By::Person { again: self.again },
         };
 
-        let mut questions = Questions::at(RATE);
-        let plan = plan(context, &task, &service, &known, &mut questions).await?;
+        let mut questions = Questions::at(PROBES_PER_SECOND);
+        let plan = plan(context, &task, &history, &mut questions).await?;
         let is_ready = plan.result == ItemResult::Pending;
-        let mut recorded = task.recorded(&task.key(service.clone()));
-        recorded.revision = Some(saga.revision());
-
         let can_be_planned = if needs_approval && !is_ready {
             Err(Error::conflict(format!(
                 "nothing was planned: {}",
@@ -123,8 +167,10 @@ impl ByHand {
             Ok(())
         };
 
+        let mut recorded = task.recorded(&task.key(history.service.clone()));
+        recorded.revision = Some(saga.revision());
         let conclusion = step
-            .service(&service)
+            .service(&history.service)
             .items(vec![plan])
             .revision(saga.revision())
             .selection(recorded.selection())
@@ -135,16 +181,15 @@ impl ByHand {
                 if needs_approval {
                     return apply(context, request).await;
                 }
-                let repaired = repair::run(context, &task, &why, &mut questions).await?;
+                let repaired = repair::run(context, &task, &reason, &mut questions).await?;
                 finish(context, &definition, request.action, repaired).await
             })
             .await?;
 
-        Ok(if self.change.dry_run && !is_ready {
-            conclusion.with_status(ExitStatus::Conflict)
-        } else {
-            conclusion
-        })
+        if self.change.dry_run && !is_ready {
+            return Ok(conclusion.with_status(ExitStatus::Conflict));
+        }
+        Ok(conclusion)
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
@@ -152,16 +197,18 @@ impl ByHand {
             .sagas
             .definitions_in_fleet(context, Some(Source::Configured))
             .await?;
-        let (mut found, _, status) =
+        let mut matches =
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
-        match found.len() {
-            1 => Ok(found.swap_remove(0)),
+
+        match matches.sagas.len() {
+            1 => Ok(matches.sagas.swap_remove(0)),
             // A query that failed may hide the saga.
-            0 if status != ExitStatus::Ok => {
+            0 if matches.status != ExitStatus::Ok => {
                 Err(Error::conflict(repair::not_one(&self.id, &[]).to_string()))
             }
             _ => {
-                let kinds: Vec<String> = found
+                let kinds: Vec<String> = matches
+                    .sagas
                     .into_iter()
                     .map(|found| found.definition.name)
                     .collect();
@@ -171,67 +218,57 @@ impl ByHand {
     }
 }
 
+fn runs_probe_commands(definition: &Definition) -> bool {
+    definition
+        .probes
+        .iter()
+        .any(|probe| matches!(probe.call.what, Callee::Command(_)))
+}
+
 /// Carries out an approved repair.
 ///
 /// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then
 /// stays valid. Fails with declined (5) if the approval has been used already.
 pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
-    let RepairOptions {
-        saga: name,
-        saga_id,
-        invariant,
-        repair,
-        version,
-        revision,
-        again,
-        ..
-    } = recorded::options(&request.parameters)?;
-    let name = name.as_str();
-    let saga_id = saga_id.as_str();
-    let invariant = invariant.as_str();
-    let repair = Repair::named(&repair).ok_or_else(|| {
+    let options: RepairOptions = recorded::options(&request.parameters)?;
+    let saga_id = options.saga_id.as_str();
+    let repair = Repair::named(&options.repair).ok_or_else(|| {
         Error::schema(format!(
-            "this version of whizbang doesn't support the repair '{repair}'"
+            "this version of whizbang doesn't support the repair '{}'",
+            options.repair
         ))
     })?;
-    let definitions = SagaFlags::from(name)
+
+    let definitions = SagaFlags::from(options.saga.as_str())
         .definitions(context, Some(Source::Configured))
         .await?;
-    let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
-    let Some(SagaWithDefinition {
-        definition,
-        mut saga,
-    }) = found.pop()
-    else {
+    let mut matches = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
+    let Some(mut found) = matches.sagas.pop() else {
         return Err(repair::not_one(saga_id, &[]));
     };
 
     // The approval covers this version only, so the repair does not start if the saga has changed
     // since.
-    saga.version = version;
-    let by = By::Person { again };
+    found.saga.version = options.version;
     let task = Task {
-        definition: &definition,
-        saga: &saga,
-        invariant,
+        definition: &found.definition,
+        saga: &found.saga,
+        invariant: &options.invariant,
         repair,
-        by,
+        by: By::Person {
+            again: options.again,
+        },
     };
 
     let planned = Request {
         named: vec![saga_id.to_owned()],
         ..request.clone()
     };
-    let repaired = repair::run_planned(
-        context,
-        &task,
-        &planned,
-        revision.as_deref(),
-        &mut Questions::at(RATE),
-    )
-    .await?;
+    let revision = options.revision.as_deref();
+    let mut questions = Questions::at(PROBES_PER_SECOND);
+    let repaired = repair::run_planned(context, &task, &planned, revision, &mut questions).await?;
 
-    finish(context, &definition, request.action, repaired).await
+    finish(context, &found.definition, request.action, repaired).await
 }
 
 /// Updates the saga's findings, and reports the outcome.
@@ -259,87 +296,65 @@ async fn finish(
     }
 
     let status = repair::status(&[repaired.outcome.result]);
-    let settled = Settled {
+    let result = Settled {
         operation_id: repaired.operation_id,
         outcomes: vec![repaired.outcome],
     };
-    Ok(OneStep::report(context, action, &settled)?.with_status(status))
-}
-
-/// Picks the invariant to record the repair under, so that one problem is not repaired twice under
-/// two names.
-///
-/// An open repair of the same kind comes first, then an earlier one, then the saga's open finding
-/// if it has exactly one.
-fn choose_invariant(
-    definition: &Definition,
-    known: &[RecordedRepair],
-    repair: Repair,
-    findings: &[String],
-    overdue: bool,
-) -> String {
-    let same = || known.iter().rev().filter(|known| known.repair == repair);
-    let begun = same()
-        .find(|known| known.state.is_open())
-        .or_else(|| same().next());
-
-    match (begun, findings) {
-        (Some(begun), _) => begun.invariant.clone(),
-        (None, [finding]) => finding.clone(),
-        _ if overdue => definition.own_invariant(PAST_DEADLINE),
-        _ => definition.own_invariant(BY_HAND),
-    }
+    Ok(OneStep::report(context, action, &result)?.with_status(status))
 }
 
 /// Predicts the outcome without changing anything.
 async fn plan(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    service: &str,
-    known: &[RecordedRepair],
+    history: &RepairHistory,
     questions: &mut Questions,
 ) -> Result<Outcome> {
-    let key: Key = task.key(service.to_owned());
+    let key: Key = task.key(history.service.clone());
     let replies = questions
         .ask_all(context, task.definition, &key.saga_id)
         .await?;
-    let refusal = task
+    let mut refusal = task
         .call()
         .err()
-        .or_else(|| task.before(known, key.id()).err());
-    let refusal = refusal.or_else(|| task.objection(&replies));
-    let pending = match (task.repair, &refusal) {
-        (Repair::Compensate, None) => {
-            context
-                .store
-                .read(async |tx| hold::look(tx, task.definition, task.saga).await)
-                .await?
-        }
-        _ => Ok(hold::Pending::default()),
-    };
-    let refusal = refusal.or_else(|| pending.as_ref().err().cloned());
-    let count = pending.map_or(0, |pending| pending.count());
-    let (result, code, message) = match refusal {
-        Some(Refusal { code, why }) => (ItemResult::Skipped, Some(code.to_owned()), why),
-        None => (ItemResult::Pending, None, effect(task, count, &replies)),
-    };
+        .or_else(|| task.before(&history.repairs, key.id()).err())
+        .or_else(|| task.objection(&replies));
 
-    Ok(Outcome {
-        code,
-        ..Outcome::new(key.saga_id, result, message)
+    let mut messages_to_hold = 0;
+    if task.repair == Repair::Compensate && refusal.is_none() {
+        let read = async |tx: &mut ReadTx<'_>| hold::look(tx, task.definition, task.saga).await;
+        match context.store.read(read).await? {
+            Ok(pending) => messages_to_hold = pending.count(),
+            Err(cannot_hold) => refusal = Some(cannot_hold),
+        }
+    }
+
+    Ok(match refusal {
+        Some(Refusal { code, why }) => Outcome {
+            code: Some(code.to_owned()),
+            ..Outcome::new(key.saga_id, ItemResult::Skipped, why)
+        },
+        None => {
+            let effect = describe_effect(task, messages_to_hold, &replies);
+            Outcome::new(key.saga_id, ItemResult::Pending, effect)
+        }
     })
 }
 
-fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> String {
+fn describe_effect(
+    task: &Task<'_>,
+    messages_to_hold: usize,
+    replies: &[ParticipantAnswer],
+) -> String {
     let answers: Vec<String> = replies
         .iter()
         .map(|reply| format!("{} {}", reply.probe, reply.answer))
         .collect();
-    let held = match pending {
+    let held = match messages_to_hold {
         0 => String::new(),
-        1 => "; 1 of its messages will be held first".to_owned(),
         count => format!("; {count} of its messages will be held first"),
     };
+
     let repair = task.repair;
     let saga = &task.definition.name;
     let invariant = task.invariant;

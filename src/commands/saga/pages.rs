@@ -36,14 +36,11 @@ impl Position for Place {
             return None;
         };
 
-        let order = (*order).to_owned();
-        let saga = (*saga).to_owned();
-        let saga_id = (*saga_id).to_owned();
         Some(Self {
-            order,
+            order: (*order).to_owned(),
             rank: rank.parse().ok()?,
-            saga,
-            saga_id,
+            saga: (*saga).to_owned(),
+            saga_id: (*saga_id).to_owned(),
         })
     }
 }
@@ -61,20 +58,20 @@ pub struct PageCollector<R> {
 impl<R> PageCollector<R> {
     /// Fails if the cursor belongs to an order other than `order`.
     pub fn new(context: &Context<'_>, flags: &PageFlags, order: &str) -> Result<Self> {
-        let foreign =
+        let wrong_cursor =
             |message: String| Error::usage(message).hint("use a cursor printed by this same list");
         let after = flags
             .after
             .as_ref()
             .map(Cursor::decode::<Place>)
-            .transpose();
-        let after = after.map_err(|error| foreign(error.to_string()))?;
-
-        if after
-            .as_ref()
-            .is_some_and(|(place, _)| place.order != order)
+            .transpose()
+            .map_err(|error| wrong_cursor(error.to_string()))?;
+        if let Some((place, _)) = &after
+            && place.order != order
         {
-            return Err(foreign("the cursor is from a different list".to_owned()));
+            return Err(wrong_cursor(
+                "the cursor is from a different list".to_owned(),
+            ));
         }
 
         Ok(Self {
@@ -86,30 +83,28 @@ impl<R> PageCollector<R> {
     }
 
     pub fn take(&mut self, place: Place, row: R) {
-        if self
-            .after
-            .as_ref()
-            .is_some_and(|(after, prefix)| (&place, &self.prefix) <= (after, prefix))
+        if let Some((after, prefix)) = &self.after
+            && (&place, &self.prefix) <= (after, prefix)
         {
             return;
         }
 
         self.rows.push((place, row));
-        if self.rows.len() > self.wanted().saturating_mul(2).max(1_000) {
-            self.cut();
+        if self.rows.len() > self.rows_to_keep().saturating_mul(2).max(1_000) {
+            self.sort_and_truncate();
         }
     }
 
     /// One row more than the page, to tell whether more follow.
-    fn wanted(&self) -> usize {
+    fn rows_to_keep(&self) -> usize {
         usize::try_from(self.limit)
             .unwrap_or(usize::MAX)
             .saturating_add(1)
     }
 
-    fn cut(&mut self) {
+    fn sort_and_truncate(&mut self) {
         self.rows.sort_by(|(a, _), (b, _)| a.cmp(b));
-        self.rows.truncate(self.wanted());
+        self.rows.truncate(self.rows_to_keep());
     }
 
     /// Prints the page and returns its number of rows.
@@ -119,37 +114,32 @@ impl<R> PageCollector<R> {
         kind: &Kind<R>,
         summary: &Summary,
     ) -> Result<u64> {
-        self.cut();
-        let more = self.rows.len() == self.wanted();
-        self.rows.truncate(self.wanted() - 1);
+        self.sort_and_truncate();
+        let has_more = self.rows.len() == self.rows_to_keep();
+        self.rows.truncate(self.rows_to_keep() - 1);
 
-        let next = self
-            .rows
-            .last()
-            .filter(|_| more)
-            .map(|(place, _)| Cursor::encode(place, &self.prefix).to_string());
+        let next = match self.rows.last() {
+            Some((last, _)) if has_more => Some(Cursor::encode(last, &self.prefix).to_string()),
+            _ => None,
+        };
         let page = Page {
             limit: self.limit,
             count: self.rows.len() as u64,
             next,
         };
-        let first = self
-            .rows
-            .first()
-            .map(|(place, _)| command!("saga show {}", quote(&place.saga_id)));
-        let mut writer = context.console.report(kind)?;
 
+        let mut writer = context.console.report(kind)?;
         for (place, row) in &self.rows {
             writer.place(place, &self.prefix);
             writer.row(kind, row).map_err(output_failure)?;
         }
-
         writer
             .finish(Some(&page), summary)
             .map_err(output_failure)?;
-        context.console.offer_next(&page);
 
-        if let Some(show) = first {
+        context.console.offer_next(&page);
+        if let Some((first, _)) = self.rows.first() {
+            let show = command!("saga show {}", quote(&first.saga_id));
             context.next_step("show the first saga", &show);
         }
 

@@ -4,7 +4,8 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
-use crate::domain::saga::call::{Answer, Probe as Question};
+use crate::domain::saga::Definition;
+use crate::domain::saga::call::Answer;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::status_of_shown;
@@ -32,38 +33,17 @@ impl Probe {
             .sagas
             .definitions(context, Some(sources::Source::Configured))
             .await?;
-        let known = || definitions.iter().flat_map(|definition| &definition.probes);
-        if let Some(name) = self
-            .probes
-            .iter()
-            .find(|name| !known().any(|probe| probe.name == **name))
-        {
-            return Err(Error::usage(format!(
-                "probe '{name}' is not configured for this saga"
-            )));
-        }
+        self.check_probe_names(&definitions)?;
 
-        if known().next().is_none() {
-            return Err(Error::config("no probes are configured for this saga")
-                .hint("add a [saga.NAME.probes.PROBE] section; see docs/sagas.md"));
-        }
-
-        let (found, unknown, status) = sources::find(context, &definitions, &self.ids).await?;
+        let matches = sources::find(context, &definitions, &self.ids).await?;
         let mut questions = Questions::at(self.rate);
         let mut rows = Vec::new();
-        let mut counts = [0_i64; 4];
-        for SagaWithDefinition { definition, saga } in &found {
-            let wanted =
-                |probe: &&Question| self.probes.is_empty() || self.probes.contains(&probe.name);
-            for probe in definition.probes.iter().filter(wanted) {
+        for SagaWithDefinition { definition, saga } in &matches.sagas {
+            for probe in &definition.probes {
+                if !self.probes.is_empty() && !self.probes.contains(&probe.name) {
+                    continue;
+                }
                 let reply = questions.ask(context, probe, &saga.saga_id).await?;
-                counts[match reply.answer {
-                    Answer::Durable { .. } => 0,
-                    Answer::NotDurable => 1,
-                    Answer::Repeated => 2,
-                    Answer::Unknown(_) => 3,
-                }] += 1;
-
                 rows.push(ProbeRow {
                     kind: definition.name.clone(),
                     saga_id: saga.saga_id.clone(),
@@ -73,20 +53,56 @@ impl Probe {
             }
         }
 
-        let names = ["durable", "not_durable", "repeated", "unknown"];
-        let summary = names
-            .iter()
-            .zip(counts)
-            .map(|(name, count)| ((*name).to_owned(), json!(count)));
-        let shown = context.emit(&KIND, &rows, &Summary::from_iter(summary))?;
-        sources::warn_unknown(context, &unknown);
+        let shown = context.emit(&KIND, &rows, &summary(&rows))?;
+        sources::warn_unknown(context, &matches.unknown_ids);
 
-        let shown = status_of_shown(shown, !found.is_empty(), !unknown.is_empty());
-        Ok(if status == ExitStatus::Ok {
-            shown
-        } else {
-            status
-        })
+        if matches.status != ExitStatus::Ok {
+            return Ok(matches.status);
+        }
+        let any_found = !matches.sagas.is_empty();
+        let any_unknown = !matches.unknown_ids.is_empty();
+        Ok(status_of_shown(shown, any_found, any_unknown))
+    }
+
+    /// Fails if `--probe` names a probe that isn't configured, or if none is configured.
+    fn check_probe_names(&self, definitions: &[Definition]) -> Result<()> {
+        let configured: Vec<&String> = definitions
+            .iter()
+            .flat_map(|definition| &definition.probes)
+            .map(|probe| &probe.name)
+            .collect();
+
+        if let Some(name) = self.probes.iter().find(|name| !configured.contains(name)) {
+            return Err(Error::usage(format!(
+                "probe '{name}' is not configured for this saga"
+            )));
+        }
+        if configured.is_empty() {
+            return Err(Error::config("no probes are configured for this saga")
+                .hint("add a [saga.NAME.probes.PROBE] section; see docs/sagas.md"));
+        }
+        Ok(())
+    }
+}
+
+fn summary(rows: &[ProbeRow]) -> Summary {
+    let mut summary = Summary::new();
+    for key in ["durable", "not_durable", "repeated", "unknown"] {
+        let count = rows
+            .iter()
+            .filter(|row| summary_key(&row.reply.answer) == key)
+            .count();
+        summary.insert(key.to_owned(), json!(count));
+    }
+    summary
+}
+
+fn summary_key(answer: &Answer) -> &'static str {
+    match answer {
+        Answer::Durable { .. } => "durable",
+        Answer::NotDurable => "not_durable",
+        Answer::Repeated => "repeated",
+        Answer::Unknown(_) => "unknown",
     }
 }
 

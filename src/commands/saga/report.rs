@@ -49,7 +49,7 @@ impl By {
 }
 
 #[derive(Default)]
-struct Tallies {
+struct KindTallies {
     all: Tally,
     periods: BTreeMap<Option<Instant>, Tally>,
 }
@@ -57,10 +57,11 @@ struct Tallies {
 impl Report {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context, None).await?;
-        let mut figures: BTreeMap<String, Tallies> = BTreeMap::new();
-        let since = bound("--since", self.since)?;
+        let since = bound("--since", self.since.clone())?;
+
+        let mut by_kind: BTreeMap<String, KindTallies> = BTreeMap::new();
         let status = sources::each(context, &definitions, |definition, saga, now| {
-            let figures = figures.entry(definition.name.clone()).or_default();
+            let tallies = by_kind.entry(definition.name.clone()).or_default();
             let since = since.as_ref().map(|since| since.fix(now));
             if !is_counted(&saga, definition.standing(&saga), since) {
                 return;
@@ -68,30 +69,17 @@ impl Report {
 
             if let Some(by) = self.by {
                 let period = saga.started_at.and_then(|time| by.period().of(time));
-                figures
-                    .periods
-                    .entry(period)
-                    .or_default()
-                    .add(definition, &saga, now);
+                let tally = tallies.periods.entry(period).or_default();
+                tally.add(definition, &saga, now);
             }
-
-            figures.all.add(definition, &saga, now);
+            tallies.all.add(definition, &saga, now);
         })
         .await?;
 
-        let row = |(kind, tallies): (String, Tallies)| {
-            let periods = tallies.periods.into_iter().map(|(from, tally)| PeriodRow {
-                from,
-                figures: tally.into(),
-            });
-
-            KindRow {
-                kind,
-                figures: tallies.all.into(),
-                periods: self.by.map(|_| periods.collect()),
-            }
-        };
-        let rows: Vec<_> = figures.into_iter().map(row).collect();
+        let rows: Vec<KindRow> = by_kind
+            .into_iter()
+            .map(|(kind, tallies)| self.row(kind, tallies))
+            .collect();
         let shown = context.emit(&KIND, &rows, &Summary::new())?;
 
         Ok(if status == ExitStatus::Ok {
@@ -99,6 +87,18 @@ impl Report {
         } else {
             status
         })
+    }
+
+    fn row(&self, kind: String, tallies: KindTallies) -> KindRow {
+        let periods = tallies.periods.into_iter().map(|(from, tally)| PeriodRow {
+            from,
+            figures: tally.into(),
+        });
+        KindRow {
+            kind,
+            figures: tallies.all.into(),
+            periods: self.by.is_some().then(|| periods.collect()),
+        }
     }
 }
 
@@ -117,6 +117,12 @@ pub struct KindRow {
     figures: Figures,
     /// `None` without `--by`, which is not the same as having no periods.
     periods: Option<Vec<PeriodRow>>,
+}
+
+impl KindRow {
+    fn period_rows(&self) -> Option<Rows> {
+        Some(Rows::of(PERIODS, self.periods.as_ref()?))
+    }
 }
 
 struct PeriodRow {
@@ -143,10 +149,11 @@ impl From<Tally> for Figures {
 
 impl Figures {
     fn ended(&self) -> i64 {
-        let ended = Standing::ALL
+        Standing::ALL
             .into_iter()
-            .filter(|standing| standing.terminal() == Some(true));
-        ended.map(|standing| self.tally.count(standing)).sum()
+            .filter(|standing| standing.terminal() == Some(true))
+            .map(|standing| self.tally.count(standing))
+            .sum()
     }
 
     fn success_rate(&self) -> Option<f64> {
@@ -157,17 +164,22 @@ impl Figures {
         self.tally
             .at_risk
             .iter()
-            .map(|(currency, money)| sum(currency.as_deref(), money))
+            .map(|(currency, money)| describe_sum(currency.as_deref(), money))
             .collect()
     }
 }
 
-fn sum(currency: Option<&str>, money: &Money) -> String {
-    let currency = currency.unwrap_or("of no currency");
-    match money.amount {
-        Some(amount) if money.sagas > 0 => format!("{amount} {currency}"),
-        _ => format!("unknown {currency}"),
+/// The total, if the amount of any saga is known.
+fn known_amount(money: &Money) -> Option<String> {
+    if money.sagas <= 0 {
+        return None;
     }
+    money.amount.map(|amount| amount.to_string())
+}
+
+fn describe_sum(currency: Option<&str>, money: &Money) -> String {
+    let amount = known_amount(money).unwrap_or_else(|| "unknown".to_owned());
+    format!("{amount} {}", currency.unwrap_or("of no currency"))
 }
 
 /// The columns that kinds and periods share, placed between their own first and last ones.
@@ -175,36 +187,63 @@ macro_rules! figures {
     ($first:expr, $($last:expr),+ $(,)?) => {
         [
             $first,
-            Column::new("sagas", "number of sagas").right().shows(|row| row.figures.tally.total().into()),
-            Column::new("running", "sagas that are running").right()
+            Column::new("sagas", "number of sagas")
+                .right()
+                .shows(|row| row.figures.tally.total().into()),
+            Column::new("running", "sagas that are running")
+                .right()
                 .shows(|row| row.figures.tally.count(Standing::Running).into()),
-            Column::new("compensating", "sagas being compensated").right().spare()
+            Column::new("compensating", "sagas being compensated")
+                .right()
+                .spare()
                 .shows(|row| row.figures.tally.count(Standing::Compensating).into()),
-            Column::new("compensation_failed", "sagas whose compensation failed").right().spare_last()
+            Column::new("compensation_failed", "sagas whose compensation failed")
+                .right()
+                .spare_last()
                 .shows(|row| row.figures.tally.count(Standing::CompensationFailed).into()),
-            Column::new("ended", "sagas that have ended").right().spare()
+            Column::new("ended", "sagas that have ended")
+                .right()
+                .spare()
                 .shows(|row| row.figures.ended().into()),
-            Column::new("succeeded", "sagas that ended successfully").right().spare_last()
+            Column::new("succeeded", "sagas that ended successfully")
+                .right()
+                .spare_last()
                 .shows(|row| row.figures.tally.count(Standing::Succeeded).into()),
-            Column::new("failed", "sagas that ended unsuccessfully").right().spare_last()
+            Column::new("failed", "sagas that ended unsuccessfully")
+                .right()
+                .spare_last()
                 .shows(|row| row.figures.tally.count(Standing::Failed).into()),
             Column::new(
                 "success_rate",
                 "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or \
                  some outcomes are unknown",
             )
-            .right().shows(|row| row.figures.success_rate().map(Cell::Share).into()),
-            Column::new("median_time", "median duration of ended sagas, from start to updated_at").right()
+            .right()
+            .shows(|row| row.figures.success_rate().map(Cell::Share).into()),
+            Column::new("median_time", "median duration of ended sagas, from start to updated_at")
+                .right()
                 .shows(|row| row.figures.median.into()),
-            Column::new("p95_time", "95th percentile duration of ended sagas").right().shows(|row| row.figures.p95.into()),
-            Column::new("past_sla", "sagas stuck past their deadline or SLA; excludes late sagas \
-                                     that are still making progress").right()
-                .shows(|row| row.figures.tally.late.into()),
-            Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays").right().spare()
+            Column::new("p95_time", "95th percentile duration of ended sagas")
+                .right()
+                .shows(|row| row.figures.p95.into()),
+            Column::new(
+                "past_sla",
+                "sagas stuck past their deadline or SLA; \
+                 excludes late sagas that are still making progress",
+            )
+            .right()
+            .shows(|row| row.figures.tally.late.into()),
+            Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays")
+                .right()
+                .spare()
                 .shows(|row| row.figures.tally.late_unknown.into()),
-            Column::new("untimed", "ended sagas with an unknown duration").right().spare()
+            Column::new("untimed", "ended sagas with an unknown duration")
+                .right()
+                .spare()
                 .shows(|row| row.figures.tally.untimed.into()),
-            Column::new("unknown", "sagas that may or may not have ended").right().spare()
+            Column::new("unknown", "sagas that may or may not have ended")
+                .right()
+                .spare()
                 .shows(|row| row.figures.tally.count(Standing::Unknown).into()),
             $($last),+
         ]
@@ -220,13 +259,7 @@ const AT_RISK: &[Field<(Option<String>, Money)>] = &[
          total exceeds 38 digits",
     )
     .right()
-    .shows(|(_, money)| {
-        money
-            .amount
-            .filter(|_| money.sagas > 0)
-            .map(|amount| amount.to_string())
-            .into()
-    }),
+    .shows(|(_, money)| known_amount(money).into()),
     Column::new("sagas", "sagas whose amount is in the sum")
         .right()
         .shows(|(_, money)| money.sagas.into()),
@@ -266,11 +299,7 @@ pub static KIND: Kind<KindRow> = Kind {
             "the same statistics per period, with --by",
             &PERIODS
         )
-        .shows(|row| row
-            .periods
-            .as_ref()
-            .map(|periods| Rows::of(PERIODS, periods))
-            .into()),
+        .shows(|row| row.period_rows().into()),
     ),
     id: "saga",
     shape: Shape::Record,

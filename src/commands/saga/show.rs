@@ -8,7 +8,7 @@ use super::timeline;
 use crate::domain::saga::library::{self, Progress};
 use crate::domain::saga::steps::{Completion, Step};
 use crate::domain::saga::stuck::Judgement;
-use crate::domain::saga::{Saga, Standing};
+use crate::domain::saga::{Definition, Saga, Standing};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
 use crate::invocation::suggest::{Command, command, quote};
@@ -33,36 +33,38 @@ pub struct Show {
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context, None).await?;
-        let (found, unknown, mut status) = sources::find(context, &definitions, &self.ids).await?;
-        let mut rows = Vec::new();
-        let mut notes = Vec::new();
-        let next = match found.as_slice() {
-            [one] => next_step(one),
+        let matches = sources::find(context, &definitions, &self.ids).await?;
+        let next = match matches.sagas.as_slice() {
+            [only] => next_step(only),
             _ => None,
         };
 
-        for saga in found {
-            let (row, complete) = load(context, saga, &mut notes).await?;
+        let mut status = matches.status;
+        let mut rows = Vec::new();
+        let mut notes = Vec::new();
+        for saga in matches.sagas {
+            let (row, is_complete) = load(context, saga, &mut notes).await?;
             rows.push(row);
-            if !complete {
+            if !is_complete {
                 status = ExitStatus::Partial;
             }
         }
 
-        let any_known = !rows.is_empty();
         let shown = context.emit(&KIND, &rows, &Summary::new())?;
-        notes.iter().for_each(|note| context.console.note(note));
-        if let Some((what, next)) = next {
-            context.next_step(what, &next);
+        for note in &notes {
+            context.console.note(note);
         }
+        if let Some((purpose, command)) = next {
+            context.next_step(purpose, &command);
+        }
+        sources::warn_unknown(context, &matches.unknown_ids);
 
-        sources::warn_unknown(context, &unknown);
-        let shown = status_of_shown(shown, any_known, !unknown.is_empty());
-        Ok(if status == ExitStatus::Ok {
-            shown
-        } else {
-            status
-        })
+        if status != ExitStatus::Ok {
+            return Ok(status);
+        }
+        let any_found = !rows.is_empty();
+        let any_unknown = !matches.unknown_ids.is_empty();
+        Ok(status_of_shown(shown, any_found, any_unknown))
     }
 }
 
@@ -86,10 +88,13 @@ fn next_step(
 /// Loads the details of one saga. The flag is false if the query for its steps failed.
 async fn load(
     context: &mut Context<'_>,
-    SagaWithDefinition { definition, saga }: SagaWithDefinition,
+    SagaWithDefinition {
+        definition,
+        mut saga,
+    }: SagaWithDefinition,
     notes: &mut Vec<String>,
 ) -> Result<(SagaRow<Details>, bool)> {
-    let mut complete = true;
+    let mut is_complete = true;
     let steps = context
         .store
         .read(async |tx| sagas::steps(tx, &definition, &saga.saga_id).await)
@@ -97,7 +102,7 @@ async fn load(
     let steps = match steps {
         Ok(steps) => steps,
         Err(error) if sources::is_query_error(&error) => {
-            complete = false;
+            is_complete = false;
             context.console.warn(&error.with_causes());
             None
         }
@@ -106,136 +111,155 @@ async fn load(
 
     let mut entries = timeline::of_row(&saga);
     entries.extend(timeline::of_steps(steps.as_deref().unwrap_or_default()));
-    let (found, changes) = context
-        .store
-        .read(async |tx| findings::of_saga(tx, &definition.name, &saga.saga_id).await)
-        .await?;
-    entries.extend(timeline::of_findings(&found, changes));
-
-    let ids = [saga.saga_id.clone()];
-    let repaired = context
-        .store
-        .read(async |tx| repairs::of_sagas(tx, &definition.name, Some(&ids)).await)
-        .await?;
-    entries.extend(timeline::of_repairs(&repaired));
-
-    match &definition.messages {
-        Some(messages) => {
-            let (found, circumstances) = context
-                .store
-                .read(async |tx| {
-                    let circumstances = streams::circumstances(tx).await?;
-                    Ok((
-                        sagas::messages::of(tx, messages, &saga, Items::FirstInTrouble).await?,
-                        circumstances,
-                    ))
-                })
-                .await?;
-
-            let is_running = definition.standing(&saga) == Standing::Running;
-            entries.extend(timeline::of_messages(&found, &circumstances, is_running));
-            let left_out = found.left_out.iter();
-            notes.extend(left_out.map(|what| format!("{} is shown without {what}", saga.saga_id)));
-        }
-        None => notes.push(format!(
-            "can't find the saga's messages because [saga.{}] has no `messages` setting; set \
-             messages = \"stream\", or a path such as \"metadata.sagaId\"",
-            definition.name
-        )),
-    }
+    entries.extend(recorded_entries(context, &definition, &saga).await?);
+    entries.extend(message_entries(context, &definition, &saga, notes).await?);
 
     let standing = definition.standing(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
-    let mut saga = saga;
     let mut items = None;
+    let mut next = None;
     if definition.is_of_library() {
-        let read = async |tx: &mut ReadTx<'_>| {
-            Tables::required(tx)
-                .await?
-                .items(tx, &saga.saga_id, ITEMS_PER_STATE)
-                .await
-        };
-        let mut found = context.store.read(read).await?;
-        saga.progress = Some(progress(&saga, &found).sentence(Some(context.now())));
-        found.retain(|item| !["completed", "skipped"].contains(&item.state.as_str()));
-
-        if found.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
-            notes.push(format!(
-                "only the first {ITEMS_PER_STATE} items in each state are shown"
-            ));
+        items = Some(load_items(context, &mut saga, notes).await?);
+        if !judgement.reasons.is_empty() {
+            next = Some(library::next_step(&saga));
         }
-
-        let redactor = context.settings.redactor();
-        found
-            .iter_mut()
-            .filter_map(|item| item.error.as_mut())
-            .for_each(|error| *error = redactor.redact_text(error));
-
-        items = Some(found);
     }
 
-    let next = (definition.is_of_library() && !judgement.reasons.is_empty())
-        .then(|| library::next_step(&saga));
-    saga.odd
-        .extend(steps.iter().flatten().flat_map(|step| step.odd.clone()));
-
-    let completion = steps
-        .as_ref()
-        .map(|steps| Completion::of(&definition.expected_steps, steps));
+    for step in steps.iter().flatten() {
+        saga.odd.extend(step.odd.clone());
+    }
     let details = Details {
         judgement,
         next,
-        completion,
+        completion: steps
+            .as_ref()
+            .map(|steps| Completion::of(&definition.expected_steps, steps)),
         steps,
         items,
         timeline: timeline::sorted(entries),
     };
+    let row = SagaRow {
+        kind: definition.name,
+        saga,
+        standing,
+        details,
+    };
+    Ok((row, is_complete))
+}
 
-    Ok((
-        SagaRow {
-            kind: definition.name,
-            saga,
-            standing,
-            details,
-        },
-        complete,
-    ))
+/// The timeline entries of the saga's findings and repairs.
+async fn recorded_entries(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    saga: &Saga,
+) -> Result<Vec<timeline::Entry>> {
+    let (findings, changes) = context
+        .store
+        .read(async |tx| findings::of_saga(tx, &definition.name, &saga.saga_id).await)
+        .await?;
+    let ids = [saga.saga_id.clone()];
+    let repairs = context
+        .store
+        .read(async |tx| repairs::of_sagas(tx, &definition.name, Some(&ids)).await)
+        .await?;
+
+    let mut entries = timeline::of_findings(&findings, changes);
+    entries.extend(timeline::of_repairs(&repairs));
+    Ok(entries)
+}
+
+/// The timeline entries of the saga's messages. `notes` gets what could not be found.
+async fn message_entries(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    saga: &Saga,
+    notes: &mut Vec<String>,
+) -> Result<Vec<timeline::Entry>> {
+    let Some(location) = &definition.messages else {
+        notes.push(format!(
+            "can't find the saga's messages because [saga.{}] has no `messages` setting; \
+             set messages = \"stream\", or a path such as \"metadata.sagaId\"",
+            definition.name
+        ));
+        return Ok(Vec::new());
+    };
+
+    let read = async |tx: &mut ReadTx<'_>| {
+        let circumstances = streams::circumstances(tx).await?;
+        let messages = sagas::messages::of(tx, location, saga, Items::FirstInTrouble).await?;
+        Ok((messages, circumstances))
+    };
+    let (messages, circumstances) = context.store.read(read).await?;
+    for what in &messages.left_out {
+        notes.push(format!("{} is shown without {what}", saga.saga_id));
+    }
+
+    let is_running = definition.standing(saga) == Standing::Running;
+    Ok(timeline::of_messages(&messages, &circumstances, is_running))
+}
+
+/// Returns a library saga's first unfinished and failed items, and updates its progress.
+async fn load_items(
+    context: &mut Context<'_>,
+    saga: &mut Saga,
+    notes: &mut Vec<String>,
+) -> Result<Vec<Item>> {
+    let read = async |tx: &mut ReadTx<'_>| {
+        let tables = Tables::required(tx).await?;
+        tables.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
+    };
+    let mut items = context.store.read(read).await?;
+    saga.progress = Some(progress(saga, &items).sentence(Some(context.now())));
+
+    items.retain(|item| !matches!(item.state.as_str(), "completed" | "skipped"));
+    if items.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
+        notes.push(format!(
+            "only the first {ITEMS_PER_STATE} items in each state are shown"
+        ));
+    }
+
+    let redactor = context.settings.redactor();
+    for item in &mut items {
+        if let Some(error) = &mut item.error {
+            *error = redactor.redact_text(error);
+        }
+    }
+    Ok(items)
 }
 
 /// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps
 /// such rows.
 fn progress(saga: &Saga, items: &[Item]) -> Progress {
     let documented = Progress::of(&saga.more);
+    if items.is_empty() {
+        return documented;
+    }
+
     let first = |state: &str| items.iter().find(|item| item.state == state);
     let count = |state| first(state).map_or(0, |item| item.in_state);
-    match items {
-        [] => documented,
-        _ => Progress {
-            total: documented.total,
-            done: count("completed"),
-            failed: count("failed"),
-            skipped: count("skipped"),
-            running: count("running"),
-            running_since: first("running").map(|item| item.since),
-        },
+    Progress {
+        total: documented.total,
+        done: count("completed"),
+        failed: count("failed"),
+        skipped: count("skipped"),
+        running: count("running"),
+        running_since: first("running").map(|item| item.since),
     }
 }
 
 /// Explains why the saga is stuck, and which tests could not be run.
-fn why(judgement: &Judgement) -> Vec<String> {
-    let stuck = judgement
-        .reasons
-        .iter()
-        .map(|reason| format!("{}: {}", reason.test.name(), reason.why));
-    let slow = judgement
-        .slow
-        .then(|| "past its SLA but still making progress, so not stuck".to_owned());
-    let unknown = judgement
-        .unknown
-        .iter()
-        .map(|test| format!("{}: could not be tested", test.name()));
-
-    stuck.chain(slow).chain(unknown).collect()
+fn why_stuck(judgement: &Judgement) -> Vec<String> {
+    let mut lines = Vec::new();
+    for reason in &judgement.reasons {
+        lines.push(format!("{}: {}", reason.test.name(), reason.why));
+    }
+    if judgement.slow {
+        lines.push("past its SLA but still making progress, so not stuck".to_owned());
+    }
+    for test in &judgement.unknown {
+        lines.push(format!("{}: could not be tested", test.name()));
+    }
+    lines
 }
 
 pub struct Details {
@@ -245,6 +269,32 @@ pub struct Details {
     steps: Option<Vec<Step>>,
     items: Option<Vec<Item>>,
     timeline: Vec<timeline::Entry>,
+}
+
+impl Details {
+    fn completion_sentence(&self) -> Option<String> {
+        self.completion.as_ref()?.sentence()
+    }
+
+    fn problem_rows(&self) -> Option<Rows> {
+        let problems: Vec<_> = self
+            .timeline
+            .iter()
+            .filter(|entry| entry.command.is_some())
+            .collect();
+        if problems.is_empty() {
+            return None;
+        }
+        Some(Rows::of(timeline::PROBLEMS, problems))
+    }
+
+    fn item_rows(&self) -> Option<Rows> {
+        Some(Rows::of(ITEMS, self.items.as_ref()?))
+    }
+
+    fn step_rows(&self) -> Option<Rows> {
+        Some(Rows::of(STEPS, self.steps.as_ref()?))
+    }
 }
 
 const STEPS: &[Field<Step>] = &[
@@ -274,59 +324,31 @@ const DETAILS: [Field<SagaRow<Details>>; 7] = [
         "why it is stuck, and which tests could not run; empty if it has ended",
     )
     .lead()
-    .shows(|row| why(&row.details.judgement).into()),
+    .shows(|row| why_stuck(&row.details.judgement).into()),
     Column::new("next", "recommended action (stuck library sagas only)")
         .lead()
         .labelled("What to do")
         .shows(|row| row.details.next.into()),
-    Column::new("completion", "which steps are done, and which are missing").shows(|row| {
-        row.details
-            .completion
-            .as_ref()
-            .and_then(Completion::sentence)
-            .into()
-    }),
+    Column::new("completion", "which steps are done, and which are missing")
+        .shows(|row| row.details.completion_sentence().into()),
     Column::nested(
         "problems",
         "its unrecovered dead letters and blocking messages, including those of its items",
         &timeline::PROBLEMS,
     )
-    .shows(|row| {
-        let problems: Vec<_> = row
-            .details
-            .timeline
-            .iter()
-            .filter(|entry| entry.command.is_some())
-            .collect();
-
-        (!problems.is_empty())
-            .then(|| Rows::of(timeline::PROBLEMS, problems))
-            .into()
-    }),
+    .shows(|row| row.details.problem_rows().into()),
     Column::nested(
         "items",
         "its first unfinished and failed items (library sagas only)",
         &ITEMS,
     )
-    .shows(|row| {
-        row.details
-            .items
-            .as_ref()
-            .map(|items| Rows::of(ITEMS, items))
-            .into()
-    }),
+    .shows(|row| row.details.item_rows().into()),
     Column::nested(
         "steps",
         "its steps, as returned by the configured query",
         &STEPS,
     )
-    .shows(|row| {
-        row.details
-            .steps
-            .as_ref()
-            .map(|steps| Rows::of(STEPS, steps))
-            .into()
-    }),
+    .shows(|row| row.details.step_rows().into()),
     Column::nested(
         "timeline",
         "its history, oldest first: its row, steps, messages, findings and repairs",
@@ -335,17 +357,18 @@ const DETAILS: [Field<SagaRow<Details>>; 7] = [
     .shows(|row| Rows::of(timeline::COLUMNS, &row.details.timeline).into()),
 ];
 
+/// Concatenates the two arrays of columns. Iterators aren't available in a `const fn`.
 const fn columns() -> [Field<SagaRow<Details>>; 19] {
     let common = list::columns::<Details>();
     let mut columns = [common[0]; 19];
-    let mut at = 0;
-    while at < columns.len() {
-        columns[at] = if at < common.len() {
-            common[at]
+    let mut index = 0;
+    while index < columns.len() {
+        columns[index] = if index < common.len() {
+            common[index]
         } else {
-            DETAILS[at - common.len()]
+            DETAILS[index - common.len()]
         };
-        at += 1;
+        index += 1;
     }
     columns
 }

@@ -45,49 +45,30 @@ impl SagaFlags {
         context: &mut Context<'_>,
         only: Option<Source>,
     ) -> Result<Vec<Definition>> {
-        let known = self.known(context, only).await?;
+        let available = self.available(context, only).await?;
         let has_library = only != Some(Source::Configured) && context.settings.library_sagas.value;
-        if known.is_empty() && only != Some(Source::Library) {
-            let error = Error::config(if has_library {
-                "no sagas are configured, and no library sagas were found"
-            } else {
-                "no sagas are configured"
-            });
-
-            return Err(match &context.settings.profile {
-                Some(profile) => error.hint(format!(
-                    "add a [saga.NAME] section for profile {}; see docs/sagas.md",
-                    profile.value
-                )),
-                None => error.hint(
-                    "add a [saga.NAME] section to the configuration file (see docs/sagas.md); \
-                     sections with `profiles` need --profile",
-                ),
-            });
+        if available.is_empty() && only != Some(Source::Library) {
+            return Err(no_sagas(context, has_library));
         }
 
+        let names: Vec<&str> = available
+            .iter()
+            .map(|definition| definition.name.as_str())
+            .collect();
         if let Some(name) = self
             .names
             .iter()
-            .find(|name| known.iter().all(|definition| definition.name != **name))
+            .find(|name| !names.contains(&name.as_str()))
         {
-            let names: Vec<_> = known
-                .iter()
-                .map(|definition| definition.name.as_str())
-                .collect();
-            let error = Error::usage(format!(
-                "saga '{name}' is not configured{}",
-                if has_library { " or found" } else { "" }
-            ));
-
-            return Err(if names.is_empty() {
-                error
-            } else {
-                error.hint(format!("choose one of: {}", names.join(", ")))
-            });
+            let or_found = if has_library { " or found" } else { "" };
+            let mut error = Error::usage(format!("saga '{name}' is not configured{or_found}"));
+            if !names.is_empty() {
+                error = error.hint(format!("choose one of: {}", names.join(", ")));
+            }
+            return Err(error);
         }
 
-        Ok(self.named(known))
+        Ok(self.select(available))
     }
 
     /// Like `definitions`, but in a fleet a missing kind is no error, because services have
@@ -101,72 +82,98 @@ impl SagaFlags {
             return self.definitions(context, only).await;
         }
 
-        let known = self.named(self.known(context, only).await?);
-        if known.is_empty() {
+        let selected = self.select(self.available(context, only).await?);
+        if selected.is_empty() {
             context
                 .console
                 .warn("skipped because no matching saga is configured for this profile");
         }
-        Ok(known)
+        Ok(selected)
     }
 
-    fn named(&self, mut known: Vec<Definition>) -> Vec<Definition> {
-        known.retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
-        known
+    /// Keeps the kinds that `--saga` names, if it names any.
+    fn select(&self, mut definitions: Vec<Definition>) -> Vec<Definition> {
+        definitions
+            .retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
+        definitions
     }
 
     /// The configured kinds, followed by the library's.
-    async fn known(
+    async fn available(
         &self,
         context: &mut Context<'_>,
         only: Option<Source>,
     ) -> Result<Vec<Definition>> {
-        let mut known = context
+        let configured = context
             .settings
             .sagas
             .known("which sagas there are")?
             .value
             .clone();
-        let is_configured = |name: &String| known.iter().any(|definition| definition.name == *name);
-        let has_all = !self.names.is_empty() && self.names.iter().all(is_configured);
-        let mut found = Vec::new();
+        let is_configured =
+            |name: &String| configured.iter().any(|definition| definition.name == *name);
+        let all_are_configured = !self.names.is_empty() && self.names.iter().all(is_configured);
 
-        if context.settings.library_sagas.value && only != Some(Source::Configured) && !has_all {
-            match context
+        let mut from_library = Vec::new();
+        if context.settings.library_sagas.value
+            && only != Some(Source::Configured)
+            && !all_are_configured
+        {
+            let library = context
                 .store
-                .read(async |tx| library::definitions(tx, &known, None).await)
-                .await?
-            {
+                .read(async |tx| library::definitions(tx, &configured, None).await)
+                .await?;
+            match library {
                 Ok(library)
-                    if known.is_empty()
+                    if configured.is_empty()
                         && library.definitions.is_empty()
                         && !library.unreadable.is_empty() =>
                 {
                     context.warn_of_schema();
                 }
-                Ok(library) => found = library.definitions,
-                Err(error) if known.is_empty() || only.is_some() => return Err(error),
+                Ok(library) => from_library = library.definitions,
+                Err(error) if configured.is_empty() || only.is_some() => return Err(error),
                 Err(error) => context.console.warn(&error.with_causes()),
             }
         }
 
-        known.retain(|_| only != Some(Source::Library));
-        known.extend(found);
-        Ok(known)
+        if only == Some(Source::Library) {
+            return Ok(from_library);
+        }
+        Ok(configured.into_iter().chain(from_library).collect())
+    }
+}
+
+fn no_sagas(context: &Context<'_>, has_library: bool) -> Error {
+    let error = Error::config(if has_library {
+        "no sagas are configured, and no library sagas were found"
+    } else {
+        "no sagas are configured"
+    });
+
+    match &context.settings.profile {
+        Some(profile) => error.hint(format!(
+            "add a [saga.NAME] section for profile {}; see docs/sagas.md",
+            profile.value
+        )),
+        None => error.hint(
+            "add a [saga.NAME] section to the configuration file (see docs/sagas.md); \
+             sections with `profiles` need --profile",
+        ),
     }
 }
 
 /// Notes how many sagas have values that cannot be read.
-pub fn note_odd(context: &mut Context<'_>, odd: u64) {
-    if odd > 0 {
+pub fn note_odd(context: &mut Context<'_>, count: u64) {
+    if count > 0 {
         context.console.note(&format!(
             "{} unreadable values; see the `odd` column",
-            counted(odd, "saga has", "sagas have")
+            counted(count, "saga has", "sagas have")
         ));
     }
 }
 
-/// Passes every saga to `take`, kind by kind, together with the server's time (or WHIZBANG_NOW, if
+/// Passes every saga to `visit`, kind by kind, together with the server's time (or WHIZBANG_NOW, if
 /// that is set).
 ///
 /// A failed query does not stop the others: it causes a warning and exit code 3. If all fail, the
@@ -174,16 +181,16 @@ pub fn note_odd(context: &mut Context<'_>, odd: u64) {
 pub async fn each(
     context: &mut Context<'_>,
     definitions: &[Definition],
-    mut take: impl FnMut(&Definition, Saga, Instant),
+    mut visit: impl FnMut(&Definition, Saga, Instant),
 ) -> Result<ExitStatus> {
-    let given = context.clock_is_given.then(|| context.now());
+    let fixed_now = context.clock_is_given.then(|| context.now());
     let mut failed = Vec::new();
     for definition in definitions {
         let read = context
             .store
             .read(async |tx| {
-                let now = given.unwrap_or(tx.now());
-                sagas::each(tx, definition, |saga| take(definition, saga, now)).await
+                let now = fixed_now.unwrap_or(tx.now());
+                sagas::each(tx, definition, |saga| visit(definition, saga, now)).await
             })
             .await;
 
@@ -194,11 +201,11 @@ pub async fn each(
         }
     }
 
-    after_queries(context, definitions, failed)
+    report_failed_queries(context, definitions, failed)
 }
 
 /// Warns about failed queries and picks the exit code.
-fn after_queries(
+fn report_failed_queries(
     context: &mut Context<'_>,
     definitions: &[Definition],
     mut failed: Vec<Error>,
@@ -208,9 +215,9 @@ fn after_queries(
         return Err(failed.swap_remove(0));
     }
 
-    failed
-        .iter()
-        .for_each(|error| context.console.warn(&error.with_causes()));
+    for error in &failed {
+        context.console.warn(&error.with_causes());
+    }
     Ok(if failed.is_empty() {
         ExitStatus::Ok
     } else {
@@ -242,56 +249,68 @@ impl From<&str> for SagaIds {
     }
 }
 
+impl SagaIds {
+    /// The distinct ids in their order, with `-` replaced by those from standard input.
+    fn read(&self, context: &mut Context<'_>) -> Result<Vec<String>> {
+        let mut ids = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut add = |id: &str| {
+            let id = id.trim();
+            if !id.is_empty() && seen.insert(id.to_owned()) {
+                ids.push(id.to_owned());
+            }
+        };
+
+        let mut lines_without_id = Vec::new();
+        for id in &self.ids {
+            if id != "-" {
+                add(id);
+            } else if let Some((name, text)) = text_of(id, context.console)? {
+                entries(name, text, &["saga_id", "id"], |line, entry| match entry {
+                    Entry::Text(text) => add(unquoted(text)),
+                    Entry::Nameless => lines_without_id.push(line),
+                })?;
+            }
+        }
+
+        for line in lines_without_id {
+            context.console.warn(&format!("line {line} has no saga id"));
+        }
+        Ok(ids)
+    }
+}
+
 pub struct SagaWithDefinition {
     pub definition: Definition,
     pub saga: Saga,
 }
 
-/// Returns the matching sagas (in the order of the ids, then by kind), the unmatched ids, and a
-/// status as in [`each`].
+/// The result of [`find`].
+pub struct SagaMatches {
+    /// In the order of the ids, then by kind.
+    pub sagas: Vec<SagaWithDefinition>,
+    /// The ids that matched no saga.
+    pub unknown_ids: Vec<String>,
+    /// Whether all queries succeeded, as in [`each`].
+    pub status: ExitStatus,
+}
+
+/// Looks up sagas by id, in every kind.
 pub async fn find(
     context: &mut Context<'_>,
     definitions: &[Definition],
-    given: &SagaIds,
-) -> Result<(Vec<SagaWithDefinition>, Vec<String>, ExitStatus)> {
-    let mut ids = Vec::<String>::new();
-    let mut known = BTreeSet::new();
-    let mut nameless = Vec::new();
-    let mut add = |id: &str| {
-        let id = id.trim();
-        if !id.is_empty() && known.insert(id.to_owned()) {
-            ids.push(id.to_owned());
-        }
-    };
-
-    for id in &given.ids {
-        if id != "-" {
-            add(id);
-            continue;
-        }
-
-        let Some((name, text)) = text_of(id, context.console)? else {
-            continue;
-        };
-
-        entries(name, text, &["saga_id", "id"], |line, entry| match entry {
-            Entry::Text(text) => add(unquoted(text)),
-            Entry::Nameless => nameless.push(line),
-        })?;
-    }
-
-    nameless
-        .iter()
-        .for_each(|line| context.console.warn(&format!("line {line} has no saga id")));
+    ids: &SagaIds,
+) -> Result<SagaMatches> {
+    let mut ids = ids.read(context)?;
 
     let mut failed = Vec::new();
     let mut found = Vec::new();
     for definition in definitions {
-        match context
+        let result = context
             .store
             .read(async |tx| sagas::find(tx, definition, &ids).await)
-            .await
-        {
+            .await;
+        match result {
             Ok(sagas) => found.extend(sagas.into_iter().map(|saga| SagaWithDefinition {
                 definition: definition.clone(),
                 saga,
@@ -300,23 +319,28 @@ pub async fn find(
             Err(error) => return Err(error),
         }
     }
+    let status = report_failed_queries(context, definitions, failed)?;
 
-    let status = after_queries(context, definitions, failed)?;
     // Compare without regard to case, because a UUID may be typed in capitals.
-    let places: BTreeMap<String, usize> = ids
+    let positions: BTreeMap<String, usize> = ids
         .iter()
         .enumerate()
         .rev()
-        .map(|(place, id)| (id.to_ascii_lowercase(), place))
+        .map(|(position, id)| (id.to_ascii_lowercase(), position))
         .collect();
-    found.sort_by_key(|found| places.get(&found.saga.saga_id.to_ascii_lowercase()));
+    found.sort_by_key(|found| positions.get(&found.saga.saga_id.to_ascii_lowercase()));
 
-    let known: BTreeSet<String> = found
+    let found_ids: BTreeSet<String> = found
         .iter()
         .map(|found| found.saga.saga_id.to_ascii_lowercase())
         .collect();
-    ids.retain(|id| !known.contains(&id.to_ascii_lowercase()));
-    Ok((found, ids, status))
+    ids.retain(|id| !found_ids.contains(&id.to_ascii_lowercase()));
+
+    Ok(SagaMatches {
+        sagas: found,
+        unknown_ids: ids,
+        status,
+    })
 }
 
 /// Strips the quotes and the comma from an id that was copied from a JSON array.

@@ -36,8 +36,8 @@ pub struct Stuck {
 
 /// Test results over all sagas, shown or not.
 #[derive(Default)]
-struct Counts {
-    looked_at: i64,
+struct StuckCounts {
+    examined: i64,
     stuck: i64,
     slow: i64,
     unknown_standing: BTreeMap<String, i64>,
@@ -56,27 +56,28 @@ impl Stuck {
             .definitions_in_fleet(context, self.source)
             .await?;
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
-        let mut counts = Counts::default();
+
+        let mut counts = StuckCounts::default();
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let judgement = definition.judge(&saga, now);
             counts.add(definition, &saga, judgement.as_ref());
-            if let Some(judgement) = judgement.filter(|judgement| self.passes(judgement)) {
-                counts.odd += u64::from(!saga.odd.is_empty());
-                let place = place(definition, &saga, &judgement);
-                let next = definition
-                    .is_of_library()
-                    .then(|| library::next_step(&saga));
+            let Some(judgement) = judgement.filter(|judgement| self.selects(judgement)) else {
+                return;
+            };
 
-                collector.take(
-                    place,
-                    StuckSaga {
-                        kind: definition.name.clone(),
-                        saga,
-                        judgement,
-                        next,
-                    },
-                );
+            if !saga.odd.is_empty() {
+                counts.odd += 1;
             }
+            let key = sort_key(definition, &saga, &judgement);
+            let row = StuckSaga {
+                kind: definition.name.clone(),
+                next: definition
+                    .is_of_library()
+                    .then(|| library::next_step(&saga)),
+                saga,
+                judgement,
+            };
+            collector.take(key, row);
         })
         .await?;
 
@@ -87,11 +88,9 @@ impl Stuck {
                 &command!("reconcile {} --apply", quote(name)),
             );
         }
-
-        counts
-            .notes(&definitions)
-            .iter()
-            .for_each(|note| context.console.note(note));
+        for note in counts.notes(&definitions) {
+            context.console.note(&note);
+        }
         sources::note_odd(context, counts.odd);
 
         Ok(if status == ExitStatus::Ok {
@@ -101,7 +100,7 @@ impl Stuck {
         })
     }
 
-    fn passes(&self, judgement: &Judgement) -> bool {
+    fn selects(&self, judgement: &Judgement) -> bool {
         let wanted =
             |test: Test| self.tests.is_empty() || self.tests.iter().any(|name| name == test.name());
         judgement.reasons.iter().any(|reason| wanted(reason.test))
@@ -109,7 +108,7 @@ impl Stuck {
 }
 
 /// Sorts the longest stuck first. Sagas that are stuck for an unknown time come last.
-fn place(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Place {
+fn sort_key(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Place {
     Place {
         order: "stuck".to_owned(),
         rank: judgement
@@ -120,9 +119,9 @@ fn place(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Place {
     }
 }
 
-impl Counts {
+impl StuckCounts {
     fn add(&mut self, definition: &Definition, saga: &Saga, judgement: Option<&Judgement>) {
-        self.looked_at += 1;
+        self.examined += 1;
         let Some(judgement) = judgement else {
             if definition.standing(saga) == Standing::Unknown {
                 *self
@@ -133,23 +132,22 @@ impl Counts {
             return;
         };
 
-        self.stuck += i64::from(!judgement.reasons.is_empty());
-        let is_automatic = definition
-            .repair
-            .is_some_and(|policy| policy != RepairPolicy::Human);
-
-        if is_automatic
-            && !judgement.reasons.is_empty()
-            && definition.standing(saga) != Standing::CompensationFailed
-        {
-            self.repairable.insert(definition.name.clone());
+        if !judgement.reasons.is_empty() {
+            self.stuck += 1;
+            let is_automatic = definition
+                .repair
+                .is_some_and(|policy| policy != RepairPolicy::Human);
+            if is_automatic && definition.standing(saga) != Standing::CompensationFailed {
+                self.repairable.insert(definition.name.clone());
+            }
+        }
+        if judgement.slow {
+            self.slow += 1;
         }
 
-        self.slow += i64::from(judgement.slow);
         for reason in &judgement.reasons {
             *self.by_test.entry(reason.test).or_default() += 1;
         }
-
         for &test in &judgement.unknown {
             *self
                 .unknown
@@ -168,19 +166,16 @@ impl Counts {
         };
 
         let mut summary = Summary::new();
-        summary.insert("looked_at".to_owned(), json!(self.looked_at));
+        summary.insert("looked_at".to_owned(), json!(self.examined));
         summary.insert("stuck".to_owned(), json!(self.stuck));
-
         for test in Test::ALL {
             let count = self.by_test.get(&test).copied().unwrap_or(0);
             summary.insert(format!("by_{}", test.name()), json!(count));
         }
-
         summary.insert("slow".to_owned(), json!(self.slow));
         for test in Test::ALL {
             summary.insert(format!("{}_unknown", test.name()), json!(unknown(test)));
         }
-
         let standing: i64 = self.unknown_standing.values().sum();
         summary.insert("standing_unknown".to_owned(), json!(standing));
         summary
@@ -199,8 +194,8 @@ impl Counts {
 
         for (name, count) in &self.unknown_standing {
             notes.push(format!(
-                "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, or \
-                 return a `terminal` column from the query",
+                "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, \
+                 or return a `terminal` column from the query",
                 counted(*count, "saga has", "sagas have")
             ));
         }
@@ -209,21 +204,7 @@ impl Counts {
             let definition = definitions
                 .iter()
                 .find(|definition| definition.name == *name);
-            let why = match (test, definition) {
-                (Test::Age, Some(Definition { sla: None, .. })) => {
-                    "no deadline is set and `sla` is not configured"
-                }
-                (Test::Age, _) => "neither deadline nor started_at is set",
-                (
-                    Test::Progress,
-                    Some(Definition {
-                        no_progress: None, ..
-                    }),
-                ) => "`no_progress` is not configured",
-                (Test::Progress, _) => "updated_at is not set and progress is not a timestamp",
-                (Test::State, _) => "no state is set",
-            };
-
+            let why = why_untested(*test, definition);
             notes.push(format!(
                 "saga.{name}: could not run the {} test on {} because {why}",
                 test.name(),
@@ -232,6 +213,18 @@ impl Counts {
         }
 
         notes
+    }
+}
+
+fn why_untested(test: Test, definition: Option<&Definition>) -> &'static str {
+    let lacks_sla = definition.is_some_and(|definition| definition.sla.is_none());
+    let lacks_no_progress = definition.is_some_and(|definition| definition.no_progress.is_none());
+    match test {
+        Test::Age if lacks_sla => "no deadline is set and `sla` is not configured",
+        Test::Age => "neither deadline nor started_at is set",
+        Test::Progress if lacks_no_progress => "`no_progress` is not configured",
+        Test::Progress => "updated_at is not set and progress is not a timestamp",
+        Test::State => "no state is set",
     }
 }
 
@@ -244,6 +237,11 @@ pub struct StuckSaga {
 
 fn test_names(tests: impl Iterator<Item = Test>) -> Cell {
     Cell::List(tests.map(|test| test.name().to_owned()).collect())
+}
+
+fn reasons(row: &StuckSaga) -> Cell {
+    let reasons = &row.judgement.reasons;
+    Cell::List(reasons.iter().map(|reason| reason.why.clone()).collect())
 }
 
 pub static KIND: Kind<StuckSaga> = Kind {
@@ -299,15 +297,7 @@ pub static KIND: Kind<StuckSaga> = Kind {
             .shows(|row| test_names(row.judgement.unknown.iter().copied())),
         Column::new("odd", "values in its row that could not be read")
             .shows(|row| odd_cell(&row.saga)),
-        Column::new("why", "why it is stuck").whole().shows(|row| {
-            Cell::List(
-                row.judgement
-                    .reasons
-                    .iter()
-                    .map(|reason| reason.why.clone())
-                    .collect(),
-            )
-        }),
+        Column::new("why", "why it is stuck").whole().shows(reasons),
         Column::new("next", "recommended action (library sagas only)")
             .whole()
             .shows(|row| row.next.into()),

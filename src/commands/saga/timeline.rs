@@ -4,7 +4,8 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::text::{counted, first_line};
-use crate::commands::stream::show::explained;
+use crate::commands::stream::show::entry_status;
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::{Circumstances, cause};
 use crate::domain::finding::{Finding, FindingChange};
 use crate::domain::replay::choice::unrecovered;
@@ -12,6 +13,7 @@ use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::Step;
 use crate::domain::tables::table_name;
+use crate::domain::work_row::WorkRow;
 use crate::invocation::suggest::{Command, command};
 use crate::output::format::{Column, Field, short_error, short_type};
 use crate::store::Decoded;
@@ -41,6 +43,10 @@ impl Entry {
             ..Self::default()
         }
     }
+
+    fn detail(&self) -> Option<&str> {
+        Some(self.detail.as_str()).filter(|detail| !detail.is_empty())
+    }
 }
 
 pub(super) const COLUMNS: &[Field<Entry>] = &[
@@ -68,11 +74,7 @@ pub(super) const COLUMNS: &[Field<Entry>] = &[
         "details such as a state, a type or the first line of an error",
     )
     .whole()
-    .shows(|entry| {
-        (!entry.detail.is_empty())
-            .then_some(entry.detail.as_str())
-            .into()
-    }),
+    .shows(|entry| entry.detail().into()),
 ];
 
 pub(super) const PROBLEMS: &[Field<Entry>] = &[
@@ -94,74 +96,70 @@ pub fn sorted(mut entries: Vec<Entry>) -> Vec<Entry> {
 }
 
 pub fn of_row(saga: &Saga) -> Vec<Entry> {
-    let state = saga.state.clone().unwrap_or_default();
-    let began = saga.started_at.map(|at| Entry::new(Some(at), "began", ""));
-    let changed = saga
-        .updated_at
-        .map(|at| Entry::new(Some(at), "changed", state));
-    let deadline = saga.deadline.map(|at| Entry::new(Some(at), "deadline", ""));
-    began.into_iter().chain(changed).chain(deadline).collect()
+    let state = saga.state.as_deref().unwrap_or_default();
+    [
+        Entry::new(saga.started_at, "began", ""),
+        Entry::new(saga.updated_at, "changed", state),
+        Entry::new(saga.deadline, "deadline", ""),
+    ]
+    .into_iter()
+    .filter(|entry| entry.at.is_some())
+    .collect()
 }
 
 pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
-    let entry = |step: &Step| {
-        let done = match step.done {
-            Some(true) => "done",
-            Some(false) => "not done",
-            None => "completion unknown",
-        };
-        let state = step
-            .state
-            .as_ref()
-            .map_or_else(String::new, |state| format!(" ({state})"));
+    steps.iter().map(step_entry).collect()
+}
 
-        Entry::new(step.at, "step", format!("{} {done}{state}", step.name))
+fn step_entry(step: &Step) -> Entry {
+    let done = match step.done {
+        Some(true) => "done",
+        Some(false) => "not done",
+        None => "completion unknown",
     };
-
-    steps.iter().map(entry).collect()
+    let detail = match &step.state {
+        Some(state) => format!("{} {done} ({state})", step.name),
+        None => format!("{} {done}", step.name),
+    };
+    Entry::new(step.at, "step", detail)
 }
 
 pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Entry> {
-    let entry = |change: FindingChange| {
-        let finding = findings
+    let mut entries = Vec::new();
+    for change in changes {
+        let Some(finding) = findings
             .iter()
-            .find(|finding| finding.finding_id == change.finding_id)?;
-        let why = change
-            .reason
-            .map_or_else(String::new, |reason| format!(": {reason}"));
-        let who = change
-            .actor
-            .map_or_else(String::new, |actor| format!(" by {actor}"));
-        let detail = format!("{} {}{who}{why}", finding.invariant, change.change);
+            .find(|finding| finding.finding_id == change.finding_id)
+        else {
+            continue;
+        };
 
-        Some(Entry::new(Some(change.at), "finding", detail))
-    };
-
-    changes.into_iter().filter_map(entry).collect()
+        let mut detail = format!("{} {}", finding.invariant, change.change);
+        if let Some(actor) = change.actor {
+            detail.push_str(&format!(" by {actor}"));
+        }
+        if let Some(reason) = change.reason {
+            detail.push_str(&format!(": {reason}"));
+        }
+        entries.push(Entry::new(Some(change.at), "finding", detail));
+    }
+    entries
 }
 
 pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
-    let entries = |known: &RecordedRepair| {
-        let repair = known.repair;
-        let state = known.state.name();
-        let begun = format!("{repair} for {}, by {}", known.invariant, known.actor);
-        let remains = if known.remains.is_empty() {
-            String::new()
-        } else {
-            format!("; remaining: {}", known.remains.join(", "))
-        };
+    let mut entries = Vec::new();
+    for recorded in repairs {
+        let repair = recorded.repair;
+        let start = format!("{repair} for {}, by {}", recorded.invariant, recorded.actor);
+        entries.push(Entry::new(Some(recorded.started_at), "repair", start));
 
-        [
-            Entry::new(Some(known.started_at), "repair", begun),
-            Entry::new(
-                Some(known.changed_at),
-                "repair",
-                format!("{repair} is {state}{remains}"),
-            ),
-        ]
-    };
-
-    repairs.iter().flat_map(entries).collect()
+        let mut status = format!("{repair} is {}", recorded.state.name());
+        if !recorded.remains.is_empty() {
+            status.push_str(&format!("; remaining: {}", recorded.remains.join(", ")));
+        }
+        entries.push(Entry::new(Some(recorded.changed_at), "repair", status));
+    }
+    entries
 }
 
 pub fn of_messages(
@@ -171,10 +169,10 @@ pub fn of_messages(
 ) -> Vec<Entry> {
     let entries = messages.entries.iter().map(|entry| Entry {
         command: remedy(entry, circumstances, is_running).map(|command| command.line()),
-        ..of_message(entry, circumstances)
+        ..message_entry(entry, circumstances)
     });
     entries
-        .chain(messages.events.iter().map(of_event))
+        .chain(messages.events.iter().map(event_entry))
         .collect()
 }
 
@@ -193,20 +191,21 @@ fn remedy(
         EntryContent::DeadLetter(letter) => Some(command!("dlq show {}", letter.dead_letter_id)),
         EntryContent::Row(facts) => {
             let cause = cause(facts, circumstances);
-            let is_trouble =
-                cause.stalls() || cause.needs_attention() && facts.row.status.is_failed();
-            is_trouble.then(|| {
-                command!(
-                    "stream blocked {} --table {}",
-                    entry.message_id,
-                    facts.row.table.name()
-                )
-            })
+            let is_problem =
+                cause.stalls() || (cause.needs_attention() && facts.row.status.is_failed());
+            if !is_problem {
+                return None;
+            }
+            let table = facts.row.table.name();
+            Some(command!(
+                "stream blocked {} --table {table}",
+                entry.message_id
+            ))
         }
     }
 }
 
-fn of_event(event: &Event) -> Entry {
+fn event_entry(event: &Event) -> Entry {
     let version = event
         .version
         .map_or_else(String::new, |version| format!(", version {version}"));
@@ -218,51 +217,13 @@ fn of_event(event: &Event) -> Entry {
     }
 }
 
-fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
-    let (state, ..) = explained(entry, circumstances);
-    let error = |text: Option<&str>| {
-        text.map_or_else(String::new, |text| {
-            format!(": {}", short_error(first_line(text)))
-        })
-    };
+fn message_entry(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
+    let state = entry_status(entry, circumstances).state;
     let described = match &entry.what {
-        Some(Decoded::Read(EntryContent::Row(facts))) => {
-            let row = &facts.row;
-            let name = row
-                .message_type
-                .as_deref()
-                .or(row.perspective_name.as_deref())
-                .unwrap_or_default();
-            let state = if row.is_waiting_tick() && state == "retry-scheduled" {
-                "waiting normally"
-            } else {
-                &state
-            };
-            let name = short_type(name);
-            let error = error(row.error.as_deref());
-            let detail = format!(
-                "{name}, {state}, {}{error}",
-                counted(row.attempts, "attempt", "attempts")
-            );
-
-            Entry::new(Some(row.created_at), row.table.name(), detail)
-        }
-        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
-            let name = letter
-                .perspective_name
-                .as_deref()
-                .unwrap_or(&letter.message_type);
-            let detail = format!(
-                "{} from the {}, {state}{}",
-                short_type(name),
-                table_name(&letter.source_table),
-                error(letter.error_text.as_deref())
-            );
-
-            Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
-        }
-        Some(Decoded::Unreadable(odd)) => {
-            Entry::new(Some(entry.key.at), "unreadable", odd.to_string())
+        Some(Decoded::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
+        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => dead_letter_entry(letter, &state),
+        Some(Decoded::Unreadable(unreadable)) => {
+            Entry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
         }
         None => Entry::new(
             Some(entry.key.at),
@@ -271,10 +232,50 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
         ),
     };
 
-    let dead_letter_id = (!entry.key.dead_letter_id.is_nil()).then_some(entry.key.dead_letter_id);
     Entry {
         message_id: Some(entry.message_id),
-        dead_letter_id,
+        dead_letter_id: Some(entry.key.dead_letter_id).filter(|id| !id.is_nil()),
         ..described
+    }
+}
+
+fn work_row_entry(row: &WorkRow, state: &str) -> Entry {
+    let name = row
+        .message_type
+        .as_deref()
+        .or(row.perspective_name.as_deref())
+        .unwrap_or_default();
+    let state = if row.is_waiting_tick() && state == "retry-scheduled" {
+        "waiting normally"
+    } else {
+        state
+    };
+    let detail = format!(
+        "{}, {state}, {}{}",
+        short_type(name),
+        counted(row.attempts, "attempt", "attempts"),
+        error_suffix(row.error.as_deref())
+    );
+    Entry::new(Some(row.created_at), row.table.name(), detail)
+}
+
+fn dead_letter_entry(letter: &DeadLetter, state: &str) -> Entry {
+    let name = letter
+        .perspective_name
+        .as_deref()
+        .unwrap_or(&letter.message_type);
+    let detail = format!(
+        "{} from the {}, {state}{}",
+        short_type(name),
+        table_name(&letter.source_table),
+        error_suffix(letter.error_text.as_deref())
+    );
+    Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
+}
+
+fn error_suffix(error: Option<&str>) -> String {
+    match error {
+        Some(text) => format!(": {}", short_error(first_line(text))),
+        None => String::new(),
     }
 }

@@ -17,11 +17,12 @@ use crate::store::operator::bulk::Members;
 use crate::store::operator::erasure;
 
 #[derive(Args, Clone, Debug)]
-#[command(
-    after_long_help = "When the library purges a stream, it leaves the stream's dead letters behind, and the audit log still has copies \
-                       of the rows that whizbang changed. This command deletes both, regardless of age.\n\n\
-                       This can't be undone, and no copy is kept. Ids, reasons and command lines stay in the audit log."
-)]
+#[command(after_long_help = "\
+    When the library purges a stream, it leaves the stream's dead letters behind, \
+    and the audit log still has copies of the rows that whizbang changed. \
+    This command deletes both, regardless of age.\n\n\
+    This can't be undone, and no copy is kept. \
+    Ids, reasons and command lines stay in the audit log.")]
 pub struct Erase {
     /// Purged streams
     #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present = "all")]
@@ -39,23 +40,17 @@ impl Erase {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut streams = self.ids;
         if self.all {
-            let left = context
+            let leftovers = context
                 .store
                 .read(async |tx| erasure::leftovers(tx, None).await)
                 .await?;
-            streams.extend(left.iter().map(|left| left.stream_id));
+            streams.extend(leftovers.iter().map(|stream| stream.stream_id));
         }
-
         streams.sort_unstable();
         streams.dedup();
+
         let selection = json!({"ids": streams.len(), "all": self.all});
-        changes::run(
-            context,
-            &Erasing,
-            &Chosen::new(Members::Ids(streams), selection),
-            &self.change,
-            &self.bulk,
-        )
-        .await
+        let chosen = Chosen::new(Members::Ids(streams), selection);
+        changes::run(context, &Erasing, &chosen, &self.change, &self.bulk).await
     }
 }

@@ -54,6 +54,7 @@ impl Park {
             json!({"quarantine": stream}),
         );
         let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+
         context.console.note(
             "Parked messages block the stream's later messages. In the inbox, only events that \
              aren't stored yet do.",

@@ -25,13 +25,17 @@ use crate::session::context::Context;
 use crate::store::service::streams::{self, Entry, EntryContent, EntryKey, Subject};
 use crate::store::{Decoded, ReadTx};
 
-/// The most matches of `--where` that are followed.
-const MOST_MATCHES: i64 = 1_000;
+/// How many matches of `--where` are followed to their streams.
+const MAX_MATCHES: i64 = 1_000;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
     /// The stream, or a message, event or dead letter in it
-    #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present_any = ["conditions", "tenant"])]
+    #[arg(
+        value_name = "ID",
+        value_parser = parse_uuid,
+        required_unless_present_any = ["conditions", "tenant"]
+    )]
     id: Option<Uuid>,
     /// Only messages with this value in their metadata, scope or body, such as
     /// `payload.orderNumber=4711`; without ID, show each matching stream in full
@@ -62,14 +66,17 @@ impl Show {
             );
         }
 
-        match list.id {
-            Some(id) if !list.known && list.conditions.is_empty() => {
-                let instead = other_ids::instead(context, id).await?;
-                context.console.warn(&instead);
-                Ok(status_of_shown(status, false, true))
-            }
-            _ => Ok(status),
+        if let Some(id) = list.id
+            && !list.known
+            && list.conditions.is_empty()
+        {
+            let instead = other_ids::instead(context, id).await?;
+            context.console.warn(&instead);
+            let any_found = false;
+            let any_unknown = true;
+            return Ok(status_of_shown(status, any_found, any_unknown));
         }
+        Ok(status)
     }
 }
 
@@ -86,45 +93,42 @@ struct StreamRows {
 impl StreamRows {
     /// The streams to show and, if only some of their messages are wanted, those messages.
     async fn selection(&mut self, tx: &mut ReadTx<'_>) -> Result<(Vec<Uuid>, Option<Vec<Uuid>>)> {
-        let stream = match self.id {
-            None => None,
-            Some(id) => {
-                let resolved = streams::resolve(tx, id).await?;
-                self.known |= resolved.leads_somewhere();
-                match resolved.subject(id) {
-                    Subject::Stream(stream) => {
-                        if stream != id {
-                            self.notes.insert(format!("{id} is in stream {stream}"));
-                        }
-                        Some(stream)
-                    }
-                    Subject::Message(_) => {
-                        let blocked = command!("stream blocked {id}");
-                        let note = format!("{id} has no stream; run {blocked} to see its status");
-                        self.notes.insert(note);
-                        return Ok((Vec::new(), None));
-                    }
-                }
+        let mut stream = None;
+        if let Some(id) = self.id {
+            let resolved = streams::resolve(tx, id).await?;
+            self.known |= resolved.leads_somewhere();
+
+            let Subject::Stream(stream_id) = resolved.subject(id) else {
+                let blocked = command!("stream blocked {id}");
+                let note = format!("{id} has no stream; run {blocked} to see its status");
+                self.notes.insert(note);
+                return Ok((Vec::new(), None));
+            };
+            if stream_id != id {
+                self.notes.insert(format!("{id} is in stream {stream_id}"));
             }
-        };
+            stream = Some(stream_id);
+        }
         if self.conditions.is_empty() {
             return Ok((stream.into_iter().collect(), None));
         }
 
-        let matches = streams::matching(tx, &self.conditions, stream, MOST_MATCHES).await?;
+        let matches = streams::matching(tx, &self.conditions, stream, MAX_MATCHES).await?;
         if matches.more {
-            self.notes.insert(cut_note(MOST_MATCHES));
+            self.notes.insert(cut_note(MAX_MATCHES));
         }
 
-        let (messages, found): (Vec<Uuid>, BTreeSet<Uuid>) = matches.messages.into_iter().unzip();
-        Ok((found.into_iter().collect(), stream.map(|_| messages)))
+        // Without an id, each matching stream is shown in full.
+        let (messages, streams): (Vec<Uuid>, BTreeSet<Uuid>) = matches.messages.into_iter().unzip();
+        let messages = stream.is_some().then_some(messages);
+        Ok((streams.into_iter().collect(), messages))
     }
 }
 
 /// The note that `--where` matched more messages than were followed.
-pub(super) fn cut_note(most: i64) -> String {
+pub(super) fn cut_note(limit: i64) -> String {
     format!(
-        "more than {most} messages have this value; only the first {most} were checked, so some \
+        "more than {limit} messages have this value; only the first {limit} were checked, so some \
          streams may be missing"
     )
 }
@@ -157,48 +161,56 @@ impl Position for EntryKey {
     }
 }
 
-/// Returns an entry's state, when something next happens to it by itself, and whether it blocks
-/// others.
-pub(in crate::commands) fn explained(
+pub(in crate::commands) struct EntryStatus {
+    /// The state, as a word.
+    pub state: String,
+    /// When something next happens to the entry automatically.
+    pub next_at: Option<Instant>,
+    /// Whether it blocks later messages.
+    pub blocks: bool,
+}
+
+pub(in crate::commands) fn entry_status(
     entry: &Entry,
-    around: &Circumstances,
-) -> (String, Option<Instant>, bool) {
+    circumstances: &Circumstances,
+) -> EntryStatus {
     match &entry.what {
         Some(Decoded::Read(EntryContent::Row(facts))) => {
-            let cause = cause(facts, around);
-            let blocking = blocks(&facts.row, around);
+            let cause = cause(facts, circumstances);
+            let blocks = blocks(&facts.row, circumstances);
+            let waits_for_earlier =
+                !blocks && entry.before > 0 && !matches!(cause, Cause::LiveLease { .. });
             let state = match &cause {
                 _ if facts.row.was_refused() => "refused",
                 Cause::NotBlocked if facts.row.processed_at.is_some() => "done",
                 Cause::AwaitsStreamHead => "blocked",
-                cause
-                    if !blocking
-                        && entry.before > 0
-                        && !matches!(cause, Cause::LiveLease { .. }) =>
-                {
-                    "blocked"
-                }
+                _ if waits_for_earlier => "blocked",
                 Cause::NotBlocked => "claimable",
                 cause => cause.name(),
             };
-
-            (state.to_owned(), cause.next_at(), blocking)
+            EntryStatus {
+                state: state.to_owned(),
+                next_at: cause.next_at(),
+                blocks,
+            }
         }
-        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => (
-            format!("dead-letter-{}", letter.recovery_status),
-            letter.next_recovery_at,
-            false,
-        ),
-        _ => ("unknown".to_owned(), None, false),
+        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => EntryStatus {
+            state: format!("dead-letter-{}", letter.recovery_status),
+            next_at: letter.next_recovery_at,
+            blocks: false,
+        },
+        _ => EntryStatus {
+            state: "unknown".to_owned(),
+            next_at: None,
+            blocks: false,
+        },
     }
 }
 
-/// An entry with its state as a word, and whether it blocks others.
+/// A row of the report.
 pub struct ExplainedEntry {
     entry: Entry,
-    state: String,
-    next_at: Option<Instant>,
-    blocks: bool,
+    status: EntryStatus,
 }
 
 impl ExplainedEntry {
@@ -217,13 +229,51 @@ impl ExplainedEntry {
     /// Takes a value from the work row or the dead letter, whichever the entry is.
     fn either<'a, T>(
         &'a self,
-        of_work: impl FnOnce(&'a WorkRow) -> T,
-        of_letter: impl FnOnce(&'a DeadLetter) -> T,
+        from_work_row: impl FnOnce(&'a WorkRow) -> T,
+        from_dead_letter: impl FnOnce(&'a DeadLetter) -> T,
     ) -> Option<T> {
         Some(match self.content()? {
-            EntryContent::Row(facts) => of_work(&facts.row),
-            EntryContent::DeadLetter(letter) => of_letter(letter),
+            EntryContent::Row(facts) => from_work_row(&facts.row),
+            EntryContent::DeadLetter(letter) => from_dead_letter(letter),
         })
+    }
+
+    fn table(&self) -> Option<String> {
+        self.either(
+            |work| work.table.name().to_owned(),
+            |letter| table_name(&letter.source_table),
+        )
+    }
+
+    fn perspective_name(&self) -> Option<&str> {
+        self.either(
+            |work| &work.perspective_name,
+            |letter| &letter.perspective_name,
+        )?
+        .as_deref()
+    }
+
+    fn message_id(&self) -> Option<Uuid> {
+        self.either(|work| work.message_id, |letter| letter.source_id)
+    }
+
+    fn dead_letter_id(&self) -> Option<Uuid> {
+        self.either(|_| None, |letter| Some(letter.dead_letter_id))?
+    }
+
+    fn message_type(&self) -> Option<&str> {
+        self.either(
+            |work| work.message_type.as_deref(),
+            |letter| Some(letter.message_type.as_str()),
+        )?
+    }
+
+    fn attempts(&self) -> Option<i32> {
+        self.either(|work| work.attempts, |letter| letter.attempts)
+    }
+
+    fn stored_at(&self) -> Option<Instant> {
+        self.either(|work| work.created_at, |letter| letter.dead_lettered_at)
     }
 
     fn error(&self) -> Option<&str> {
@@ -233,7 +283,7 @@ impl ExplainedEntry {
     }
 
     fn state_cell(&self) -> Cell {
-        match self.state.as_str() {
+        match self.status.state.as_str() {
             "claimable" => WordAt {
                 word: "claimable",
                 shown: "can run now",
@@ -266,22 +316,16 @@ impl listing::List for StreamRows {
             return Ok(Vec::new());
         }
 
-        let around = streams::circumstances(tx).await?;
+        let circumstances = streams::circumstances(tx).await?;
         let after = after.map(|after| (&after.key, after.inclusive));
         let entries = streams::timeline(tx, &streams, messages.as_deref(), after, limit).await?;
         self.known |= !entries.is_empty();
 
-        let explain = |entry: Entry| {
-            let (state, next_at, blocks) = explained(&entry, &around);
-            ExplainedEntry {
-                entry,
-                state,
-                next_at,
-                blocks,
-            }
-        };
-
-        Ok(entries.into_iter().map(explain).collect())
+        let rows = entries.into_iter().map(|entry| ExplainedEntry {
+            status: entry_status(&entry, &circumstances),
+            entry,
+        });
+        Ok(rows.collect())
     }
 
     fn key(&self, row: &ExplainedEntry) -> EntryKey {
@@ -293,36 +337,30 @@ impl listing::List for StreamRows {
     }
 
     fn known(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
-        let EntryKey {
-            stream_id: stream,
-            perspective,
-            dead_letter_id: dead,
-            ..
-        } = &row.entry.key;
-
+        let key = &row.entry.key;
         let mut known = vec![
-            ("stream_id", (*stream).into()),
+            ("stream_id", key.stream_id.into()),
             ("message_id", row.entry.message_id.into()),
         ];
-        if !dead.is_nil() {
-            known.push(("dead_letter_id", (*dead).into()));
+        if !key.dead_letter_id.is_nil() {
+            known.push(("dead_letter_id", key.dead_letter_id.into()));
         }
-        if !perspective.is_empty() {
-            known.push(("perspective_name", perspective.clone().into()));
+        if !key.perspective.is_empty() {
+            known.push(("perspective_name", key.perspective.clone().into()));
         }
 
         known
     }
 
     fn note_shown(&mut self, row: &ExplainedEntry) {
-        if row.blocks && self.blocking.is_none() {
+        if row.status.blocks && self.blocking.is_none() {
             self.blocking = Some(row.entry.key.stream_id);
         }
     }
 
     fn line(&self, row: ExplainedEntry) -> Decoded<ExplainedEntry> {
         match &row.entry.what {
-            Some(Decoded::Unreadable(odd)) => Decoded::Unreadable(odd.clone()),
+            Some(Decoded::Unreadable(unreadable)) => Decoded::Unreadable(unreadable.clone()),
             _ => Decoded::Read(row),
         }
     }
@@ -346,24 +384,11 @@ pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
             "outbox, inbox, perspective, or broker (for a dead letter from the broker)",
         )
         .spare()
-        .shows(|row| {
-            row.either(
-                |work| work.table.name().to_owned(),
-                |letter| table_name(&letter.source_table),
-            )
-            .into()
-        }),
+        .shows(|row| row.table().into()),
         Column::new("perspective_name", "perspective name, for projections")
             .type_name()
             .spare()
-            .shows(|row| {
-                row.either(
-                    |work| &work.perspective_name,
-                    |letter| &letter.perspective_name,
-                )
-                .cloned()
-                .into()
-            }),
+            .shows(|row| row.perspective_name().into()),
         Column::new(
             "position",
             "position among the waiting messages, starting at 1; null if the message isn't waiting",
@@ -379,51 +404,33 @@ pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
         .shows(|row| row.state_cell()),
         Column::new("blocks", "whether it blocks later messages")
             .wide()
-            .shows(|row| row.content().map(|_| row.blocks).into()),
+            .shows(|row| row.content().map(|_| row.status.blocks).into()),
         Column::new(
             "message_id",
             "message id (event_work_id for a perspective event)",
         )
-        .shows(|row| {
-            row.either(|work| work.message_id, |letter| letter.source_id)
-                .into()
-        }),
+        .shows(|row| row.message_id().into()),
         Column::new("dead_letter_id", "dead letter id, if it is a dead letter")
             .spare()
-            .shows(|row| {
-                row.either(|_| None, |letter| Some(letter.dead_letter_id))
-                    .into()
-            }),
+            .shows(|row| row.dead_letter_id().into()),
         Column::new("message_type", "message type")
             .type_name()
             .spare_last()
-            .shows(|row| {
-                row.either(
-                    |work| work.message_type.clone(),
-                    |letter| Some(letter.message_type.clone()),
-                )
-                .into()
-            }),
+            .shows(|row| row.message_type().into()),
         Column::new("attempts", "number of attempts")
             .right()
             .spare()
-            .shows(|row| {
-                row.either(|work| work.attempts, |letter| letter.attempts)
-                    .into()
-            }),
+            .shows(|row| row.attempts().into()),
         Column::new("at", "when the message was stored or dead-lettered")
             .spare()
-            .shows(|row| {
-                row.either(|work| work.created_at, |letter| letter.dead_lettered_at)
-                    .into()
-            }),
+            .shows(|row| row.stored_at().into()),
         Column::new(
             "next_at",
             "when the next automatic action is due; infinity means never",
         )
         .ahead()
         .spare()
-        .shows(|row| row.next_at.into()),
+        .shows(|row| row.status.next_at.into()),
         Column::new("error", "first line of the last error")
             .below()
             .shows(|row| row.error().into()),

@@ -2,6 +2,7 @@
 //! stream does not move.
 
 pub mod explain;
+mod lane_report;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
-use crate::domain::diagnosis::{Cause, RowFacts, Survey, SurveyScope, cause};
+use crate::domain::diagnosis::{Cause, Circumstances, RowFacts, Survey, SurveyScope, cause};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::tables::{WorkTable, table_name};
@@ -33,8 +34,8 @@ use crate::store::service::health::{self, Extent};
 use crate::store::service::streams::{self, Place};
 use crate::store::{Decoded, ReadTx};
 
-/// The most matches of `--where` that are followed to their streams.
-const MOST_MATCHES: i64 = 10_000;
+/// How many matches of `--where` are followed to their streams.
+const MAX_MATCHES: i64 = 10_000;
 
 #[derive(Args, Clone, Debug)]
 pub struct Blocked {
@@ -42,7 +43,12 @@ pub struct Blocked {
     #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
     id: Option<Uuid>,
     /// Explain the oldest message that is ready to run but still waiting
-    #[arg(long, conflicts_with_all = ["id", "limit", "after", "conditions", "count_followers", "stalled", "working"])]
+    #[arg(
+        long,
+        conflicts_with_all = [
+            "id", "limit", "after", "conditions", "count_followers", "stalled", "working",
+        ]
+    )]
     oldest: bool,
     /// Only streams in this table
     #[arg(long = "table", value_enum, value_name = "TABLE")]
@@ -89,12 +95,7 @@ impl Blocked {
 
             if self.id.is_none() {
                 context.console.note("no waiting messages are ready to run");
-                let nothing = [("dead_letters", json!(0)), ("not_searched", json!([]))];
-                let summary = nothing
-                    .into_iter()
-                    .map(|(key, value)| (key.to_owned(), value))
-                    .collect();
-                return context.emit(&explain::KIND, &[], &summary);
+                return context.emit(&explain::KIND, &[], &explain::summary(0, &[]));
             }
         }
 
@@ -106,7 +107,7 @@ impl Blocked {
             return explain::run(context, id, self.scan_limit, &filter).await;
         }
 
-        let judging = MessageFilter {
+        let verdict_filter = MessageFilter {
             judge: judge_for(&self.verdicts, &context.settings)?,
             verdicts: self.verdicts,
             ..MessageFilter::default()
@@ -128,9 +129,9 @@ impl Blocked {
         let mut list = BlockedStreams {
             filter,
             conditions,
-            judging,
-            cut: false,
-            all: BTreeMap::new(),
+            verdict_filter,
+            is_truncated: false,
+            by_service: BTreeMap::new(),
         };
 
         listing::run(context, &mut list, &self.page).await
@@ -141,11 +142,10 @@ struct BlockedStreams {
     filter: streams::BlockedFilter,
     conditions: Vec<WhereClause>,
     /// The filter by verdict, with the rules that decide verdicts.
-    judging: MessageFilter,
-    /// Whether `--where` matched more than [`MOST_MATCHES`] messages.
-    cut: bool,
-    /// By service.
-    all: BTreeMap<String, ServiceSurvey>,
+    verdict_filter: MessageFilter,
+    /// Whether `--where` matched more than [`MAX_MATCHES`] messages.
+    is_truncated: bool,
+    by_service: BTreeMap<String, ServiceSurvey>,
 }
 
 /// Totals for all streams of a service, shown or not.
@@ -175,23 +175,44 @@ pub struct BlockedHead {
     judgement: Option<Judgement>,
 }
 
+impl BlockedLane {
+    /// Explains a lane. `next_judgement` is called only if its head is readable.
+    fn new(
+        lane: streams::Blocked,
+        circumstances: &Circumstances,
+        next_judgement: impl FnOnce() -> Option<Judgement>,
+    ) -> Self {
+        let stream_id = lane.stream_id();
+        let head = lane.head.map(|facts| BlockedHead {
+            stream_id,
+            since: lane.place.since,
+            followers: lane.followers,
+            cause: cause(&facts, circumstances),
+            facts,
+            judgement: next_judgement(),
+        });
+        Self {
+            place: lane.place,
+            stream_id,
+            head,
+        }
+    }
+}
+
+impl BlockedHead {
+    fn parked_by(&self) -> Option<Uuid> {
+        Some(self.facts.parked_by.as_ref()?.operation_id)
+    }
+}
+
 impl Position for Place {
     fn parts(&self) -> Vec<String> {
-        let Self {
-            since,
-            table,
-            stream,
-            perspective,
-            head,
-        } = self;
-        let since = since.to_pg_micros().to_string();
-
         vec![
-            since,
-            table.clone(),
-            stream.to_string(),
-            perspective.clone(),
-            head.to_string(),
+            self.since.to_pg_micros().to_string(),
+            self.table.clone(),
+            self.stream.to_string(),
+            self.perspective.clone(),
+            self.head.to_string(),
         ]
     }
 
@@ -200,15 +221,12 @@ impl Position for Place {
             return None;
         };
 
-        let since = Instant::from_pg_micros(since.parse().ok()?);
-        let stream = parse_uuid(stream).ok()?;
-        let head = parse_uuid(head).ok()?;
         Some(Self {
-            since,
+            since: Instant::from_pg_micros(since.parse().ok()?),
             table: (*table).to_owned(),
-            stream,
+            stream: parse_uuid(stream).ok()?,
             perspective: (*perspective).to_owned(),
-            head,
+            head: parse_uuid(head).ok()?,
         })
     }
 }
@@ -229,38 +247,32 @@ impl listing::List for BlockedStreams {
         limit: i64,
         shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        let mut around = streams::circumstances_and_health(tx).await?;
-        let checkup = health::checkup(tx, Extent::Quick, &around).await?;
+        let mut circumstances = streams::circumstances_and_health(tx).await?;
+        let checkup = health::checkup(tx, Extent::Quick, &circumstances).await?;
+
         let mut filter = self.filter.clone();
         if !self.conditions.is_empty() {
-            let matches = streams::matching(tx, &self.conditions, None, MOST_MATCHES).await?;
-            self.cut |= matches.more;
-            filter.streams = Some(
-                matches
-                    .messages
-                    .into_iter()
-                    .map(|(_, stream)| stream)
-                    .collect(),
-            );
+            let matches = streams::matching(tx, &self.conditions, None, MAX_MATCHES).await?;
+            self.is_truncated |= matches.more;
+            let streams = matches.messages.into_iter().map(|(_, stream)| stream);
+            filter.streams = Some(streams.collect());
         }
 
         let after = after.map(|after| (&after.key, after.inclusive));
-        let found = streams::blocked(tx, &filter, after, &around, limit).await?;
+        let found = streams::blocked(tx, &filter, after, &circumstances, limit).await?;
         let survey = found.survey();
-        around.grouped = found.grouped;
+        circumstances.grouped = found.grouped;
 
         let service = tx.capabilities().service.clone();
-        let known = ServiceSurvey {
+        let mut notes = checkup.notes;
+        notes.extend(circumstances.service_notes(&service));
+        let service_survey = ServiceSurvey {
             survey,
             gaps: found.gaps,
-            standstill: around.standstill(),
-            notes: checkup
-                .notes
-                .into_iter()
-                .chain(around.service_notes(&service))
-                .collect(),
+            standstill: circumstances.standstill(),
+            notes,
         };
-        self.all.insert(service, known);
+        self.by_service.insert(service, service_survey);
 
         let heads: Vec<&WorkRow> = found
             .lanes
@@ -268,44 +280,24 @@ impl listing::List for BlockedStreams {
             .filter_map(|row| row.head.as_read())
             .map(|head| &head.row)
             .collect();
-
-        let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
-        let mut judged = judged_rows(tx, &self.judging, judges, &heads)
+        let needs_verdicts = shown.needs(Lookup::Verdict) || self.verdict_filter.is_judged();
+        let mut judged = judged_rows(tx, &self.verdict_filter, needs_verdicts, &heads)
             .await?
             .into_iter();
-        let explain = |lane: streams::Blocked| {
-            let stream_id = lane.stream_id();
-            let since = lane.place.since;
-            let followers = lane.followers;
-            let head = lane.head.map(|facts| {
-                let cause = cause(&facts, &around);
-                let judgement = judged.next().and_then(|judged| judged.judgement);
-                BlockedHead {
-                    stream_id,
-                    since,
-                    followers,
-                    facts,
-                    cause,
-                    judgement,
-                }
-            });
 
-            BlockedLane {
-                place: lane.place,
-                stream_id,
-                head,
-            }
-        };
-
-        Ok(found.lanes.into_iter().map(explain).collect())
+        let lanes = found
+            .lanes
+            .into_iter()
+            .map(|lane| BlockedLane::new(lane, &circumstances, || judged.next()?.judgement));
+        Ok(lanes.collect())
     }
 
     fn keep(&self, row: &Self::Row) -> bool {
         match &row.head {
             Decoded::Read(head) => self
-                .judging
+                .verdict_filter
                 .admits(head.facts.row.error.as_deref(), head.judgement.as_ref()),
-            Decoded::Unreadable(_) => !self.judging.is_judged(),
+            Decoded::Unreadable(_) => !self.verdict_filter.is_judged(),
         }
     }
 
@@ -331,53 +323,54 @@ impl listing::List for BlockedStreams {
     }
 
     fn summary(&self) -> Summary {
-        let all = &self.all;
-        let survey: Survey = all.values().map(|known| known.survey).sum();
-        let gaps: Vec<&String> = all.values().flat_map(|known| &known.gaps).collect();
-        survey_fields(&survey)
-            .chain([("not_searched".to_owned(), json!(gaps))])
-            .collect()
+        let services = || self.by_service.values();
+        let survey: Survey = services().map(|service| service.survey).sum();
+        let gaps: Vec<&String> = services().flat_map(|service| &service.gaps).collect();
+
+        let mut summary: Summary = survey_fields(&survey).collect();
+        summary.insert("not_searched".to_owned(), json!(gaps));
+        summary
     }
 
     fn notes(&self) -> Vec<String> {
-        let all = &self.all;
-        let several = all.len() > 1;
-        let filtered = !self.conditions.is_empty()
+        let is_filtered = !self.conditions.is_empty()
             || !self.filter.tables.is_empty()
             || self.filter.stalled
-            || self.judging.is_judged();
-        let asked = if filtered {
+            || self.verdict_filter.is_judged();
+        let scope = if is_filtered {
             SurveyScope::Some
         } else {
             SurveyScope::All
         };
-        let sentence = |(service, known): (&String, &ServiceSurvey)| {
-            let sentence = known.survey.sentence(known.standstill, asked);
-            if several {
-                format!("{service}: {sentence}")
+
+        let mut notes = Vec::new();
+        for (name, service) in &self.by_service {
+            let sentence = service.survey.sentence(service.standstill, scope);
+            if self.by_service.len() > 1 {
+                notes.push(format!("{name}: {sentence}"));
             } else {
-                sentence
+                notes.push(sentence);
             }
-        };
+        }
+        for service in self.by_service.values() {
+            notes.extend_from_slice(&service.notes);
+            notes.extend_from_slice(&service.gaps);
+        }
 
-        let gaps = all
+        if self.is_truncated {
+            notes.push(cut_note(MAX_MATCHES));
+        }
+        if self
+            .by_service
             .values()
-            .flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
-        let cut = self.cut.then(|| cut_note(MOST_MATCHES));
-        let any = all.values().any(|known| known.survey.lanes > 0);
-        let why = any.then(|| {
-            format!(
-                "run {} to see the cause and what you can do",
-                command!("stream blocked STREAM_ID")
-            )
-        });
-
-        all.iter()
-            .map(sentence)
-            .chain(gaps)
-            .chain(cut)
-            .chain(why)
-            .collect()
+            .any(|service| service.survey.lanes > 0)
+        {
+            let explain = command!("stream blocked STREAM_ID");
+            notes.push(format!(
+                "run {explain} to see the cause and what you can do"
+            ));
+        }
+        notes
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
@@ -456,13 +449,7 @@ pub static KIND: Kind<InService<BlockedHead>> = Kind {
             .shows(|head| head.facts.row.instance_id.into()),
         Column::new("operation_id", "whizbang operation that parked the head")
             .wide()
-            .shows(|head| {
-                head.facts
-                    .parked_by
-                    .as_ref()
-                    .map(|by| by.operation_id)
-                    .into()
-            }),
+            .shows(|head| head.parked_by().into()),
         VERDICT.shows(|head| verdict_cell(head.judgement.as_ref())),
         RULE.shows(|head| rule_cell(head.judgement.as_ref())),
     ],
@@ -473,9 +460,7 @@ pub static KIND: Kind<InService<BlockedHead>> = Kind {
 
 /// The numbers that `stream blocked` and `overview` have in common.
 pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> + use<> {
-    let numbers = [survey.stalled, survey.by_themselves(), survey.blocked]
-        .map(Value::from)
-        .into_iter();
+    let numbers = [survey.stalled, survey.by_themselves(), survey.blocked].map(Value::from);
     SURVEY_FIELDS
         .iter()
         .map(|(name, _)| (*name).to_owned())

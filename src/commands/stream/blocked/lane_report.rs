@@ -1,0 +1,414 @@
+//! The report of `stream blocked ID`, with one record for each lane of the stream.
+
+use std::borrow::Borrow;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::base::text::first_line;
+use crate::domain::diagnosis::{Cause, Diagnosed, Occurrence, Remedy, RowFacts, Standing};
+use crate::domain::judgement::Judgement;
+use crate::domain::work_row::WorkRow;
+use crate::output::format::{Brief, Cell, Column, Field, InService, Kind, Lookup, Rows, Shape};
+use crate::reporting::verdicts::{rule_cell, verdict_cell};
+
+/// The remedies worth showing. If the message neither fails nor blocks others, only those that make
+/// it run sooner.
+pub(super) fn useful_remedies(lane: &Diagnosed) -> impl Iterator<Item = &Remedy> {
+    let is_failing = lane
+        .subject
+        .as_ref()
+        .is_some_and(|(facts, _)| facts.row.status.is_failed());
+    let is_healthy = matches!(lane.standing, Standing::Waiting | Standing::Moving) && !is_failing;
+
+    lane.remedies.iter().filter(move |remedy| {
+        if is_healthy {
+            remedy.hastens()
+        } else {
+            remedy.does_something() || lane.remedies.len() == 1
+        }
+    })
+}
+
+/// A line for the remedy, followed by its command if it has one.
+pub(super) fn remedy_lines(remedy: &Remedy) -> Vec<String> {
+    let mut lines = vec![format!("{}: {}", remedy.name, remedy.effect)];
+    lines.extend(remedy.command.clone());
+    lines
+}
+
+/// One lane of the stream. Most columns describe its subject, the row that the diagnosis is about.
+pub struct LaneReport {
+    pub(super) stream: Option<Uuid>,
+    pub(super) diagnosis: Diagnosed,
+    pub(super) judgement: Option<Judgement>,
+}
+
+impl LaneReport {
+    fn facts(&self) -> Option<&RowFacts> {
+        self.diagnosis.subject.as_ref().map(|(facts, _)| facts)
+    }
+
+    fn cause(&self) -> Option<&Cause> {
+        self.diagnosis.subject.as_ref().map(|(_, cause)| cause)
+    }
+
+    fn subject(&self) -> Option<&WorkRow> {
+        self.facts().map(|facts| &facts.row)
+    }
+
+    fn occurrence(&self) -> Option<&Occurrence> {
+        self.facts()?.occurrence.as_ref()
+    }
+
+    fn error(&self) -> Option<&str> {
+        self.subject()?
+            .error
+            .as_deref()
+            .map(first_line)
+            .filter(|line| !line.is_empty())
+    }
+
+    /// The number of rows behind a blocking head, and whether that number is exact.
+    fn followers(&self) -> Option<(i64, bool)> {
+        self.diagnosis.blocks.then(|| self.diagnosis.followers())
+    }
+
+    fn blockers(&self) -> Option<i64> {
+        self.diagnosis
+            .blocks
+            .then_some(self.diagnosis.counts.blockers)
+    }
+
+    fn message_type(&self) -> Option<String> {
+        self.subject()?.message_type.clone()
+    }
+
+    fn destination(&self) -> Option<&str> {
+        let row = self.subject()?;
+        row.destination.as_deref().or(row.handler_name.as_deref())
+    }
+
+    fn failure_reason(&self) -> Option<String> {
+        Some(self.subject()?.failure_reason?.to_string())
+    }
+
+    fn owner(&self) -> Option<Uuid> {
+        Some(self.facts()?.owner.as_ref()?.instance_id)
+    }
+
+    fn parked_by(&self) -> Option<Uuid> {
+        Some(self.facts()?.parked_by.as_ref()?.operation_id)
+    }
+
+    fn at_most_once(&self) -> Option<&str> {
+        self.subject()?.at_most_once.as_deref()
+    }
+
+    fn schedule_key(&self) -> Option<&str> {
+        self.occurrence()?.schedule_key.as_deref()
+    }
+
+    fn run_error(&self) -> Option<&str> {
+        self.occurrence()?.run_error.as_deref().map(first_line)
+    }
+
+    fn later_occurrences(&self) -> Option<i64> {
+        self.occurrence()?.later_occurrences
+    }
+
+    fn notes(&self) -> Option<Vec<String>> {
+        Some(self.diagnosis.notes.clone()).filter(|notes| !notes.is_empty())
+    }
+
+    fn choices(&self) -> impl Iterator<Item = String> {
+        useful_remedies(&self.diagnosis).flat_map(remedy_lines)
+    }
+
+    fn commands(&self) -> impl Iterator<Item = &String> {
+        useful_remedies(&self.diagnosis).filter_map(|remedy| remedy.command.as_ref())
+    }
+
+    /// The raw columns of a subject that no rule explains.
+    fn unexplained_columns(&self) -> Option<Value> {
+        if !matches!(self.cause()?, Cause::Unknown) {
+            return None;
+        }
+
+        let row = self.subject()?;
+        Some(json!({
+            "status": row.status.bits(),
+            "instance_id": row.instance_id,
+            "lease_expiry": row.lease_expiry,
+            "scheduled_for": row.scheduled_for,
+            "processed_at": row.processed_at,
+            "partition_number": row.partition_number,
+            "attempts": row.attempts,
+        }))
+    }
+}
+
+/// Nested rows, or null if there are none.
+fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Cell {
+    let mut rows = rows.into_iter().peekable();
+    if rows.peek().is_some() {
+        Rows::of(fields, rows).into()
+    } else {
+        Cell::None
+    }
+}
+
+const FURTHER: &[Field<(RowFacts, Cause)>] = &[
+    Column::new("message_id", "another blocking row behind the head")
+        .shows(|(facts, _)| facts.row.message_id.into()),
+    Column::new("cause", "why it isn't running").shows(|(_, cause)| cause.name().into()),
+    Column::new("since", "when it was created").shows(|(facts, _)| facts.row.created_at.into()),
+    Column::new(
+        "next_at",
+        "when the next automatic action is due; infinity means never",
+    )
+    .ahead()
+    .shows(|(_, cause)| cause.next_at().into()),
+    Column::new("attempts", "number of times it has been claimed")
+        .right()
+        .shows(|(facts, _)| facts.row.attempts.into()),
+    Column::new("error", "first line of its last error")
+        .shows(|(facts, _)| facts.row.error.as_deref().map(first_line).into()),
+];
+
+const REMEDIES: &[Field<Remedy>] = &[
+    Column::new("remedy", "wait, retry, release, park or promote")
+        .shows(|remedy| remedy.name.into()),
+    Column::new(
+        "claimable",
+        "number of rows in the stream that become claimable; null if unknown",
+    )
+    .right()
+    .shows(|remedy| remedy.claimable.into()),
+    Column::new(
+        "still_blocked_by",
+        "number of rows that still block the stream",
+    )
+    .right()
+    .shows(|remedy| remedy.still_blocked_by.into()),
+    Column::new("effect", "effect on the message and the messages behind it")
+        .whole()
+        .shows(|remedy| remedy.effect.clone().into()),
+    Column::new(
+        "command",
+        "command to run; null if none is needed or none would help",
+    )
+    .wide()
+    .whole()
+    .shows(|remedy| remedy.command.clone().into()),
+];
+
+const CHOICES: &[Field<String>] =
+    &[
+        Column::new("choice", "a remedy and its effect, or its command")
+            .whole()
+            .shows(|line| line.as_str().into()),
+    ];
+
+const COMMANDS: &[Field<String>] = &[Column::new("command", "commands that apply the remedies")
+    .whole()
+    .shows(|command| command.as_str().into())];
+
+/// The columns that a person needs in order to decide what to do. `--wide` shows the rest.
+static BRIEF: Brief = Brief {
+    by: "state",
+    values: &["blocked", "stalled", "waiting", "moving", "unknown"],
+    columns: &[
+        "verdict",
+        "why",
+        "asked",
+        "error",
+        "error_verdict",
+        "notes",
+        "further_blockers",
+        "what_you_can_do",
+    ],
+};
+
+pub static KIND: Kind<InService<LaneReport>> = Kind {
+    name: "stream-diagnosis",
+    version: 1,
+    doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
+    columns: &[
+        InService::SERVICE,
+        Column::new("verdict", "status, in one sentence")
+            .headline()
+            .shows(|lane| lane.diagnosis.verdict.clone().into()),
+        Column::new("why", "why the row isn't running, in one sentence")
+            .shows(|lane| lane.diagnosis.why.clone().into()),
+        Column::new(
+            "asked",
+            "status of the message you asked about, if the verdict is about a different message",
+        )
+        .labelled("Your message")
+        .shows(|lane| lane.diagnosis.asked.clone().into()),
+        Column::new("stream_id", "stream id").shows(|lane| lane.stream.into()),
+        Column::new("table", "outbox, inbox or perspective")
+            .shows(|lane| lane.diagnosis.lane.table.name().into()),
+        Column::new("perspective_name", "perspective name, for projections")
+            .shows(|lane| lane.diagnosis.lane.perspective.clone().into()),
+        Column::new(
+            "state",
+            "blocked, stalled (stuck until someone intervenes), waiting, moving or unknown",
+        )
+        .ids_of(&["blocked", "stalled"])
+        .shows(|lane| lane.diagnosis.standing.name().into()),
+        Column::new(
+            "cause",
+            "retry-scheduled, parked, at-most-once, live-lease, dead-lease-instance-gone, \
+             dead-lease-not-reclaimed, dead-lease-instance-alive, unclaimed-no-instance, \
+             unclaimed-owned-by-another, unclaimed, instance-stopped, instance-not-claiming, \
+             partition-map-invalid, never-event-body-missing, partition-without-owner, \
+             partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, \
+             never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
+             never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
+             not-blocked or unknown",
+        )
+        .shows(|lane| lane.cause().map(Cause::name).into()),
+        Column::new(
+            "stalled",
+            "whether the row is stuck until someone intervenes",
+        )
+        .shows(|lane| lane.cause().map(Cause::stalls).into()),
+        Column::new(
+            "message_id",
+            "the head (the earliest blocking row) or, if none is blocking, the row that the state \
+             describes",
+        )
+        .shows(|lane| lane.subject().map(|row| row.message_id).into()),
+        Column::new("message_type", "message type").shows(|lane| lane.message_type().into()),
+        Column::new(
+            "destination",
+            "destination of an outbox row, or handler of an inbox row",
+        )
+        .shows(|lane| lane.destination().into()),
+        Column::new("since", "when it was created")
+            .shows(|lane| lane.subject().map(|row| row.created_at).into()),
+        Column::new(
+            "next_at",
+            "when the next automatic action is due; infinity means never",
+        )
+        .ahead()
+        .shows(|lane| lane.cause().and_then(Cause::next_at).into()),
+        Column::new("attempts", "number of times it has been claimed")
+            .shows(|lane| lane.subject().map(|row| row.attempts).into()),
+        Column::new(
+            "failures",
+            "number of reported failures, for projections that count them",
+        )
+        .shows(|lane| lane.subject().and_then(|row| row.failures).into()),
+        Column::new("failure_reason", "reason for the last failure")
+            .shows(|lane| lane.failure_reason().into()),
+        Column::new("error", "first line of its last error").shows(|lane| lane.error().into()),
+        Column::new("instance_id", "instance that holds the lease")
+            .shows(|lane| lane.subject().and_then(|row| row.instance_id).into()),
+        Column::new("leased_at", "when it was claimed, for projections")
+            .shows(|lane| lane.facts().and_then(|facts| facts.claimed_at).into()),
+        Column::new("lease_expiry", "when the lease expires")
+            .ahead()
+            .shows(|lane| lane.subject().and_then(|row| row.lease_expiry).into()),
+        Column::new(
+            "scheduled_for",
+            "earliest time it can run; infinity if parked",
+        )
+        .ahead()
+        .shows(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
+        Column::new("owner_instance_id", "instance that owns the stream")
+            .shows(|lane| lane.owner().into()),
+        Column::new("event_id", "event id, for projections")
+            .shows(|lane| lane.subject().and_then(|row| row.event_id).into()),
+        Column::new("operation_id", "whizbang operation that parked it")
+            .shows(|lane| lane.parked_by().into()),
+        Column::new(
+            "at_most_once",
+            "schedule id, if the message is an at-most-once occurrence",
+        )
+        .shows(|lane| lane.at_most_once().into()),
+        Column::new("schedule_key", "schedule key").shows(|lane| lane.schedule_key().into()),
+        Column::new("fired_at", "when the occurrence fired")
+            .shows(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
+        Column::new("next_fire_at", "when the schedule fires next")
+            .ahead()
+            .shows(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
+        Column::new("run_error", "error from the failed run").shows(|lane| lane.run_error().into()),
+        Column::new(
+            "later_occurrences",
+            "number of later occurrences of the schedule waiting in the stream",
+        )
+        .shows(|lane| lane.later_occurrences().into()),
+        Column::new("columns", "raw columns of the row, if the cause is unknown")
+            .shows(|lane| lane.unexplained_columns().into()),
+        Column::new("waiting", "number of unprocessed rows; null if not counted")
+            .shows(|lane| lane.diagnosis.counts.waiting.into()),
+        Column::new("blockers", "number of blocking rows, including the head")
+            .shows(|lane| lane.blockers().into()),
+        Column::new("followers", "number of rows behind the head")
+            .shows(|lane| lane.followers().map(|(count, _)| count).into()),
+        Column::new(
+            "followers_exact",
+            "whether that number is exact rather than a lower bound",
+        )
+        .shows(|lane| lane.followers().map(|(_, exact)| exact).into()),
+        Column::new(
+            "oldest_follower_at",
+            "when the oldest row behind the head was created",
+        )
+        .shows(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
+        Column::new("notes", "additional notes").shows(|lane| lane.notes().into()),
+        Column::nested(
+            "further_blockers",
+            "the first 20 other blocking rows behind the head",
+            &FURTHER,
+        )
+        .shows(|lane| rows_or_null(FURTHER, &lane.diagnosis.further)),
+        // The remedies need the verdict, because it decides which of them comes first.
+        Column::nested(
+            "remedies",
+            "effect of each remedy on this stream, best first",
+            &REMEDIES,
+        )
+        .needs(Lookup::Verdict)
+        .shows(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
+        Column::nested(
+            "what_you_can_do",
+            "remedies that would have an effect",
+            &CHOICES,
+        )
+        .drawn()
+        .needs(Lookup::Verdict)
+        .shows(|lane| rows_or_null(CHOICES, lane.choices())),
+        Column::nested("commands", "commands that apply the remedies", &COMMANDS)
+            .drawn()
+            .wide()
+            .needs(Lookup::Verdict)
+            .shows(|lane| rows_or_null(COMMANDS, lane.commands())),
+        Column::new(
+            "error_verdict",
+            "recommended action for its error (see `classify`): retry, compensate, quarantine, \
+             probe or page; null if nothing has failed",
+        )
+        .labelled("Error advice")
+        .needs(Lookup::Verdict)
+        .shows(|lane| verdict_cell(lane.judgement.as_ref())),
+        Column::new("error_rule", "rule that decided error_verdict")
+            .needs(Lookup::Verdict)
+            .shows(|lane| rule_cell(lane.judgement.as_ref())),
+    ],
+    id: "message_id",
+    shape: Shape::Report(&BRIEF),
+    summary: &[
+        (
+            "dead_letters",
+            "number of unrecovered dead letters in the stream",
+        ),
+        (
+            "not_searched",
+            "searches that didn't finish before the timeout",
+        ),
+    ],
+};
