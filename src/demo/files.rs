@@ -1,7 +1,7 @@
 //! The demo's files: the server folder, and the configuration that `settings` reads.
 
 use std::fs;
-use std::io::{ErrorKind, Write};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
@@ -33,9 +33,9 @@ impl DemoPaths {
             Error::config("no home directory found").hint("set WHIZBANG_DEMO_DIR to a directory")
         })?;
         let config_folder = config.parent().map(PathBuf::from).unwrap_or_default();
-        let chosen = env.var("WHIZBANG_DEMO_DIR").is_some();
-        let reached = chosen || Account::for_server()?.can_reach(&config_folder);
-        let folder = if reached {
+
+        let is_explicit = env.var("WHIZBANG_DEMO_DIR").is_some();
+        let folder = if is_explicit || Account::for_server()?.can_reach(&config_folder) {
             config_folder
         } else {
             PathBuf::from(FOLDER_FOR_ROOT)
@@ -46,7 +46,6 @@ impl DemoPaths {
 
     /// Writes the configuration atomically, readable only by its owner.
     pub fn write_config(&self, server: &Server) -> Result<()> {
-        let partial = self.config.with_extension("partial");
         let url = server.url(DATABASE);
         let approver = server.url_as(APPROVER, DATABASE);
         let text = format!(
@@ -57,43 +56,50 @@ impl DemoPaths {
              environment = \"demo\"\n\n{SAGAS}"
         );
 
-        self.config
-            .parent()
-            .map_or(Ok(()), fs::create_dir_all)
-            .and_then(|()| {
-                fs::File::options()
-                    .create(true)
-                    .truncate(true)
-                    .write(true)
-                    .mode(0o600)
-                    .open(&partial)
-            })
-            .and_then(|mut file| file.write_all(text.as_bytes()))
-            .and_then(|()| fs::rename(&partial, &self.config))
+        self.replace_config(&text)
             .map_err(|error| self.failure(error))
+    }
+
+    fn replace_config(&self, text: &str) -> io::Result<()> {
+        if let Some(parent) = self.config.parent() {
+            fs::create_dir_all(parent)?;
+        }
+
+        let partial = self.config.with_extension("partial");
+        fs::File::options()
+            .create(true)
+            .truncate(true)
+            .write(true)
+            .mode(0o600)
+            .open(&partial)?
+            .write_all(text.as_bytes())?;
+        fs::rename(&partial, &self.config)
     }
 
     /// Removes the configuration, so that `--profile demo` reports that the demo is not running.
     pub fn remove_config(&self) -> Result<()> {
-        absent_is_fine(fs::remove_file(&self.config)).map_err(|error| self.failure(error))
+        ignore_not_found(fs::remove_file(&self.config)).map_err(|error| self.failure(error))
     }
 
     /// Deletes the server's files, and leaves anything else in the folder.
     pub fn delete_data(&self) -> Result<()> {
-        let files = ["server.log", "password", "start.lock"]
-            .map(|name| fs::remove_file(self.folder.join(name)));
-        files
-            .into_iter()
-            .chain([fs::remove_dir_all(self.folder.join("data"))])
-            .try_for_each(absent_is_fine)
-            .map_err(|error| self.failure(error))?;
+        // Every removal is attempted before the first error is reported.
+        let results = [
+            fs::remove_file(self.folder.join("server.log")),
+            fs::remove_file(self.folder.join("password")),
+            fs::remove_file(self.folder.join("start.lock")),
+            fs::remove_dir_all(self.folder.join("data")),
+        ];
+        for result in results {
+            ignore_not_found(result).map_err(|error| self.failure(error))?;
+        }
 
         // This fails, as intended, if the folder contains other files.
         let _ = fs::remove_dir(&self.folder);
         Ok(())
     }
 
-    fn failure(&self, error: std::io::Error) -> Error {
+    fn failure(&self, error: io::Error) -> Error {
         Error::new(
             ExitStatus::Failed,
             format!("cannot use the directory {}", self.folder.display()),
@@ -102,14 +108,11 @@ impl DemoPaths {
     }
 }
 
-fn absent_is_fine(result: std::io::Result<()>) -> std::io::Result<()> {
-    result.or_else(|error| {
-        if error.kind() == ErrorKind::NotFound {
-            Ok(())
-        } else {
-            Err(error)
-        }
-    })
+fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
 }
 
 #[cfg(test)]
@@ -117,26 +120,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chosen_folder_holds_everything() {
+    fn an_explicit_folder_holds_both_the_data_and_the_configuration() {
         let env = Env::empty().with("WHIZBANG_DEMO_DIR", "/somewhere/demo");
-        let place = DemoPaths::of(&env).unwrap();
-        assert_eq!(place.folder, PathBuf::from("/somewhere/demo"));
-        assert_eq!(place.config, PathBuf::from("/somewhere/demo/config.toml"));
+        let paths = DemoPaths::of(&env).unwrap();
+        assert_eq!(paths.folder, PathBuf::from("/somewhere/demo"));
+        assert_eq!(paths.config, PathBuf::from("/somewhere/demo/config.toml"));
     }
 
     #[test]
-    fn deleting_leaves_the_files_of_others() {
+    fn deleting_the_data_keeps_unrelated_files() {
         let home = tempfile::tempdir().unwrap();
         let folder = home.path().join("demo");
         fs::create_dir_all(folder.join("data/base")).unwrap();
         fs::write(folder.join("server.log"), "").unwrap();
         fs::write(folder.join("notes.txt"), "mine").unwrap();
 
-        let place = DemoPaths {
+        let paths = DemoPaths {
             config: folder.join("config.toml"),
             folder: folder.clone(),
         };
-        place.delete_data().unwrap();
+        paths.delete_data().unwrap();
 
         let left: Vec<_> = fs::read_dir(&folder)
             .unwrap()
@@ -145,7 +148,7 @@ mod tests {
         assert_eq!(left, ["notes.txt"]);
 
         fs::remove_file(folder.join("notes.txt")).unwrap();
-        place.delete_data().unwrap();
+        paths.delete_data().unwrap();
         assert!(!folder.exists());
     }
 }

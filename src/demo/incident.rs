@@ -1,5 +1,5 @@
 //! Builds the demo incident from SQL files. Never use this on a real service, because it writes
-//! without a record.
+//! without an audit record.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub const SCHEMA: &str = "orders";
 pub const APPROVER: &str = "hana";
 
 /// These run in order in one transaction, so `now()` is constant.
-const STORY: [&str; 10] = [
+const INCIDENT_SCRIPTS: [&str; 10] = [
     include_str!("sql/01_words.sql"),
     include_str!("sql/02_service.sql"),
     include_str!("sql/03_orders.sql"),
@@ -49,7 +49,6 @@ pub struct TourIds {
 /// Creates a fresh incident. An earlier one is replaced, with all its changes, only once the new
 /// one is complete.
 pub async fn create(server: &Server) -> Result<()> {
-    let building = "shop_building";
     let mut maintenance = connect(server, "postgres").await?;
     run(
         &mut maintenance,
@@ -62,22 +61,7 @@ pub async fn create(server: &Server) -> Result<()> {
     )
     .await?;
 
-    let mut connection = connect(server, building).await?;
-    run(
-        &mut connection,
-        "CREATE SCHEMA orders; SET search_path = orders",
-    )
-    .await?;
-    migrate::apply_whizbang(&mut connection, Shape::NEWEST).await?;
-    migrate::apply(&mut connection).await?;
-    run(&mut connection, "SET search_path = orders; BEGIN").await?;
-
-    for file in STORY {
-        run(&mut connection, file).await?;
-    }
-
-    run(&mut connection, "COMMIT; ANALYZE").await?;
-    connection.close().await.map_err(failure)?;
+    populate(connect(server, "shop_building").await?).await?;
 
     // Dropping or renaming a database waits only five seconds for sessions to end, which is too
     // short on a busy machine.
@@ -89,7 +73,6 @@ pub async fn create(server: &Server) -> Result<()> {
         "DROP DATABASE IF EXISTS shop WITH (FORCE)",
     )
     .await?;
-
     run(
         &mut maintenance,
         "ALTER DATABASE shop_building RENAME TO shop",
@@ -97,28 +80,47 @@ pub async fn create(server: &Server) -> Result<()> {
     .await
 }
 
+/// Creates the schemas and the incident's rows, and closes the connection.
+async fn populate(mut connection: PgConnection) -> Result<()> {
+    run(
+        &mut connection,
+        "CREATE SCHEMA orders; SET search_path = orders",
+    )
+    .await?;
+    migrate::apply_whizbang(&mut connection, Shape::NEWEST).await?;
+    migrate::apply(&mut connection).await?;
+
+    run(&mut connection, "SET search_path = orders; BEGIN").await?;
+    for script in INCIDENT_SCRIPTS {
+        run(&mut connection, script).await?;
+    }
+    run(&mut connection, "COMMIT; ANALYZE").await?;
+
+    connection.close().await.map_err(failure)
+}
+
 /// Keeps renewing the instances' heartbeats, which would otherwise expire in half a minute.
 ///
 /// The loop runs in an abandoned session. It sends nothing, so the server never notices that the
 /// client is gone. It ends with the server or the database.
 pub async fn keep_alive(server: &Server) -> Result<()> {
-    let mut watching = connect(server, DATABASE).await?;
-    if has_heartbeats(&mut watching).await? {
+    let mut observer = connect(server, DATABASE).await?;
+    if has_heartbeats(&mut observer).await? {
         return Ok(());
     }
 
-    let mut beating = connect(server, DATABASE).await?;
-    run(&mut beating, "SET application_name = 'heartbeats'").await?;
-    let begun = async {
-        while !has_heartbeats(&mut watching).await? {
+    let mut heartbeats = connect(server, DATABASE).await?;
+    run(&mut heartbeats, "SET application_name = 'heartbeats'").await?;
+    let started = async {
+        while !has_heartbeats(&mut observer).await? {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         Ok(())
     };
 
     tokio::select! {
-        ended = run(&mut beating, HEARTBEATS) => ended,
-        begun = begun => begun,
+        ended = run(&mut heartbeats, HEARTBEATS) => ended,
+        started = started => started,
     }
 }
 

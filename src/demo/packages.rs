@@ -6,7 +6,7 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::io::{self, IsTerminal};
 use std::os::fd::AsFd;
-use std::process::{Command, Stdio};
+use std::process::{self, Command, Stdio};
 
 use nix::unistd::Uid;
 
@@ -24,7 +24,7 @@ pub enum Package {
 }
 
 impl Package {
-    fn missing(self) -> &'static str {
+    fn missing_message(self) -> &'static str {
         match self {
             Self::Server => "the PostgreSQL server binaries (postgres, initdb) are not installed",
             Self::Pooler => "PgBouncer is not installed",
@@ -32,7 +32,7 @@ impl Package {
     }
 }
 
-struct Manager {
+struct PackageManager {
     program: &'static str,
     /// Arguments that update the package lists, if that is a separate step.
     refresh: &'static [&'static str],
@@ -44,8 +44,8 @@ struct Manager {
     side_effects: Option<&'static str>,
 }
 
-const MANAGERS: [Manager; 4] = [
-    Manager {
+const MANAGERS: [PackageManager; 4] = [
+    PackageManager {
         program: "apt-get",
         refresh: &["update"],
         install: &["install", "-y", "--no-install-recommends"],
@@ -55,7 +55,7 @@ const MANAGERS: [Manager; 4] = [
             "The package also starts its own PostgreSQL service, which the demo doesn't use.",
         ),
     },
-    Manager {
+    PackageManager {
         program: "dnf",
         refresh: &[],
         install: &["install", "-y"],
@@ -63,7 +63,7 @@ const MANAGERS: [Manager; 4] = [
         as_root: true,
         side_effects: None,
     },
-    Manager {
+    PackageManager {
         program: "apk",
         refresh: &[],
         install: &["add", "--update-cache"],
@@ -71,7 +71,7 @@ const MANAGERS: [Manager; 4] = [
         as_root: true,
         side_effects: None,
     },
-    Manager {
+    PackageManager {
         program: "brew",
         refresh: &[],
         install: &["install"],
@@ -96,76 +96,72 @@ impl Installation {
     /// Builds the commands for the first package manager on `path` that this user may use. It runs
     /// nothing.
     fn with(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
-        let there =
+        let is_on_path =
             |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
-        let serves = |manager: &&Manager| there(manager.program) && (manager.as_root || !is_root);
-        let manager = MANAGERS.iter().find(serves)?;
-        let by_sudo = manager.as_root && !is_root && there("sudo");
-        let names = packages.iter().map(|package| match package {
-            Package::Server => manager.server,
-            Package::Pooler => "pgbouncer",
-        });
+        let manager = MANAGERS
+            .iter()
+            .find(|manager| is_on_path(manager.program) && (manager.as_root || !is_root))?;
 
-        let begin = || {
-            by_sudo
-                .then_some("sudo")
-                .into_iter()
-                .chain([manager.program])
+        let lacks_root = manager.as_root && !is_root;
+        let use_sudo = lacks_root && is_on_path("sudo");
+        let prefix: &[&str] = if use_sudo {
+            &["sudo", manager.program]
+        } else {
+            &[manager.program]
         };
 
-        let refresh =
-            (!manager.refresh.is_empty()).then(|| begin().chain(manager.refresh.iter().copied()));
-        let install = begin().chain(manager.install.iter().copied()).chain(names);
-        let commands = refresh
-            .map(Iterator::collect)
-            .into_iter()
-            .chain([install.collect()])
-            .collect();
-        let needs_root = manager.as_root && !is_root && !by_sudo;
+        let mut commands = Vec::new();
+        if !manager.refresh.is_empty() {
+            commands.push([prefix, manager.refresh].concat());
+        }
+
+        let mut install = [prefix, manager.install].concat();
+        install.extend(packages.iter().map(|package| match package {
+            Package::Server => manager.server,
+            Package::Pooler => "pgbouncer",
+        }));
+        commands.push(install);
 
         Some(Self {
             commands,
             path: path.to_owned(),
-            needs_root,
+            needs_root: lacks_root && !use_sudo,
             side_effects: manager.side_effects,
         })
     }
 
-    /// Runs the commands. Their output goes to standard error, because standard output is for
-    /// reports.
+    /// Runs the commands, and stops at the first that fails.
     fn run(&self) -> Result<()> {
         for words in &self.commands {
-            let failed = |why: String| {
-                Error::new(
-                    ExitStatus::Unavailable,
-                    format!("`{}` failed", words.join(" ")),
-                )
-                .because(anyhow::Error::msg(why))
+            let cause = match self.run_command(words) {
+                Ok(status) if status.success() => continue,
+                Ok(status) => status.to_string(),
+                Err(error) => error.to_string(),
             };
-
-            let run = || {
-                let (program, arguments) =
-                    words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
-                let mut command = Command::new(program);
-                command.args(arguments).env("PATH", &self.path);
-
-                if !io::stdin().is_terminal() {
-                    // Nobody is there to answer a package's prompts.
-                    command
-                        .env("DEBIAN_FRONTEND", "noninteractive")
-                        .stdin(Stdio::null());
-                }
-
-                command
-                    .stdout(io::stderr().as_fd().try_clone_to_owned()?)
-                    .status()
-            };
-            let status = run().map_err(|error| failed(error.to_string()))?;
-            if !status.success() {
-                return Err(failed(status.to_string()));
-            }
+            let message = format!("`{}` failed", words.join(" "));
+            return Err(
+                Error::new(ExitStatus::Unavailable, message).because(anyhow::Error::msg(cause))
+            );
         }
         Ok(())
+    }
+
+    /// The command's output goes to standard error, because standard output is for reports.
+    fn run_command(&self, words: &[&str]) -> io::Result<process::ExitStatus> {
+        let (program, arguments) = words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+        let mut command = Command::new(program);
+        command.args(arguments).env("PATH", &self.path);
+
+        if !io::stdin().is_terminal() {
+            // Nobody is there to answer a package's prompts.
+            command
+                .env("DEBIAN_FRONTEND", "noninteractive")
+                .stdin(Stdio::null());
+        }
+
+        command
+            .stdout(io::stderr().as_fd().try_clone_to_owned()?)
+            .status()
     }
 }
 
@@ -184,12 +180,8 @@ pub fn ensure<T>(
     agree: impl FnOnce(&Installation) -> Result<bool>,
 ) -> Result<T> {
     let path = env::var_os("PATH").unwrap_or_default();
-    ensure_with(
-        Installation::with(&path, Uid::effective().is_root(), packages),
-        packages,
-        find,
-        agree,
-    )
+    let installation = Installation::with(&path, Uid::effective().is_root(), packages);
+    ensure_with(installation, packages, find, agree)
 }
 
 fn ensure_with<T>(
@@ -202,7 +194,9 @@ fn ensure_with<T>(
         return Ok(found);
     }
 
-    let missing = packages.first().map_or("", |package| package.missing());
+    let missing = packages
+        .first()
+        .map_or("", |package| package.missing_message());
     let error = Error::new(ExitStatus::Unavailable, missing);
     let Some(installation) = installation else {
         return Err(error.hint("install PostgreSQL 14 or later with your system's package manager"));
@@ -249,20 +243,20 @@ mod tests {
         fn with(programs: &[&str]) -> Self {
             let machine = Self(tempfile::tempdir().unwrap());
             for name in programs {
-                let does = match *name {
+                let script = match *name {
                     "sudo" => r#"exec "$@""#,
                     _ => r#"case " $* " in *postgresql*) : > "${0%/*}/initdb";; esac"#,
                 };
-                machine.program(name, does);
+                machine.program(name, script);
             }
             machine
         }
 
-        fn program(&self, name: &str, does: &str) {
+        fn program(&self, name: &str, script: &str) {
             let file = self.0.path().join(name);
             fs::write(
                 &file,
-                format!("#!/bin/sh\necho \"{name} $*\" >> \"${{0%/*}}/called\"\n{does}\n"),
+                format!("#!/bin/sh\necho \"{name} $*\" >> \"${{0%/*}}/called\"\n{script}\n"),
             )
             .unwrap();
             fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
@@ -282,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn each_package_manager_installs_as_whoever_may_use_it() {
+    fn each_package_manager_is_run_with_the_privileges_it_needs() {
         for (manager, is_root, called) in [
             (
                 "apt-get",
@@ -308,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_runs_without_a_yes_and_the_error_has_the_command() {
+    fn nothing_runs_without_consent_and_the_error_shows_the_command() {
         let machine = Machine::with(&["sudo", "apt-get"]);
         let error = machine.ensure(false, false).unwrap_err();
         assert_eq!(

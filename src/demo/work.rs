@@ -31,14 +31,14 @@ const TRANSIENT: [FailureReason; 5] = [
 const BATCH_SIZE: i32 = 500;
 
 /// How long to sleep when idle.
-const PAUSE: Duration = Duration::from_millis(100);
+const IDLE_SLEEP: Duration = Duration::from_millis(100);
 
 /// A generous limit for finishing the last batch.
-const PATIENCE: Duration = Duration::from_secs(30);
+const GRACE_PERIOD: Duration = Duration::from_secs(30);
 
 /// Short timeouts and leases keep the worker from waiting on a user's locks or holding unfinished
 /// rows.
-const LIMITS: &str =
+const SESSION_SETTINGS: &str =
     "SET search_path = orders; SET lock_timeout = '1s'; SET statement_timeout = '5s'";
 const LEASE: Duration = Duration::from_secs(10);
 
@@ -80,43 +80,21 @@ pub enum Until {
 }
 
 impl Until {
-    fn most(self) -> Duration {
-        let (Self::Idle(most) | Self::Over(most)) = self;
-        most
+    fn max_duration(self) -> Duration {
+        let (Self::Idle(duration) | Self::Over(duration)) = self;
+        duration
     }
 }
 
 /// Works as each registered instance until the time is up or `interrupted` returns true. Fails on
 /// an incident from another version.
 pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool) -> Result<Tally> {
-    let mut tally = Tally::default();
-    let begun = Instant::now();
-    let ended = || interrupted() || begun.elapsed() >= until.most();
-    let working = async {
-        let mut workers = instances(server).await?;
-        while !ended() {
-            let before = tally;
-            let mut hindered = false;
-            for worker in &mut workers {
-                match round(worker, &ended, &mut tally).await {
-                    Ok(()) => {}
-                    Err(error) if is_busy(&error) => hindered = true,
-                    Err(error) => return Err(failure(error)),
-                }
-            }
+    let started = Instant::now();
+    let should_stop = || interrupted() || started.elapsed() >= until.max_duration();
 
-            if tally == before {
-                if matches!(until, Until::Idle(_)) && !hindered {
-                    break;
-                }
-                sleep(PAUSE).await;
-            }
-        }
-        Ok(())
-    };
-
-    match timeout(until.most() + PATIENCE, working).await {
-        Ok(ended) => ended.map(|()| tally),
+    let rounds = run_rounds(server, until, should_stop);
+    match timeout(until.max_duration() + GRACE_PERIOD, rounds).await {
+        Ok(result) => result,
         Err(_) => Err(Error::new(
             ExitStatus::Failed,
             "the demo server is not responding",
@@ -124,8 +102,38 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
     }
 }
 
-async fn instances(server: &Server) -> Result<Vec<Worker>> {
-    let mut workers = Vec::new();
+async fn run_rounds(
+    server: &Server,
+    until: Until,
+    should_stop: impl Fn() -> bool,
+) -> Result<Tally> {
+    let mut workers = connect_workers(server).await?;
+    let mut tally = Tally::default();
+
+    while !should_stop() {
+        let before = tally;
+        let mut contended = false;
+        for worker in &mut workers {
+            match run_round(worker, &should_stop, &mut tally).await {
+                Ok(()) => {}
+                Err(error) if is_busy(&error) => contended = true,
+                Err(error) => return Err(failure(error)),
+            }
+        }
+
+        if tally == before {
+            if matches!(until, Until::Idle(_)) && !contended {
+                break;
+            }
+            sleep(IDLE_SLEEP).await;
+        }
+    }
+
+    Ok(tally)
+}
+
+/// Connects one worker for each registered instance.
+async fn connect_workers(server: &Server) -> Result<Vec<Worker>> {
     let mut connection = connect(server).await?;
     let registered: Vec<Uuid> =
         sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
@@ -133,6 +141,7 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
             .await
             .map_err(failure)?;
 
+    let mut workers = Vec::new();
     for instance in registered {
         let mut worker = Worker::new(
             connect(server).await?,
@@ -151,8 +160,8 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
 
 async fn connect(server: &Server) -> Result<PgConnection> {
     let mut connection = incident::connect(server, DATABASE).await?;
-    debug_assert!(LIMITS.contains(SCHEMA));
-    sqlx::raw_sql(LIMITS)
+    debug_assert!(SESSION_SETTINGS.contains(SCHEMA));
+    sqlx::raw_sql(SESSION_SETTINGS)
         .execute(&mut connection)
         .await
         .map_err(failure)?;
@@ -160,14 +169,14 @@ async fn connect(server: &Server) -> Result<PgConnection> {
 }
 
 /// Recovers the dead letters that are due, then claims and finishes one batch from each table.
-async fn round(
+async fn run_round(
     worker: &mut Worker,
-    ended: &impl Fn() -> bool,
+    should_stop: &impl Fn() -> bool,
     tally: &mut Tally,
 ) -> sqlx::Result<()> {
     worker.recover_due(BATCH_SIZE).await?;
     for table in WorkTable::ALL {
-        if ended() {
+        if should_stop() {
             break;
         }
         let ids = worker.claim(table).await?;
@@ -190,34 +199,41 @@ async fn finish(
         .fetch_all(worker.connection())
         .await?;
     let given_up = worker.past_cap(table, ids).await?;
-    let mut good = Vec::new();
 
+    let mut succeeded = Vec::new();
     for message in claimed {
-        match &message.error {
-            error if given_up.contains(&message.id) => {
-                let why = format!(
-                    "MaxAttemptsExceeded: {}",
-                    error.as_deref().unwrap_or_default()
-                );
-                let moved = worker.dead_letter(table, message.id, Some(&why)).await?;
-                tally.dead_lettered += i64::from(moved.is_some());
+        if given_up.contains(&message.id) {
+            let last_error = message.error.as_deref().unwrap_or_default();
+            let error = format!("MaxAttemptsExceeded: {last_error}");
+            let dead_letter = worker.dead_letter(table, message.id, Some(&error)).await?;
+            if dead_letter.is_some() {
+                tally.dead_lettered += 1;
             }
-            Some(error) if !TRANSIENT.contains(&message.reason()) => {
-                worker
-                    .fail(table, message.id, message.reason().as_i32(), error)
-                    .await?;
-                tally.failed += 1;
-            }
-            _ => good.push(message),
+        } else if let Some(error) = &message.error
+            && !TRANSIENT.contains(&message.reason())
+        {
+            worker
+                .fail(table, message.id, message.reason().as_i32(), error)
+                .await?;
+            tally.failed += 1;
+        } else {
+            succeeded.push(message);
         }
     }
 
-    let wanted: Vec<Uuid> = good.iter().map(|message| message.id).collect();
-    let done = worker.complete(table, &wanted).await?;
-    for message in good.iter().filter(|message| done.contains(&message.id)) {
+    let succeeded_ids: Vec<Uuid> = succeeded.iter().map(|message| message.id).collect();
+    let completed = worker.complete(table, &succeeded_ids).await?;
+    for message in succeeded
+        .iter()
+        .filter(|message| completed.contains(&message.id))
+    {
         tally.processed += 1;
-        tally.replayed += i64::from(message.replayed);
-        tally.retried += i64::from(message.failed_before);
+        if message.replayed {
+            tally.replayed += 1;
+        }
+        if message.failed_before {
+            tally.retried += 1;
+        }
     }
 
     Ok(())

@@ -13,7 +13,7 @@ use crate::domain::tables::WorkTable;
 use crate::store::service::schema::whizbang_schema::Shape;
 
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
-const CAP: i32 = 10;
+const MAX_ATTEMPTS: i32 = 10;
 
 /// The service's recovery from era E on. The database restores outbox messages and projection
 /// items. For the rest, C# unwraps the message type, and derives the handler and the flags from it.
@@ -59,14 +59,12 @@ pub struct Worker {
 impl Worker {
     /// `instance` must already be registered.
     pub fn new(connection: PgConnection, instance: Uuid, shape: Shape, generation: &str) -> Self {
-        let lease = Duration::from_secs(300);
-        let generation = generation.to_owned();
         Self {
             connection,
             instance,
             shape,
-            lease,
-            generation,
+            lease: Duration::from_secs(300),
+            generation: generation.to_owned(),
             run_length: 1,
             most: i32::MAX,
         }
@@ -89,27 +87,37 @@ impl Worker {
         let (rank, live) = self.rank().await?;
         let sql = match table {
             WorkTable::Outbox if self.shape >= Shape::D => {
-                "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, p_instance_rank => $2,
-                    p_active_instance_count => $3, p_lease_expiry => clock_timestamp() + $4 * interval '1 second',
-                    p_now => now(), p_partition_count => 10000, p_stale_cutoff => now() - interval '30 seconds',
+                "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, \
+                    p_instance_rank => $2,
+                    p_active_instance_count => $3, \
+                    p_lease_expiry => clock_timestamp() + $4 * interval '1 second',
+                    p_now => now(), p_partition_count => 10000, \
+                    p_stale_cutoff => now() - interval '30 seconds',
                     p_max_rows => $5, p_run_length => $6)"
             }
             WorkTable::Outbox => {
-                "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, p_instance_rank => $2,
-                    p_active_instance_count => $3, p_lease_expiry => clock_timestamp() + $4 * interval '1 second',
-                    p_now => now(), p_partition_count => 10000, p_stale_cutoff => now() - interval '30 seconds',
+                "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, \
+                    p_instance_rank => $2,
+                    p_active_instance_count => $3, \
+                    p_lease_expiry => clock_timestamp() + $4 * interval '1 second',
+                    p_now => now(), p_partition_count => 10000, \
+                    p_stale_cutoff => now() - interval '30 seconds',
                     p_max_rows => $5) WHERE $6 > 0"
             }
             WorkTable::Inbox => {
-                "SELECT message_id FROM claim_orphaned_inbox(p_instance_id => $1, p_instance_rank => $2,
-                    p_active_instance_count => $3, p_lease_expiry => clock_timestamp() + $4 * interval '1 second',
-                    p_now => now(), p_partition_count => 10000, p_stale_cutoff => now() - interval '30 seconds',
+                "SELECT message_id FROM claim_orphaned_inbox(p_instance_id => $1, \
+                    p_instance_rank => $2,
+                    p_active_instance_count => $3, \
+                    p_lease_expiry => clock_timestamp() + $4 * interval '1 second',
+                    p_now => now(), p_partition_count => 10000, \
+                    p_stale_cutoff => now() - interval '30 seconds',
                     p_max_rows => $5) WHERE $6 > 0"
             }
             WorkTable::Perspective => {
                 "SELECT event_work_id FROM claim_orphaned_perspective_events(p_instance_id => $1,
                     p_lease_expiry => clock_timestamp() + $4 * interval '1 second', p_now => now(),
-                    p_instance_rank => $2, p_active_instance_count => $3, p_max_streams => $5) WHERE $6 > 0"
+                    p_instance_rank => $2, p_active_instance_count => $3, p_max_streams => $5) \
+                 WHERE $6 > 0"
             }
         };
 
@@ -170,36 +178,42 @@ impl Worker {
     /// Outside debug mode the rows are deleted. From era E on, the dead letters that they came from
     /// are settled too.
     pub async fn complete(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
-        let sql = match (table, self.shape >= Shape::E) {
-            (WorkTable::Outbox, true) => {
+        let settles_dead_letters = self.shape >= Shape::E;
+        let sql = match table {
+            WorkTable::Outbox if settles_dead_letters => {
                 "SELECT message_id, complete_outbox_published(ARRAY[message_id]) FROM (
-                    SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
+                    SELECT message_id FROM wh_outbox \
+                     WHERE message_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
             }
-            (WorkTable::Inbox, true) => {
-                "SELECT \"MessageId\", process_inbox_completions(jsonb_build_array(to_jsonb(held)), now()) FROM (
+            WorkTable::Inbox if settles_dead_letters => {
+                "SELECT \"MessageId\", \
+                    process_inbox_completions(jsonb_build_array(to_jsonb(held)), now()) FROM (
                     SELECT message_id AS \"MessageId\" FROM wh_inbox_state
                      WHERE message_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
             }
-            (WorkTable::Perspective, true) => {
-                "SELECT \"EventWorkId\", process_perspective_event_completions(jsonb_build_array(to_jsonb(held)), now()) FROM (
+            WorkTable::Perspective if settles_dead_letters => {
+                "SELECT \"EventWorkId\", process_perspective_event_completions(\
+                    jsonb_build_array(to_jsonb(held)), now()) FROM (
                     SELECT event_work_id AS \"EventWorkId\" FROM wh_perspective_events
                      WHERE event_work_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
             }
-            (WorkTable::Outbox, _) => {
+            WorkTable::Outbox => {
                 "DELETE FROM wh_outbox WHERE message_id = ANY ($1) AND instance_id = $2 \
                  RETURNING message_id"
             }
-            (WorkTable::Inbox, _) if self.shape >= Shape::D => {
+            WorkTable::Inbox if self.shape >= Shape::D => {
                 "DELETE FROM wh_inbox i USING wh_inbox_state s
-                  WHERE i.message_id = ANY ($1) AND s.message_id = i.message_id AND s.instance_id = $2
+                  WHERE i.message_id = ANY ($1) AND s.message_id = i.message_id \
+                    AND s.instance_id = $2
                  RETURNING i.message_id"
             }
-            (WorkTable::Inbox, _) => {
+            WorkTable::Inbox => {
                 "DELETE FROM wh_inbox WHERE message_id = ANY ($1) AND instance_id = $2 \
                  RETURNING message_id"
             }
-            (WorkTable::Perspective, _) => {
-                "DELETE FROM wh_perspective_events WHERE event_work_id = ANY ($1) AND instance_id = $2
+            WorkTable::Perspective => {
+                "DELETE FROM wh_perspective_events \
+                 WHERE event_work_id = ANY ($1) AND instance_id = $2
                  RETURNING event_work_id"
             }
         };
@@ -233,22 +247,22 @@ impl Worker {
     /// Finds the rows to give up without running them. The outbox gives up at the cap, other tables
     /// past it. Projections count failures if that column exists.
     pub async fn past_cap(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
-        let sql = match (table, self.shape >= Shape::D) {
-            (WorkTable::Outbox, _) => {
+        let sql = match table {
+            WorkTable::Outbox => {
                 "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts >= $2"
             }
-            (WorkTable::Inbox, true) => {
+            WorkTable::Inbox if self.shape >= Shape::D => {
                 "SELECT message_id FROM wh_inbox_state \
                  WHERE message_id = ANY ($1) AND attempts > $2"
             }
-            (WorkTable::Inbox, _) => {
+            WorkTable::Inbox => {
                 "SELECT message_id FROM wh_inbox WHERE message_id = ANY ($1) AND attempts > $2"
             }
-            (WorkTable::Perspective, true) => {
+            WorkTable::Perspective if self.shape >= Shape::D => {
                 "SELECT event_work_id FROM wh_perspective_events \
                  WHERE event_work_id = ANY ($1) AND failures > $2"
             }
-            (WorkTable::Perspective, _) => {
+            WorkTable::Perspective => {
                 "SELECT event_work_id FROM wh_perspective_events \
                  WHERE event_work_id = ANY ($1) AND attempts > $2"
             }
@@ -256,7 +270,7 @@ impl Worker {
 
         sqlx::query_scalar(sql)
             .bind(ids)
-            .bind(CAP)
+            .bind(MAX_ATTEMPTS)
             .fetch_all(&mut self.connection)
             .await
     }
@@ -274,14 +288,14 @@ impl Worker {
                 .bind(limit)
                 .fetch_all(&mut self.connection)
                 .await?;
-        let mut recovered = Vec::new();
 
+        let mut recovered = Vec::new();
         for id in due {
-            let answer: Option<bool> = sqlx::query_scalar(sql)
+            let restored: Option<bool> = sqlx::query_scalar(sql)
                 .bind(id)
                 .fetch_one(&mut self.connection)
                 .await?;
-            recovered.push((id, answer == Some(true)));
+            recovered.push((id, restored == Some(true)));
         }
 
         if self.shape >= Shape::D {

@@ -14,34 +14,35 @@ use crate::error::{Error, ExitStatus, Result};
 
 #[derive(Clone, Copy, Debug)]
 pub struct Account {
-    dropped: Option<(Uid, Gid)>,
+    /// The user to switch to, if the current one is root.
+    run_as: Option<(Uid, Gid)>,
 }
 
 impl Account {
     /// The current user. For root, this is `postgres` or else `nobody`.
     pub fn for_server() -> Result<Self> {
         if !Uid::effective().is_root() {
-            return Ok(Self { dropped: None });
+            return Ok(Self { run_as: None });
         }
 
-        ["postgres", "nobody"]
+        let user = ["postgres", "nobody"]
             .iter()
             .find_map(|name| User::from_name(name).ok().flatten())
-            .map(|user| Self {
-                dropped: Some((user.uid, user.gid)),
-            })
             .ok_or_else(|| {
                 Error::new(
                     ExitStatus::Unavailable,
                     "PostgreSQL cannot run as root, and there is no postgres or nobody user",
                 )
                 .hint("run this as a non-root user")
-            })
+            })?;
+        Ok(Self {
+            run_as: Some((user.uid, user.gid)),
+        })
     }
 
     /// Makes `command` run as this user (std drops root's supplementary groups along with the uid).
     pub fn apply(&self, command: &mut Command) {
-        if let Some((uid, gid)) = self.dropped {
+        if let Some((uid, gid)) = self.run_as {
             command.uid(uid.as_raw()).gid(gid.as_raw());
         }
     }
@@ -50,11 +51,11 @@ impl Account {
     /// plant their own server there.
     pub fn own_folder(&self, folder: &Path) -> io::Result<()> {
         fs::create_dir_all(folder)?;
-        let owner = fs::symlink_metadata(folder)?;
-        let wanted = self.uid();
-        if !owner.is_dir()
-            || (owner.uid() != wanted.as_raw() && owner.uid() != Uid::effective().as_raw())
-        {
+
+        let metadata = fs::symlink_metadata(folder)?;
+        let owner = Uid::from_raw(metadata.uid());
+        let is_ours = owner == self.uid() || owner == Uid::effective();
+        if !metadata.is_dir() || !is_ours {
             return Err(io::Error::new(
                 io::ErrorKind::PermissionDenied,
                 "not a directory owned by the expected user",
@@ -66,7 +67,7 @@ impl Account {
     }
 
     pub fn own(&self, path: &Path) -> io::Result<()> {
-        match self.dropped {
+        match self.run_as {
             Some((uid, gid)) => chown(path, Some(uid), Some(gid)).map_err(io::Error::from),
             None => Ok(()),
         }
@@ -74,30 +75,28 @@ impl Account {
 
     /// Whether this user can traverse the path to `folder`. We assume that the current user can.
     pub fn can_reach(&self, folder: &Path) -> bool {
-        let Some((uid, gid)) = self.dropped else {
+        let Some((uid, gid)) = self.run_as else {
             return true;
         };
 
         folder
             .ancestors()
             .skip(1)
-            .filter(|above| !above.as_os_str().is_empty())
-            .all(|above| {
-                fs::metadata(above).map_or(true, |found| {
-                    let search = if found.uid() == uid.as_raw() {
-                        0o100
-                    } else if found.gid() == gid.as_raw() {
-                        0o010
-                    } else {
-                        0o001
-                    };
-
-                    found.mode() & search != 0
-                })
+            .filter(|ancestor| !ancestor.as_os_str().is_empty())
+            .filter_map(|ancestor| fs::metadata(ancestor).ok())
+            .all(|metadata| {
+                let search_bit = if metadata.uid() == uid.as_raw() {
+                    0o100
+                } else if metadata.gid() == gid.as_raw() {
+                    0o010
+                } else {
+                    0o001
+                };
+                metadata.mode() & search_bit != 0
             })
     }
 
     fn uid(&self) -> Uid {
-        self.dropped.map_or_else(Uid::effective, |(uid, _)| uid)
+        self.run_as.map_or_else(Uid::effective, |(uid, _)| uid)
     }
 }

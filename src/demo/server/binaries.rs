@@ -18,7 +18,7 @@ pub struct Binaries {
 }
 
 impl Binaries {
-    /// Like [`look`](Self::look), but fails if the programs are missing.
+    /// Like [`search`](Self::search), but fails if the programs are missing.
     pub fn find() -> Result<Self> {
         Self::look()?.ok_or_else(|| {
             Error::new(
@@ -60,30 +60,31 @@ impl Binaries {
     ///
     /// Symlinks are followed, because `psql` and the other programs are next to the real files.
     pub fn in_folder(folder: &Path) -> Option<Self> {
-        let complete = |folder: &Path| {
-            ["postgres", "initdb"]
-                .iter()
-                .all(|name| folder.join(name).is_file())
-        };
-        if !complete(folder) {
+        if !has_server_programs(folder) {
             return None;
         }
 
-        let target = folder.join("postgres").canonicalize().ok();
-        let target = target
+        let real_postgres = folder.join("postgres").canonicalize().ok();
+        let real_folder = real_postgres
             .as_deref()
             .and_then(Path::parent)
-            .filter(|target| complete(target));
+            .filter(|parent| has_server_programs(parent));
 
         Some(Self {
-            folder: target.unwrap_or(folder).to_path_buf(),
+            folder: real_folder.unwrap_or(folder).to_path_buf(),
         })
     }
 
-    /// Path of whizbang `name`, which need not exist.
+    /// The path of the program `name`, which need not exist.
     pub fn program(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }
+}
+
+fn has_server_programs(folder: &Path) -> bool {
+    ["postgres", "initdb"]
+        .iter()
+        .all(|name| folder.join(name).is_file())
 }
 
 /// The package folders of Debian, PGDG on Red Hat, Alpine, and Homebrew (ARM, Intel, Linux).
@@ -138,13 +139,13 @@ mod tests {
     #[test]
     fn newer_versions_come_first() {
         let folders: Vec<_> = package_folders().collect();
-        let place = |wanted: &str| {
+        let rank = |wanted: &str| {
             folders
                 .iter()
                 .position(|folder| folder == Path::new(wanted))
                 .unwrap()
         };
-        assert!(place("/usr/lib/postgresql/18/bin") < place("/usr/pgsql-17/bin"));
-        assert!(place("/usr/pgsql-17/bin") < place("/usr/lib/postgresql/14/bin"));
+        assert!(rank("/usr/lib/postgresql/18/bin") < rank("/usr/pgsql-17/bin"));
+        assert!(rank("/usr/pgsql-17/bin") < rank("/usr/lib/postgresql/14/bin"));
     }
 }

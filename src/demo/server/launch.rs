@@ -9,6 +9,8 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use uuid::Uuid;
+
 use super::account::Account;
 use super::binaries::Binaries;
 use super::pid_file::PidFile;
@@ -16,7 +18,7 @@ use super::{Listen, POLL, SUPERUSER, ServerSpec, data_dir, folder_error, log_fil
 use crate::error::{Error, ExitStatus, Result};
 
 /// The timeout for a start. Recovery after a crash takes some seconds on a busy machine.
-const START_LIMIT: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The number in the socket's name when TCP is off.
 const SOCKET_PORT: u16 = 5432;
 
@@ -40,34 +42,22 @@ pub(super) fn initialise(
     }
 
     // The folder is already private when the password is written.
-    fs::write(
-        &password,
-        format!(
-            "{}{}",
-            uuid::Uuid::now_v7().simple(),
-            uuid::Uuid::now_v7().simple()
-        ),
-    )
-    .and_then(|()| account.own(&password))
-    .map_err(|error| folder_error(folder, error))?;
+    let secret = format!("{}{}", Uuid::now_v7().simple(), Uuid::now_v7().simple());
+    fs::write(&password, secret)
+        .and_then(|()| account.own(&password))
+        .map_err(|error| folder_error(folder, error))?;
 
     let mut command = program(binaries, account, folder, "initdb");
     command
         .arg("--pgdata")
         .arg(&partial)
         .arg("--pwfile")
-        .arg(&password);
-
-    command.args([
-        "--username",
-        SUPERUSER,
-        "--encoding",
-        "UTF8",
-        "--locale",
-        "C",
-    ]);
-
-    command.args(["--auth-local", "trust", "--auth-host", "scram-sha-256"]);
+        .arg(&password)
+        .args(["--username", SUPERUSER])
+        .args(["--encoding", "UTF8"])
+        .args(["--locale", "C"])
+        .args(["--auth-local", "trust"])
+        .args(["--auth-host", "scram-sha-256"]);
     if !durable {
         command.arg("--no-sync");
     }
@@ -75,13 +65,10 @@ pub(super) fn initialise(
     let output = command
         .output()
         .map_err(|error| cannot_run("initdb", error))?;
-
     if !output.status.success() {
-        return Err(
-            Error::new(ExitStatus::Unavailable, "initdb failed").because(anyhow::Error::msg(
-                String::from_utf8_lossy(&output.stderr).trim().to_owned(),
-            )),
-        );
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+        return Err(Error::new(ExitStatus::Unavailable, "initdb failed")
+            .because(anyhow::Error::msg(stderr)));
     }
 
     fs::rename(&partial, &data).map_err(|error| folder_error(folder, error))
@@ -95,17 +82,18 @@ pub(super) fn launch(
     socket_dir: &Path,
     spec: &ServerSpec,
 ) -> Result<(Child, PidFile)> {
-    let end = Instant::now() + START_LIMIT;
-    let mut ports = 3;
+    let deadline = Instant::now() + START_TIMEOUT;
+    let mut port_retries = 3;
     loop {
-        let error = match attempt(binaries, account, folder, socket_dir, spec) {
-            Err(error) if Instant::now() < end => error,
+        let error = match try_launch(binaries, account, folder, socket_dir, spec) {
+            Err(error) if Instant::now() < deadline => error,
             result => return result,
         };
+
         let log = log_tail(folder);
-        if log.contains("Address already in use") && ports > 0 {
+        if log.contains("Address already in use") && port_retries > 0 {
             // Another process may take a free port before the server binds it.
-            ports -= 1;
+            port_retries -= 1;
         } else if log.contains("shared memory block") && log.contains("still in use") {
             // After a crash the server's other processes take a moment to notice it and to end.
             thread::sleep(POLL);
@@ -115,7 +103,7 @@ pub(super) fn launch(
     }
 }
 
-fn attempt(
+fn try_launch(
     binaries: &Binaries,
     account: Account,
     folder: &Path,
@@ -132,55 +120,45 @@ fn attempt(
     };
 
     let log = File::create(log_file(folder)).map_err(|error| folder_error(folder, error))?;
-    let log_too = log
+    let log_for_stderr = log
         .try_clone()
         .map_err(|error| folder_error(folder, error))?;
+
     let mut command = program(binaries, account, folder, "postgres");
     command
         .arg("-D")
         .arg(data_dir(folder))
         .arg("-k")
         .arg(socket_dir)
-        .arg("-p")
-        .arg(port.to_string());
-
-    command.args([
-        "-c",
-        &format!("listen_addresses={addresses}"),
-        "-c",
-        "unix_socket_permissions=0700",
-    ]);
-
+        .args(["-p", &port.to_string()])
+        .args(["-c", &format!("listen_addresses={addresses}")])
+        .args(["-c", "unix_socket_permissions=0700"]);
     if !spec.durable {
-        command.args([
-            "-c",
-            "fsync=off",
-            "-c",
-            "synchronous_commit=off",
-            "-c",
-            "full_page_writes=off",
-        ]);
+        command
+            .args(["-c", "fsync=off"])
+            .args(["-c", "synchronous_commit=off"])
+            .args(["-c", "full_page_writes=off"]);
     }
-
     for (name, value) in &spec.settings {
         command.arg("-c").arg(format!("{name}={value}"));
     }
 
-    command
+    let child = command
         .stdin(Stdio::null())
         .stdout(log)
-        .stderr(log_too)
-        .process_group(0);
-
-    let mut child = command
+        .stderr(log_for_stderr)
+        .process_group(0)
         .spawn()
         .map_err(|error| cannot_run("postgres", error))?;
+    wait_until_ready(child, folder)
+}
 
-    let end = Instant::now() + START_LIMIT;
-    while Instant::now() < end && matches!(child.try_wait(), Ok(None)) {
-        let file = PidFile::read(&data_dir(folder));
-        if let Some(file) =
-            file.filter(|file| file.ready && file.pid.as_raw().unsigned_abs() == child.id())
+fn wait_until_ready(mut child: Child, folder: &Path) -> Result<(Child, PidFile)> {
+    let deadline = Instant::now() + START_TIMEOUT;
+    while Instant::now() < deadline && matches!(child.try_wait(), Ok(None)) {
+        if let Some(file) = PidFile::read(&data_dir(folder))
+            && file.ready
+            && file.pid.as_raw().unsigned_abs() == child.id()
         {
             return Ok((child, file));
         }
@@ -213,14 +191,13 @@ fn program(binaries: &Binaries, account: Account, folder: &Path, name: &str) -> 
 }
 
 fn free_port() -> std::io::Result<u16> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?
-        .local_addr()?
-        .port())
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    Ok(listener.local_addr()?.port())
 }
 
 fn log_tail(folder: &Path) -> String {
-    let text = fs::read(log_file(folder)).unwrap_or_default();
-    let text = String::from_utf8_lossy(&text);
+    let bytes = fs::read(log_file(folder)).unwrap_or_default();
+    let text = String::from_utf8_lossy(&bytes);
     let lines: Vec<&str> = text.lines().collect();
     lines
         .get(lines.len().saturating_sub(5)..)

@@ -108,9 +108,9 @@ impl Server {
             .own_folder(&folder)
             .map_err(|error| folder_error(&folder, error))?;
 
-        let _starting = lock(&folder).map_err(|error| folder_error(&folder, error))?;
+        let _start_lock = lock(&folder).map_err(|error| folder_error(&folder, error))?;
         if status(&folder) != Status::Absent
-            && PidFile::read_live(&data_dir(&folder)).is_some_and(is_listening)
+            && PidFile::read_live(&data_dir(&folder)).is_some_and(|file| is_listening(&file))
         {
             return Err(Error::conflict(format!(
                 "a server is already running in {}",
@@ -125,45 +125,51 @@ impl Server {
             .map_err(|error| folder_error(&socket_dir, error))?;
 
         let (child, file) = launch::launch(&binaries, account, &folder, &socket_dir, spec)?;
-        Ok(Self::describe(folder, binaries, &file, Some(child)))
+        Ok(Self::from_pid_file(folder, binaries, &file, Some(child)))
     }
 
     /// Attaches to the server running in `folder`, whoever started it.
     pub fn attach(folder: &Path) -> Result<Option<Self>> {
         let folder = std::path::absolute(folder).map_err(|error| folder_error(folder, error))?;
         match PidFile::read_live(&data_dir(&folder)) {
-            Some(file) if file.ready && is_listening(file.clone()) => {
-                Ok(Some(Self::describe(folder, Binaries::find()?, &file, None)))
-            }
+            Some(file) if file.ready && is_listening(&file) => Ok(Some(Self::from_pid_file(
+                folder,
+                Binaries::find()?,
+                &file,
+                None,
+            ))),
             _ => Ok(None),
         }
     }
 
-    fn describe(folder: PathBuf, binaries: Binaries, file: &PidFile, child: Option<Child>) -> Self {
-        let password = file
-            .tcp
-            .then(|| fs::read_to_string(folder.join("password")).ok())
-            .flatten();
-        let pid = file.pid;
-        let port = file.port;
-        let socket_dir = file.socket_dir.clone();
+    fn from_pid_file(
+        folder: PathBuf,
+        binaries: Binaries,
+        file: &PidFile,
+        child: Option<Child>,
+    ) -> Self {
+        let password = if file.tcp {
+            fs::read_to_string(folder.join("password")).ok()
+        } else {
+            None
+        };
 
         Self {
             folder,
             binaries,
-            pid,
-            port,
-            socket_dir,
+            pid: file.pid,
+            port: file.port,
+            socket_dir: file.socket_dir.clone(),
             password,
             child,
         }
     }
 
-    /// Tries a fast shutdown, then an immediate one after `patience`. Fails if the server belongs
-    /// to another user.
-    pub fn stop(&mut self, patience: Duration) -> Result<()> {
+    /// Tries a fast shutdown, then an immediate one after `grace_period`. Fails if the server
+    /// belongs to another user.
+    pub fn stop(&mut self, grace_period: Duration) -> Result<()> {
         for (signal, limit) in [
-            (Signal::SIGINT, patience),
+            (Signal::SIGINT, grace_period),
             (Signal::SIGQUIT, Duration::from_secs(10)),
         ] {
             if self.has_ended() {
@@ -179,8 +185,8 @@ impl Server {
                 }
             }
 
-            let end = Instant::now() + limit;
-            while Instant::now() < end {
+            let deadline = Instant::now() + limit;
+            while Instant::now() < deadline {
                 if self.has_ended() {
                     return Ok(());
                 }
@@ -251,9 +257,12 @@ impl Server {
     /// Prefers the `psql` next to the server's programs, which avoids Debian's slower wrapper.
     /// Falls back to `PATH`.
     pub fn psql(&self) -> PathBuf {
-        Some(self.binaries.program("psql"))
-            .filter(|path| path.is_file())
-            .unwrap_or_else(|| PathBuf::from("psql"))
+        let psql = self.binaries.program("psql");
+        if psql.is_file() {
+            psql
+        } else {
+            PathBuf::from("psql")
+        }
     }
 
     fn has_ended(&mut self) -> bool {
@@ -286,8 +295,8 @@ impl Drop for OwnedServer {
 pub fn status(folder: &Path) -> Status {
     let data = data_dir(folder);
     match PidFile::read_live(&data) {
-        Some(file) if file.ready && is_listening(file.clone()) => Status::Running,
-        Some(file) if is_listening(file.clone()) => Status::Busy,
+        Some(file) if file.ready && is_listening(&file) => Status::Running,
+        Some(file) if is_listening(&file) => Status::Busy,
         _ if data.is_dir() => Status::Stopped,
         _ => Status::Absent,
     }
@@ -295,7 +304,7 @@ pub fn status(folder: &Path) -> Status {
 
 /// Whether a server listens on the socket. A pid alone may have been given to another process after
 /// a crash.
-fn is_listening(file: PidFile) -> bool {
+fn is_listening(file: &PidFile) -> bool {
     UnixStream::connect(file.socket_dir.join(format!(".s.PGSQL.{}", file.port))).is_ok()
 }
 
@@ -331,15 +340,15 @@ fn log_file(folder: &Path) -> PathBuf {
 }
 
 fn percent_encode(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        match byte {
-            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => {
-                text.push(char::from(*byte))
-            }
-            _ => text.push_str(&format!("%{byte:02X}")),
+    let mut text = String::new();
+    for &byte in bytes {
+        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+            text.push(char::from(byte));
+        } else {
+            text.push_str(&format!("%{byte:02X}"));
         }
-        text
-    })
+    }
+    text
 }
 
 fn folder_error(folder: &Path, error: std::io::Error) -> Error {

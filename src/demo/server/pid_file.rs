@@ -7,8 +7,8 @@ use nix::errno::Errno;
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
 
-/// The lines of `postmaster.pid` that matter here. PostgreSQL writes it at start and removes it at
-/// its end.
+/// The lines of `postmaster.pid` that matter here. PostgreSQL writes the file on startup and
+/// removes it on shutdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct PidFile {
     pub pid: Pid,
