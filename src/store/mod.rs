@@ -4,58 +4,66 @@
 //! (server-side READ ONLY, always rolled back), [`Store::mutate`] gives an [`AuditedTx`], the only
 //! type that the writing functions accept. Nothing else gives access to the connection.
 //!
+//! It has three layers, each of which uses only those before it: `postgres` for connections and
+//! transactions, `service` for the service's `wh_*` tables, and `operator` for our own
+//! `whizbang_operator` schema.
+//!
 //! # Writing a statement
 //!
-//! Declare it once with `queries!`, in the module that sends it. Write up to five lines in place,
-//! and anything longer in a file, `<room>/<subject>/<query>.sql`. A test prepares every declared
-//! query on every schema that has what it needs.
+//! Declare it once with `queries!`, in the module that sends it. Write a few lines in place. Put
+//! anything longer in a `.sql` file, in a folder named after that module, and include it with a
+//! relative `include_str!`. A test prepares every declared query on every schema that has what it
+//! needs.
 //!
 //! ```text
 //! queries! {
 //!     // $1 streams
 //!     PURGED = ["SELECT .. WHERE stream_id = ANY ($1)"], needs: ["wh_stream_purge_markers"];
-//!     LIST = [PASSING, sql!("service/dead_letters/list.sql")], needs: ["wh_dead_letters"];
+//!     LIST = [PASSING, include_str!("campaigns/list.sql")], needs: ["wh_dead_letters"];
 //!     REMOVE = ["DELETE FROM {table} .."], tables: ["wh_outbox", "wh_inbox"];
 //! }
 //!
 //! tx.rows("look for purged streams", statement(PURGED).bind(streams)).await
 //! ```
 //!
-//! The parts are joined; shared ones are in `service/fragments.rs`. `needs` lists what only some
-//! schemas have, and `tables` what `{table}` can stand for (see `service/columns.rs`). Values are
-//! always parameters.
+//! The parts are joined, and shared ones are in [`service::fragments`]. `needs` lists what only
+//! some schemas have, and `tables` what `{table}` can stand for (see `service::schema::columns`).
+//! Values are always parameters.
 //!
 //! A statement whose arguments are all ids, numbers, times or `&'static str` takes one round trip,
-//! which `tx.batch` and `tx.foresee` share among several. Any `String` or JSON, or a long array,
+//! which `tx.batch` and `tx.prefetch` share among several. Any `String` or JSON, or a long array,
 //! makes it two. Pass the service's name as `tx.service()`.
 //!
-//! Write for the newest schema of the service. `service/shapes.rs` makes older schemas look like
-//! the newest.
+//! Write for the newest schema of the service. `service::schema::shapes` makes older schemas look
+//! like the newest, and is the only module that knows how the work tables differ between them. Read
+//! from its shapes, and give each an alias:
 //!
-//! Only `service/shapes.rs` knows how the work tables differ between schemas. Read its shapes, each
-//! with an alias:
-//!
-//! | shape | rows |
-//! |---|---|
-//! | `outbox_rows`, `perspective_rows` | those of the table; `tries` is the count that decides a projection item's death |
-//! | `inbox_rows` | messages with their work state, and `state_missing`; `inbox_states` has only the state. Both have `is_unstored`. |
-//! | `stateful_inbox`, `stateless_inbox` | the two kinds of `inbox_rows` in a split inbox, where plans need them apart |
-//! | `outbox_part`, `dead_letters_part` | those of the table up to the statement's cut, if it has one (`service/parts.rs`) |
-//! | `recorded_items`, `recorded_operations` | the audit log, or no rows before `migrate run` |
-//! | `dated_operations`, `plan_applications` | operations with when and by whom they ran, and the records that tell this for plans |
-//! | `work` | the state of all three tables |
-//! | `events` | stored events with their bodies; `event_rows` does not look for the bodies |
-//! | `dead_letters_as_sent` | the dead letters, with the `sent_type` and `sent_stream_id` that a broker's import may lack |
-//! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |
-//! | `purge_markers`, `stream_lifecycle` and others | those of a newer table, or none if the schema or the role's grants lack it |
+//! - `outbox_rows`, `perspective_rows`: the rows of the table. `tries` is the count that decides
+//!   when a projection item is dead-lettered.
+//! - `inbox_rows`: messages with their work state, and `state_missing`. `inbox_states` has only the
+//!   state. Both have `is_unstored`.
+//! - `stateful_inbox`, `stateless_inbox`: the two kinds of `inbox_rows` in a split inbox, for query
+//!   plans that need them apart.
+//! - `outbox_part`, `dead_letters_part`: the rows of the table up to the statement's cut, if it has
+//!   one (see `service::partial_reads`).
+//! - `recorded_items`, `recorded_operations`: the audit log, or no rows before `migrate run`.
+//! - `dated_operations`, `plan_applications`: operations with when and by whom they ran, and the
+//!   records that say this for plans.
+//! - `work`: the state of all three work tables.
+//! - `events`: stored events with their bodies. `event_rows` does not look for the bodies.
+//! - `dead_letters_as_sent`: the dead letters, with the `sent_type` and `sent_stream_id` that a
+//!   broker's import may lack.
+//! - `any_dead_letters`: the dead letters, or no rows if the service keeps none.
+//! - `purge_markers`, `stream_lifecycle` and others: the rows of a newer table, or none if the
+//!   schema or the role's grants lack it.
 //!
 //! A shape has only the columns that the statement names. So a statement names a work table itself,
 //! or gets its name as `{table}`, if it takes the image of whole rows, and also if it locks or
 //! writes one. A test lists those that name one.
 //!
-//! In other tables, a column that some schemas lack is named without its table, inside of `FROM
-//! (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column,
-//! the name resolves to the outer null. A table that some schemas lack needs a query of its own.
+//! In other tables, a column that some schemas lack is named without its table, inside of
+//! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such
+//! column, the name resolves to the outer null. A table that some schemas lack needs its own query.
 //!
 //! Write `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which
 //! refuse a nondeterministic collation. SQL is ASCII outside of comments.
@@ -68,11 +76,15 @@
 //! runs often must not read one of them from end to end: ask for a value by a subquery rather than
 //! by `EXISTS`, give both ends of a range rather than a limit, and write `OFFSET 0` where the
 //! planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans. A
-//! report that has to scan can stop early in a very large table: see `service/parts.rs`.
+//! report that has to scan can stop early in a very large table: see `service::partial_reads`.
 
 /// Declares [`Query`] constants, and registers them for the tests.
 macro_rules! queries {
-    ($($vis:vis $name:ident = $parts:expr $(, needs: [$($need:expr),+])? $(, tables: [$($table:expr),+])?;)+) => {$(
+    ($(
+        $vis:vis $name:ident = $parts:expr
+        $(, needs: [$($need:expr),+])?
+        $(, tables: [$($table:expr),+])?;
+    )+) => {$(
         $vis const $name: $crate::store::Query = $crate::store::Query {
             name: concat!(module_path!(), "::", stringify!($name)),
             parts: &$parts,

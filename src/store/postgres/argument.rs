@@ -13,7 +13,7 @@ use super::instant;
 use crate::base::instant::Instant;
 
 /// Longer arrays are bound, because the server reads them faster in binary.
-const LONGEST_ARRAY: usize = 256;
+const MAX_LITERAL_ARRAY_LEN: usize = 256;
 
 /// A value that a statement can take.
 pub(in crate::store) trait Argument {
@@ -38,7 +38,7 @@ pub(super) fn constant(text: &str) -> String {
     format!("E'{}'", text.replace('\\', r"\\").replace('\'', "''"))
 }
 
-macro_rules! displayed {
+macro_rules! literal_from_display {
     ($($type:ty),+) => {
         $(impl Argument for $type {
             fn literal(&self) -> Option<String> {
@@ -48,7 +48,7 @@ macro_rules! displayed {
     };
 }
 
-displayed!(bool, i32, i64, f64, Uuid, &'static str);
+literal_from_display!(bool, i32, i64, f64, Uuid, &'static str);
 
 impl Argument for Instant {
     fn literal(&self) -> Option<String> {
@@ -90,14 +90,16 @@ impl<T> Argument for Json<T> {
 
 impl<T: Argument> Argument for Option<T> {
     fn literal(&self) -> Option<String> {
-        self.as_ref()
-            .map_or_else(|| Some("NULL".to_owned()), T::literal)
+        match self {
+            Some(value) => value.literal(),
+            None => Some("NULL".to_owned()),
+        }
     }
 }
 
 impl<T: Argument> Argument for &[T] {
     fn literal(&self) -> Option<String> {
-        if self.len() > LONGEST_ARRAY {
+        if self.len() > MAX_LITERAL_ARRAY_LEN {
             return None;
         }
         let elements: Option<Vec<String>> = self.iter().map(T::literal).collect();
@@ -146,6 +148,6 @@ mod tests {
     #[test]
     fn long_arrays_are_bound() {
         assert_eq!(vec![Some(-1), None].literal().unwrap(), "ARRAY[E'-1',NULL]");
-        assert_eq!(vec![Uuid::nil(); LONGEST_ARRAY + 1].literal(), None);
+        assert_eq!(vec![Uuid::nil(); MAX_LITERAL_ARRAY_LEN + 1].literal(), None);
     }
 }

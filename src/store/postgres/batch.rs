@@ -76,22 +76,23 @@ impl ReadTx<'_> {
             return replies;
         }
 
-        let doings: Vec<&str> = statements
+        let descriptions: Vec<&str> = statements
             .iter()
-            .map(|one| one.doing.unwrap_or(doing))
+            .map(|statement| statement.doing.unwrap_or(doing))
             .collect();
         let wires = statements
             .into_iter()
             .map(|statement| self.wire(statement))
             .collect();
-        let begun = Instant::now();
+
+        let started = Instant::now();
         let (replies, failed) = self.send(wires).await;
         if let Some(error) = failed {
-            return Err(self.abort_with(doings.get(replies.len()).unwrap_or(&doing), error));
+            return Err(self.abort_with(descriptions.get(replies.len()).unwrap_or(&doing), error));
         }
 
         let rows: u64 = replies.iter().map(|reply| reply.changed).sum();
-        debug!(rows, elapsed = ?begun.elapsed(), "{doing}");
+        debug!(rows, elapsed = ?started.elapsed(), "{doing}");
         Ok(replies)
     }
 
@@ -104,7 +105,9 @@ impl ReadTx<'_> {
     ) -> Result<()> {
         match self.wire(statement.clone()) {
             Wire::Text(text) => self.queue.push(text),
-            Wire::Bound(_) => drop(self.run(doing, vec![statement]).await?),
+            Wire::Bound(_) => {
+                self.run(doing, vec![statement]).await?;
+            }
         }
         Ok(())
     }
@@ -175,26 +178,30 @@ impl ReadTx<'_> {
 
     async fn send_bound(&mut self, bound: Bound) -> sqlx::Result<Reply> {
         let mut received = Vec::new();
-        receive(
-            self.connection.fetch_many(bound.into_query()?),
-            &mut received,
-        )
-        .await?;
+        let results = self.connection.fetch_many(bound.into_query()?);
+        receive(results, &mut received).await?;
         Ok(received.pop().unwrap_or_default())
     }
 
     /// Sends what has to run before the next statement.
     pub(in crate::store) async fn flush(&mut self, doing: &str) -> Result<()> {
-        let (_, failed) = self.send(Vec::new()).await;
-        failed.map_or(Ok(()), |error| Err(self.abort_with(doing, error)))
+        self.send_or_abort(doing, Vec::new()).await
     }
 
     /// Runs transaction control commands.
     pub(in crate::store) async fn control(&mut self, doing: &str, commands: &str) -> Result<()> {
         // Rolling back to a savepoint makes the transaction usable again.
         self.broken = false;
-        let (_, failed) = self.send(vec![Wire::Text(commands.to_owned())]).await;
-        failed.map_or(Ok(()), |error| Err(self.abort_with(doing, error)))
+        self.send_or_abort(doing, vec![Wire::Text(commands.to_owned())])
+            .await
+    }
+
+    async fn send_or_abort(&mut self, doing: &str, wires: Vec<Wire>) -> Result<()> {
+        let (_, failed) = self.send(wires).await;
+        match failed {
+            Some(error) => Err(self.abort_with(doing, error)),
+            None => Ok(()),
+        }
     }
 }
 

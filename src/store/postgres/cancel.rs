@@ -24,9 +24,12 @@ queries! {
 /// serve another client by now. This is best effort: if the server is unreachable, it notices the
 /// closed connection by itself.
 pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) {
-    let (Some(server), false) = (progress.server(), backends.is_empty()) else {
+    let Some(server) = progress.server() else {
         return;
     };
+    if backends.is_empty() {
+        return;
+    }
     let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else {
         return;
     };

@@ -1,4 +1,4 @@
-//! The transaction that may change rows, and the request that describes the change.
+//! The transaction that may change rows, and the description of the change.
 
 use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
@@ -86,20 +86,17 @@ impl<'c> AuditedTx<'c> {
     /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the
     /// record.
     pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
-        let operation_id = request.operation_id;
-        let parameters = request.parameters.clone();
-        let (recorded, trust) = Default::default();
         Self {
             read,
-            operation_id,
-            parameters,
+            operation_id: request.operation_id,
+            parameters: request.parameters.clone(),
             parameters_recorded: false,
             attempts: 0,
             mode,
             chunk: None,
-            recorded,
+            recorded: BTreeSet::new(),
             xid: None,
-            trust,
+            trust: Trust::default(),
         }
     }
 
@@ -176,6 +173,7 @@ impl<'c> AuditedTx<'c> {
         work: impl AsyncFnOnce(&mut Self) -> Result<T>,
     ) -> Result<Result<T>> {
         let recorded = self.recorded.clone();
+
         // The name is unique, so that a savepoint that was never set can't be mistaken for an outer
         // one.
         self.attempts += 1;
@@ -192,9 +190,9 @@ impl<'c> AuditedTx<'c> {
             }
             Err(error) if error.status() == ExitStatus::Failed => {
                 self.recorded = recorded;
-                let back = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
+                let rollback = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
                 self.read
-                    .control("roll back to the savepoint", &back)
+                    .control("roll back to the savepoint", &rollback)
                     .await?;
                 Ok(Err(error))
             }

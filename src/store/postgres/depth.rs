@@ -1,5 +1,5 @@
-//! How much of a very large table a store reads, and what it has left out. `service/parts.rs`
-//! chooses the parts.
+//! How much of a very large table a store reads, and what it has left out.
+//! `service::partial_reads` chooses the parts.
 
 use std::collections::BTreeMap;
 

@@ -21,11 +21,11 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
 
     // This function is called inside other queries, whose descriptions would hide that the liveness
     // check failed.
-    let doing = if [Some(database.message()), database.r#where()]
-        .iter()
-        .flatten()
-        .any(|text| text.contains(RULE))
-    {
+    let failed_in_liveness_check = database.message().contains(RULE)
+        || database
+            .r#where()
+            .is_some_and(|context| context.contains(RULE));
+    let doing = if failed_in_liveness_check {
         "call the service's wh_instance_is_live function to find live instances"
     } else {
         doing
@@ -36,39 +36,13 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     if let Some(hint) = hint {
         failure = failure.hint(hint);
     }
-
-    // The routine identifies this error in every language of the server.
-    if database.routine() == Some("check_enable_rls") {
-        failure = failure
-            .hint(
-                "row-level security would hide rows; use a role with BYPASSRLS, or the table's \
-                 owner",
-            )
-            .hint(
-                "if this role is meant to see only some rows, use `--partial-view` or \
-                 `partial_view = true`",
-            );
-    } else if database
-        .r#where()
-        .is_some_and(|context| context.contains("require_full_view"))
-    {
-        let grants = command!("migrate grants --role NAME --requester");
-        failure = failure.hint(format!(
-            "a requester needs the privileges listed by {grants}"
-        ));
-        failure = failure.hint("if the tables have row-level security, it also needs BYPASSRLS");
-    } else if database.code() == "42501" {
-        let grants = command!("migrate grants --role NAME");
-        failure = failure.hint(format!("request the privileges listed by {grants}"));
-    }
-
+    failure = with_privilege_hints(failure, database);
     if status == ExitStatus::Schema {
         let doctor = command!("doctor");
         failure = failure.hint(format!(
             "the schema is not what this command expects; run {doctor}"
         ));
     }
-
     if let Some(hint) = database.hint() {
         failure = failure.hint(format!("PostgreSQL suggests: {hint}"));
     }
@@ -77,6 +51,40 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
         code: database.code().to_owned(),
         message: database.message().to_owned(),
     })
+}
+
+fn with_privilege_hints(failure: Error, database: &PgDatabaseError) -> Error {
+    // The routine identifies this error in every language of the server.
+    if database.routine() == Some("check_enable_rls") {
+        return failure
+            .hint(
+                "row-level security would hide rows; use a role with BYPASSRLS, or the table's \
+                 owner",
+            )
+            .hint(
+                "if this role is meant to see only some rows, use `--partial-view` or \
+                 `partial_view = true`",
+            );
+    }
+
+    if database
+        .r#where()
+        .is_some_and(|context| context.contains("require_full_view"))
+    {
+        let grants = command!("migrate grants --role NAME --requester");
+        return failure
+            .hint(format!(
+                "a requester needs the privileges listed by {grants}"
+            ))
+            .hint("if the tables have row-level security, it also needs BYPASSRLS");
+    }
+
+    if database.code() == "42501" {
+        let grants = command!("migrate grants --role NAME");
+        return failure.hint(format!("request the privileges listed by {grants}"));
+    }
+
+    failure
 }
 
 /// The server's error, without the source location that the driver adds.

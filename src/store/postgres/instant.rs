@@ -1,7 +1,8 @@
-//! `timestamptz` as [`Instant`]: the raw number, since chrono panics on infinity and far years.
+//! Reads and writes `timestamptz` as [`Instant`], using the raw number, because chrono panics on
+//! infinity and on distant years.
 //!
-//! Only the type's id is taken from chrono: sqlx knows that one by heart, and would ask the server
-//! for one given by name.
+//! Only the type's OID is taken from chrono. sqlx has that one built in, and would ask the server
+//! for a type that is given by name.
 
 use chrono::{DateTime, Utc};
 use serde_json::Value;
@@ -47,15 +48,17 @@ impl Encode<'_, Postgres> for Instant {
     }
 }
 
-/// A time in the JSON image of a row. PostgreSQL reads no sign before a year, and writes those
-/// before the first as BC.
+/// Formats a time for the JSON image of a row. PostgreSQL accepts no sign before a year, and writes
+/// years before 1 as BC.
 pub fn image(at: Instant) -> Value {
     let text = at.to_string();
-    let early = text.strip_prefix('-').and_then(|text| text.split_once('-'));
-    match early.and_then(|(year, rest)| Some((year.parse::<i64>().ok()?, rest))) {
-        Some((year, rest)) => format!("{:04}-{rest} BC", year + 1).into(),
-        None => text.trim_start_matches('+').into(),
+    if let Some(unsigned) = text.strip_prefix('-')
+        && let Some((year, rest)) = unsigned.split_once('-')
+        && let Ok(year) = year.parse::<i64>()
+    {
+        return format!("{:04}-{rest} BC", year + 1).into();
     }
+    text.trim_start_matches('+').into()
 }
 
 /// Reads what the server writes in the style that a transaction sets: ISO dates, in UTC.
@@ -66,9 +69,10 @@ fn parse(text: &str) -> Option<Instant> {
         _ => {}
     }
 
-    let (text, before_christ) = text
-        .strip_suffix(" BC")
-        .map_or((text, false), |text| (text, true));
+    let (text, before_christ) = match text.strip_suffix(" BC") {
+        Some(text) => (text, true),
+        None => (text, false),
+    };
     let (date, time) = text.strip_suffix("+00")?.split_once(' ')?;
     let (year, date) = date.split_once('-')?;
     let (month, day) = date.split_once('-')?;

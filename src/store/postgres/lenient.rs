@@ -3,6 +3,8 @@
 //!
 //! They lose information. Never write their result back.
 
+use std::collections::BTreeMap;
+
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use sqlx::error::BoxDynError;
@@ -10,7 +12,7 @@ use sqlx::postgres::{PgTypeInfo, PgValueFormat, PgValueRef};
 use sqlx::{Decode, Postgres, Type, TypeInfo, ValueRef};
 
 /// How many levels of a very deep document keep their structure.
-const LEVELS: usize = 32;
+const PARSED_LEVELS: usize = 32;
 
 /// Text in which invalid UTF-8 is replaced. A SQL_ASCII database stores any bytes, and its `left()`
 /// splits characters.
@@ -33,9 +35,8 @@ impl Decode<'_, Postgres> for LossyText {
         if value.is_null() {
             return Ok(Self(None));
         }
-        Ok(Self(Some(
-            String::from_utf8_lossy(value.as_bytes()?).into_owned(),
-        )))
+        let text = String::from_utf8_lossy(value.as_bytes()?);
+        Ok(Self(Some(text.into_owned())))
     }
 }
 
@@ -70,34 +71,30 @@ impl Decode<'_, Postgres> for AnyDepth {
         // Binary jsonb starts with a version byte.
         let has_version =
             value.format() == PgValueFormat::Binary && value.type_info().name() == "JSONB";
-        let text = String::from_utf8_lossy(
-            value
-                .as_bytes()?
-                .get(usize::from(has_version)..)
-                .unwrap_or_default(),
-        );
+        let start = if has_version { 1 } else { 0 };
+        let text = String::from_utf8_lossy(value.as_bytes()?.get(start..).unwrap_or_default());
 
-        Ok(Self(
-            serde_json::from_str(&text).or_else(|_| top_levels(&text, LEVELS))?,
-        ))
+        let json = serde_json::from_str(&text).or_else(|_| top_levels(&text, PARSED_LEVELS))?;
+        Ok(Self(json))
     }
 }
 
 /// Parses one level at a time. The parser skips a `RawValue` without recursion, however deep it is.
 fn top_levels(json: &str, levels: usize) -> serde_json::Result<Value> {
-    let below = |raw: &RawValue| top_levels(raw.get(), levels - 1);
+    let parse_child = |raw: &RawValue| top_levels(raw.get(), levels - 1);
     match json.trim_start().chars().next() {
         Some('{' | '[') if levels == 0 => Ok(Value::String(json.to_owned())),
         Some('{') => {
-            let fields: std::collections::BTreeMap<String, &RawValue> = serde_json::from_str(json)?;
-            let fields = fields.into_iter().map(|(key, raw)| Ok((key, below(raw)?)));
-            fields
-                .collect::<serde_json::Result<Map<_, _>>>()
-                .map(Value::Object)
+            let fields: BTreeMap<String, &RawValue> = serde_json::from_str(json)?;
+            let mut object = Map::new();
+            for (key, raw) in fields {
+                object.insert(key, parse_child(raw)?);
+            }
+            Ok(Value::Object(object))
         }
         Some('[') => serde_json::from_str::<Vec<&RawValue>>(json)?
             .into_iter()
-            .map(below)
+            .map(parse_child)
             .collect(),
         _ => serde_json::from_str(json),
     }

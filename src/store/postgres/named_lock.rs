@@ -20,14 +20,18 @@ use crate::error::{Error, ExitStatus, Result};
 queries! {
     // Disables the timeouts that would end this transaction. Which of them exist depends on the
     // server version.
-    LAST = ["
-        SELECT set_config(s.name, CASE s.name WHEN 'application_name' THEN 'whizbang-cli lock' ELSE '0' END, true)
+    DISABLE_TIMEOUTS = ["
+        SELECT set_config(s.name,
+                          CASE s.name WHEN 'application_name' THEN 'whizbang-cli lock' ELSE '0' END,
+                          true)
         FROM pg_settings AS s
-        WHERE s.name IN ('idle_in_transaction_session_timeout', 'transaction_timeout', 'application_name')"];
+        WHERE s.name IN
+              ('idle_in_transaction_session_timeout', 'transaction_timeout', 'application_name')"];
 
     // Tries to take a named lock for the transaction. The two-key form cannot collide with the
-    // service's one-key locks. $1 name
-    TRY = ["SELECT pg_try_advisory_xact_lock(hashtext('whizbang-cli'), hashtext($1)) AS held"];
+    // service's one-key locks.
+    // $1 name
+    TRY_LOCK = ["SELECT pg_try_advisory_xact_lock(hashtext('whizbang-cli'), hashtext($1)) AS held"];
 
     PING = ["SELECT 1 AS here"];
 }
@@ -53,7 +57,7 @@ impl Store {
     /// Names are per database and shared by all of our processes. If the target has several
     /// servers, the store sticks to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<Attempt> {
-        let doing = "acquire the named lock";
+        let lock_failure = |error| failure("acquire the named lock", error);
         let connect::Opened {
             mut connection,
             target,
@@ -65,29 +69,24 @@ impl Store {
         sqlx::raw_sql(begin)
             .execute(&mut connection)
             .await
-            .map_err(|error| failure(doing, error))?;
-
-        let lasting = bare(LAST);
-        lasting
+            .map_err(lock_failure)?;
+        bare(DISABLE_TIMEOUTS)
             .execute(&mut connection)
             .await
-            .map_err(|error| failure(doing, error))?;
+            .map_err(lock_failure)?;
 
         let mut names = names.to_vec();
         names.sort();
         names.dedup();
 
         for name in names {
-            let row = bare(TRY)
+            let row = bare(TRY_LOCK)
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
-                .map_err(|error| failure(doing, error))?;
-
-            if !row
-                .try_get::<bool, _>("held")
-                .map_err(|error| failure(doing, error))?
-            {
+                .map_err(lock_failure)?;
+            let held: bool = row.try_get("held").map_err(lock_failure)?;
+            if !held {
                 return Ok(Attempt::Taken(name));
             }
         }
@@ -99,8 +98,8 @@ impl Store {
 impl NamedLock {
     /// Fails with unavailable (8) if the connection was lost, and the locks with it.
     pub async fn still_held(&mut self) -> Result<()> {
-        let ask = bare(PING).execute(&mut self.connection);
-        match tokio::time::timeout(PING_TIMEOUT, ask).await {
+        let ping = bare(PING).execute(&mut self.connection);
+        match tokio::time::timeout(PING_TIMEOUT, ping).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(
                 ExitStatus::Unavailable,

@@ -5,7 +5,7 @@ use sqlx::{Connection, Row};
 
 use super::connect;
 use super::failure::failure;
-use super::session::{Limits, Store};
+use super::session::Store;
 use super::statement::bare;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::SslMode;
@@ -21,10 +21,11 @@ impl Store {
     /// Opens a session with a custom start-up setting. A server keeps it, while a pooler refuses or
     /// drops it. A pooler in session mode that forwards all start-up settings cannot be detected.
     pub async fn is_direct(&mut self) -> Result<bool> {
-        let Limits { connect: limit, .. } = self.limits();
+        let limit = self.limits().connect;
         // Connect first, to decide which of several servers is meant.
         self.connection().await?;
         let target = self.target().clone();
+
         let options = connect::options(&target).options([("whizbang.direct", "yes")]);
         let attempt = tokio::time::timeout(limit, PgConnection::connect_with(&options)).await;
         let mut connection = match attempt {
@@ -33,6 +34,7 @@ impl Store {
             // Let the ordinary way of connecting explain any other failure.
             _ => connect::open(&target, limit).await?.connection,
         };
+
         let doing = "detect a connection pooler";
         let row = bare(DIRECT)
             .fetch_one(&mut connection)
@@ -59,9 +61,8 @@ impl Store {
 
         // These modes try TLS first, so they use it whenever requiring it succeeds.
         let options = connect::options(target).ssl_mode(PgSslMode::Require);
-        match tokio::time::timeout(self.limits().connect, PgConnection::connect_with(&options))
-            .await
-        {
+        let connecting = PgConnection::connect_with(&options);
+        match tokio::time::timeout(self.limits().connect, connecting).await {
             Ok(Ok(connection)) => {
                 let _ = connection.close().await;
                 Ok(true)

@@ -22,31 +22,35 @@ pub(in crate::store) const IN_TIME: Duration = Duration::from_millis(500);
 pub(in crate::store) const LEAVE_SAVEPOINT: &str =
     "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
 
-type Answer = Result<Reply, sqlx::Error>;
+type StatementResult = Result<Reply, sqlx::Error>;
 
 /// Prefetched results that have not been used yet, keyed by statement text.
 #[derive(Default)]
-pub(in crate::store) struct Answers(BTreeMap<String, Answer>);
+pub(in crate::store) struct Answers(BTreeMap<String, StatementResult>);
 
 impl ReadTx<'_> {
-    /// Prefetches the results of `questions`. A failure is reported when its result is requested,
-    /// and does not abort the transaction. Questions with bound arguments are left for later,
-    /// because they can't share a trip.
-    pub async fn foresee(&mut self, questions: Vec<Statement>) {
-        let mut asked: BTreeSet<String> = self.answers.0.keys().cloned().collect();
-        let (questions, texts): (Vec<Statement>, Vec<String>) = questions
-            .into_iter()
-            .filter_map(|question| self.text_of(&question).map(|text| (question, text)))
-            .filter(|(question, text)| question.sets() || asked.insert(text.clone()))
-            .unzip();
-        let answers = self.run_isolated(&questions, None).await;
-        let answered = texts.into_iter().zip(answers).zip(&questions);
+    /// Prefetches the results of `statements`. A failure is reported when its result is requested,
+    /// and does not abort the transaction. Statements with bound arguments are left for later,
+    /// because they can't share a round trip.
+    pub async fn foresee(&mut self, statements: Vec<Statement>) {
+        let mut seen: BTreeSet<String> = self.answers.0.keys().cloned().collect();
+        let mut to_send = Vec::new();
+        let mut texts = Vec::new();
+        for statement in statements {
+            if let Some(text) = self.text_of(&statement)
+                && (statement.sets() || seen.insert(text.clone()))
+            {
+                to_send.push(statement);
+                texts.push(text);
+            }
+        }
 
-        self.answers.0.extend(
-            answered
-                .filter(|(_, question)| question.asks())
-                .map(|(answer, _)| answer),
-        );
+        let results = self.run_isolated(&to_send, None).await;
+        for ((statement, text), result) in to_send.iter().zip(texts).zip(results) {
+            if statement.asks() {
+                self.answers.0.insert(text, result);
+            }
+        }
     }
 
     /// Drops the prefetched results. What was read before a lock or a change says nothing about the
@@ -55,47 +59,50 @@ impl ReadTx<'_> {
         self.answers.0.clear();
     }
 
-    fn text_of(&self, question: &Statement) -> Option<String> {
-        self.wire(question.clone()).text().map(str::to_owned)
+    fn text_of(&self, statement: &Statement) -> Option<String> {
+        self.wire(statement.clone()).text().map(str::to_owned)
     }
 
-    /// Takes the prefetched results of `questions`, provided that all of them were prefetched.
-    fn take_answers(&mut self, questions: &[Statement]) -> Option<Vec<Answer>> {
-        if self.answers.0.is_empty() || !questions.iter().any(Statement::asks) {
+    /// Takes the prefetched results of `statements`, provided that all of them were prefetched.
+    fn take_results(&mut self, statements: &[Statement]) -> Option<Vec<StatementResult>> {
+        if self.answers.0.is_empty() || !statements.iter().any(Statement::asks) {
             return None;
         }
 
-        let texts: Vec<String> = questions
+        let texts: Vec<String> = statements
             .iter()
-            .map(|one| self.text_of(one))
+            .map(|statement| self.text_of(statement))
             .collect::<Option<_>>()?;
-        let mut asked = questions
+        let all_prefetched = statements
             .iter()
             .zip(&texts)
-            .filter(|(question, _)| question.asks());
-        if !asked.all(|(_, text)| self.answers.0.contains_key(text)) {
+            .all(|(statement, text)| !statement.asks() || self.answers.0.contains_key(text));
+        if !all_prefetched {
             return None;
         }
 
-        Some(
-            texts
-                .iter()
-                .map(|text| self.answers.0.remove(text).unwrap_or(Ok(Reply::default())))
-                .collect(),
-        )
+        let results = texts
+            .iter()
+            .map(|text| self.answers.0.remove(text).unwrap_or(Ok(Reply::default())))
+            .collect();
+        Some(results)
     }
 
-    /// Like [`take_answers`](Self::take_answers), but the first failure fails all.
+    /// Like [`take_results`](Self::take_results), but the first failure fails all.
     pub(super) fn foreseen(
         &mut self,
         doing: &str,
-        questions: &[Statement],
+        statements: &[Statement],
     ) -> Option<Result<Vec<Reply>>> {
-        let answers = self.take_answers(questions)?.into_iter().zip(questions);
-        let reply = |(answer, question): (Answer, &Statement)| {
-            answer.map_err(|error| failure(question.doing.unwrap_or(doing), error))
-        };
-        Some(answers.map(reply).collect())
+        let replies = self
+            .take_results(statements)?
+            .into_iter()
+            .zip(statements)
+            .map(|(result, statement)| {
+                result.map_err(|error| failure(statement.doing.unwrap_or(doing), error))
+            })
+            .collect();
+        Some(replies)
     }
 
     /// Runs statements with a timeout for each (half a second by default). One that times out
@@ -104,19 +111,19 @@ impl ReadTx<'_> {
         &mut self,
         doing: &str,
         limit: Option<Duration>,
-        questions: [Statement; N],
+        statements: [Statement; N],
     ) -> Result<[Option<Vec<PgRow>>; N]> {
-        let answers = match self.take_answers(&questions) {
-            Some(answers) => answers,
+        let results = match self.take_results(&statements) {
+            Some(results) => results,
             None => {
-                self.run_isolated(&questions, Some(limit.unwrap_or(IN_TIME)))
+                self.run_isolated(&statements, Some(limit.unwrap_or(IN_TIME)))
                     .await
             }
         };
 
         let mut rows = std::array::from_fn(|_| None);
-        for (rows, answer) in rows.iter_mut().zip(answers) {
-            *rows = match answer.map_err(|error| failure(doing, error)) {
+        for (rows, result) in rows.iter_mut().zip(results) {
+            *rows = match result.map_err(|error| failure(doing, error)) {
                 Ok(reply) => Some(reply.rows),
                 Err(error) if error.status() == ExitStatus::Timeout => None,
                 Err(error) => return Err(error),
@@ -127,50 +134,50 @@ impl ReadTx<'_> {
     }
 
     /// Runs statements so that one failure does not affect the others. This takes one message, plus
-    /// one per failure. There are fewer answers than questions only if the transaction was aborted.
+    /// one per failure. There are fewer results than statements only if the transaction was
+    /// aborted.
     async fn run_isolated(
         &mut self,
-        questions: &[Statement],
+        statements: &[Statement],
         limit: Option<Duration>,
-    ) -> Vec<Answer> {
-        if !questions.iter().any(Statement::asks) {
-            return questions.iter().map(|_| Ok(Reply::default())).collect();
+    ) -> Vec<StatementResult> {
+        if !statements.iter().any(Statement::asks) {
+            return statements.iter().map(|_| Ok(Reply::default())).collect();
         }
 
-        let mut answers: Vec<Answer> = Vec::new();
+        let mut results: Vec<StatementResult> = Vec::new();
         let mut begin = "SAVEPOINT within";
         loop {
-            let (done, open) = questions.split_at(answers.len());
-            // Rolling back to the savepoint discarded the earlier settings.
-            let settings = done.iter().filter(|question| question.sets()).cloned();
+            let (done, pending) = statements.split_at(results.len());
+
             let mut message = vec![Wire::Text(begin.to_owned())];
-            message.extend(
-                limit
-                    .map(Statement::limit)
-                    .into_iter()
-                    .chain(settings)
-                    .map(|one| self.wire(one)),
-            );
+            if let Some(limit) = limit {
+                message.push(self.wire(Statement::limit(limit)));
+            }
+            // Rolling back to the savepoint discarded the earlier settings.
+            for setting in done.iter().filter(|statement| statement.sets()) {
+                message.push(self.wire(setting.clone()));
+            }
 
             let first = message.len();
-            message.extend(open.iter().map(|question| self.wire(question.clone())));
+            message.extend(pending.iter().map(|statement| self.wire(statement.clone())));
             message.push(Wire::Text(LEAVE_SAVEPOINT.to_owned()));
 
             let (replies, failed) = self.send(message).await;
-            // A failure outside the questions aborts the transaction, and so does a lost
+            // A failure outside the statements aborts the transaction, and so does a lost
             // connection.
-            let in_question = (first..first + open.len()).contains(&replies.len());
-            answers.extend(replies.into_iter().skip(first).take(open.len()).map(Ok));
-            let Some(error) = failed else { return answers };
+            let failed_in_statement = (first..first + pending.len()).contains(&replies.len());
+            results.extend(replies.into_iter().skip(first).take(pending.len()).map(Ok));
+            let Some(error) = failed else { return results };
 
-            let aborted = !in_question || error.as_database_error().is_none();
-            if answers.len() < questions.len() {
-                answers.push(Err(error));
+            let aborted = !failed_in_statement || error.as_database_error().is_none();
+            if results.len() < statements.len() {
+                results.push(Err(error));
             }
 
             if aborted {
                 self.broken = true;
-                return answers;
+                return results;
             }
 
             begin = "ROLLBACK TO SAVEPOINT within";

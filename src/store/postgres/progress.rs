@@ -30,10 +30,10 @@ pub enum Unfinished {
 
 /// The state of the running transaction, shared with the interrupt handler.
 #[derive(Clone, Debug, Default)]
-pub struct Progress(Arc<Mutex<State>>);
+pub struct Progress(Arc<Mutex<ProgressState>>);
 
 #[derive(Clone, Debug, Default)]
-struct State {
+struct ProgressState {
     phase: Phase,
     backend: Option<Backend>,
     operation: Option<Uuid>,
@@ -52,7 +52,7 @@ pub struct Backend {
 }
 
 impl Progress {
-    fn with<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    fn with<T>(&self, change: impl FnOnce(&mut ProgressState) -> T) -> T {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -93,15 +93,20 @@ impl Progress {
     /// committing.
     pub fn backends(&self) -> Vec<Backend> {
         let (own, others) = self.with(|state| (state.backend.clone(), state.others.clone()));
-        let open = others.iter().filter(|other| other.phase() == Phase::Open);
-        own.into_iter()
-            .chain(open.flat_map(Self::backends))
-            .collect()
+        let mut backends = Vec::from_iter(own);
+        for other in others {
+            if other.phase() == Phase::Open {
+                backends.extend(other.backends());
+            }
+        }
+        backends
     }
 
     pub(in crate::store) fn opened(&self, backend: Backend) {
         self.with(|state| {
-            (state.phase, state.backend, state.operation) = (Phase::Open, Some(backend), None);
+            state.phase = Phase::Open;
+            state.backend = Some(backend);
+            state.operation = None;
         });
     }
 
@@ -115,7 +120,9 @@ impl Progress {
 
     pub(in crate::store) fn closed(&self) {
         self.with(|state| {
-            (state.phase, state.backend, state.operation) = (Phase::Idle, None, None)
+            state.phase = Phase::Idle;
+            state.backend = None;
+            state.operation = None;
         });
     }
 }

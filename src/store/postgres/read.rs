@@ -17,7 +17,7 @@ use super::notes::Notes;
 use super::prefetch::Answers;
 use super::session::{Fit, Limits, settings};
 use super::statement::Statement;
-use crate::base::instant::Instant as Time;
+use crate::base::instant::Instant;
 use crate::error::{Error, Result};
 
 /// A transaction in which the server itself refuses every change, and which is always rolled back.
@@ -34,14 +34,15 @@ use crate::error::{Error, Result};
 ///
 /// ```compile_fail
 /// # async fn change(tx: &mut whizbang::testing::ReadTx<'_>) {
-/// whizbang::testing::work_rows::lock(tx, whizbang::testing::tables::WorkTable::Outbox, &[], true).await;
+/// use whizbang::testing::{tables::WorkTable, work_rows};
+/// work_rows::lock(tx, WorkTable::Outbox, &[], true).await;
 /// # }
 /// ```
 pub struct ReadTx<'c> {
     pub(in crate::store) connection: &'c mut PgConnection,
     pub(in crate::store) capabilities: Capabilities,
     pub(in crate::store) fit: Fit,
-    pub(in crate::store) now: Time,
+    pub(in crate::store) now: Instant,
     pub(in crate::store) queue: Queue,
     /// Prefetched results.
     pub(in crate::store) answers: Answers,
@@ -105,15 +106,15 @@ impl<T> Decoded<T> {
 
     /// The rows that could be read, and what is wrong with the others.
     pub fn split(rows: Vec<Self>) -> (Vec<T>, Vec<Unreadable>) {
-        let mut read = Vec::new();
-        let mut odd = Vec::new();
+        let mut values = Vec::new();
+        let mut unreadable = Vec::new();
         for row in rows {
             match row {
-                Self::Read(value) => read.push(value),
-                Self::Unreadable(unreadable) => odd.push(unreadable),
+                Self::Read(value) => values.push(value),
+                Self::Unreadable(row) => unreadable.push(row),
             }
         }
-        (read, odd)
+        (values, unreadable)
     }
 }
 
@@ -121,7 +122,7 @@ impl<T> Decoded<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
-    /// Fails only where not even the id can be read.
+    /// Fails only if not even the id can be read.
     fn from_row(row: &PgRow, id: &str) -> Result<Self, sqlx::Error> {
         match T::from_row(row) {
             Ok(value) => Ok(Self::Read(value)),
@@ -156,7 +157,7 @@ pub(in crate::store) fn read_ids<C: FromIterator<Uuid>>(doing: &str, rows: &[PgR
         .collect()
 }
 
-/// Rows, those that cannot be read as placeholders. `id` names the column of the id.
+/// Decodes rows, with a placeholder for each that cannot be read. `id` names the id column.
 pub(in crate::store) fn read_each<T>(
     doing: &str,
     id: &str,
@@ -170,7 +171,7 @@ where
         .collect()
 }
 
-/// As [`read_each`], each row with a key that can always be read.
+/// Like [`read_each`], but pairs each row with a key that can always be read.
 pub(in crate::store) fn read_keyed<K, T>(
     doing: &str,
     id: &str,
@@ -192,7 +193,7 @@ impl ReadTx<'_> {
     }
 
     /// The server's clock at the start of the transaction.
-    pub fn now(&self) -> Time {
+    pub fn now(&self) -> Instant {
         self.now
     }
 
@@ -261,23 +262,25 @@ impl ReadTx<'_> {
         self.flush(doing).await?;
         let query = statement
             .into_bound(self.fit, &self.capabilities)
-            .into_query();
-        let mut rows = query
-            .map_err(|error| failure(doing, error))?
-            .fetch(&mut *self.connection);
+            .into_query()
+            .map_err(|error| failure(doing, error))?;
 
-        while let Some(row) = rows.try_next().await.map_err(|error| {
-            (self.broken, self.queue) = (true, Queue::default());
+        let mut rows = query.fetch(&mut *self.connection);
+        // This is `abort_with`, which can't be called while the stream borrows the connection.
+        let mut abort = |error| {
+            self.broken = true;
+            self.queue = Queue::default();
             failure(doing, error)
-        })? {
+        };
+        while let Some(row) = rows.try_next().await.map_err(&mut abort)? {
             take(T::from_row(&row).map_err(|error| failure(doing, error))?);
         }
 
         Ok(())
     }
 
-    /// All rows of a statement, those that cannot be read as placeholders. `id` names the column of
-    /// the id.
+    /// Returns all rows of a statement, with a placeholder for each that cannot be read. `id` names
+    /// the id column.
     pub(in crate::store) async fn decoded<T>(
         &mut self,
         doing: &str,

@@ -134,24 +134,27 @@ impl Store {
 
     /// Another connection to the same server.
     pub fn another(&self) -> Self {
-        let scope = self.scope.clone();
         Self {
             trust: self.trust.clone(),
             denied: self.denied.clone(),
             partial_view: self.partial_view,
             progress: self.progress.another(),
-            ..Self::asking(self.target().clone(), self.limits, scope, self.probe)
+            ..Self::asking(
+                self.target().clone(),
+                self.limits,
+                self.scope.clone(),
+                self.probe,
+            )
         }
     }
 
     /// Keeps the `password_command` from prompting when this store reconnects.
     pub fn forbid_prompts(&mut self) {
-        std::iter::once(&mut self.target)
-            .chain(&mut self.server)
-            .for_each(ConnectTarget::forbid_prompts);
-        self.server
-            .iter()
-            .for_each(|server| self.progress.connected(server.clone()));
+        self.target.forbid_prompts();
+        if let Some(server) = &mut self.server {
+            server.forbid_prompts();
+            self.progress.connected(server.clone());
+        }
     }
 
     /// Allows changes in a schema with unknown objects, even if its trial run would fail.
@@ -296,7 +299,7 @@ impl Store {
         Ok(self.connection.insert(connection))
     }
 
-    /// Begins a transaction and learns what the schema has.
+    /// Begins a transaction and detects what the schema has.
     pub(in crate::store) async fn begin(
         &mut self,
         schema: Option<&str>,
@@ -309,12 +312,13 @@ impl Store {
             Bounds::default()
         };
         let progress = self.progress.clone();
+
         let begin = match access {
             Access::Read => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;",
             Access::Write => "BEGIN ISOLATION LEVEL READ COMMITTED;",
             Access::Fenced => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
         };
-        let (now, backend, mut capabilities) = self.learn_reconnecting(begin, schema).await?;
+        let (now, backend, mut capabilities) = self.learn_or_reconnect(begin, schema).await?;
         capabilities.partial_view = self.partial_view && access == Access::Read;
         self.on_standby = capabilities.standby;
 
@@ -355,7 +359,8 @@ impl Store {
     /// Whether this role can only request changes. It takes one round trip, because it needs no
     /// transaction.
     pub async fn is_requester(&mut self) -> Result<bool> {
-        Ok(self.learn_reconnecting("", None).await?.2.is_requester)
+        let (_, _, capabilities) = self.learn_or_reconnect("", None).await?;
+        Ok(capabilities.is_requester)
     }
 
     /// Like [`learn`], but replaces a connection that was closed while it was idle, as by
@@ -363,7 +368,7 @@ impl Store {
     ///
     /// That is safe because our sessions hold nothing between transactions. Only the same server is
     /// tried, since the user may have approved a preview from it.
-    async fn learn_reconnecting(
+    async fn learn_or_reconnect(
         &mut self,
         begin: &str,
         schema: Option<&str>,
@@ -381,15 +386,10 @@ impl Store {
                 tracing::debug!("reconnect: {}", error.with_causes());
                 self.connection = None;
                 let opened = super::connect::open(self.target(), self.limits.connect).await?;
-                learn(
-                    self.connection.insert(opened.connection),
-                    begin,
-                    probe,
-                    wanted,
-                )
-                .await
+                let connection = self.connection.insert(opened.connection);
+                learn(connection, begin, probe, wanted).await
             }
-            learned => learned,
+            result => result,
         }
     }
 
@@ -400,11 +400,11 @@ impl Store {
             return Ok(());
         };
 
-        let ended = sqlx::raw_sql("ROLLBACK").execute(connection).await;
-        ended.map(drop).map_err(|error| {
+        if let Err(error) = sqlx::raw_sql("ROLLBACK").execute(connection).await {
             self.connection = None;
-            failure("end the transaction", error)
-        })
+            return Err(failure("end the transaction", error));
+        }
+        Ok(())
     }
 
     /// Gives up the connection, for example after it was lost.
@@ -433,31 +433,26 @@ pub(in crate::store) async fn learn(
     wanted: Wanted<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let doing = "begin a transaction";
-    let ask = format!("{begin}{}", without_comments(&probe.question.text()));
-    let rows = sqlx::raw_sql(AssertSqlSafe(ask))
+    let sql = format!("{begin}{}", without_comments(&probe.question.text()));
+    let rows = sqlx::raw_sql(AssertSqlSafe(sql))
         .fetch_all(connection)
-        .await;
-    let rows = rows.map_err(|error| failure(doing, error))?;
-    let Some((begun, relations)) = rows.split_first() else {
+        .await
+        .map_err(|error| failure(doing, error))?;
+    let Some((first, relations)) = rows.split_first() else {
         return Err(Error::bug("the transaction has no start time"));
     };
 
-    let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
-    let capabilities = (probe.choose)(relations, wanted).map_err(|error| failure(doing, error))?;
-    let capabilities = Capabilities {
-        standby: begun.standby,
-        ..capabilities
-    };
-    let now = Instant::from_unix_micros(begun.now);
+    let start = TransactionStart::from_row(first).map_err(|error| failure(doing, error))?;
+    let mut capabilities =
+        (probe.choose)(relations, wanted).map_err(|error| failure(doing, error))?;
+    capabilities.standby = start.standby;
 
-    Ok((
-        now,
-        Backend {
-            pid: begun.pid,
-            started: now.to_pg_micros(),
-        },
-        capabilities,
-    ))
+    let now = Instant::from_unix_micros(start.now);
+    let backend = Backend {
+        pid: start.pid,
+        started: now.to_pg_micros(),
+    };
+    Ok((now, backend, capabilities))
 }
 
 /// Where unqualified names are found: the service's schema, then public for what era B left there.
@@ -479,23 +474,24 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 /// This is the only place where a name from the catalog is written into SQL as a value. Binding it
 /// would add two round trips to every transaction.
 pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> Queue {
+    let row_security = if capabilities.partial_view {
+        "on"
+    } else {
+        "off"
+    };
     let values: [&str; 5] = [
         &search_path(capabilities),
-        &setting(limits.statement),
-        &setting(limits.lock),
+        &timeout_setting(limits.statement),
+        &timeout_setting(limits.lock),
         &capabilities.service,
-        if capabilities.partial_view {
-            "on"
-        } else {
-            "off"
-        },
+        row_security,
     ];
     let literals = values.map(constant);
 
     Queue::starting_with(with_literals(&SETTINGS.text(), &literals))
 }
 
-fn setting(limit: Duration) -> String {
+fn timeout_setting(limit: Duration) -> String {
     // 0 would mean "no limit"; a limit below a millisecond is one millisecond.
     limit.as_millis().max(1).to_string()
 }

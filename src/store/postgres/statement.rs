@@ -1,7 +1,7 @@
 //! A query with its arguments, and the form in which it travels.
 //!
 //! Bound parameters cost two round trips. Text costs one, and can share it with other statements. A
-//! statement therefore goes as text if all of its arguments have a literal (see `argument.rs`).
+//! statement therefore goes as text if all of its arguments have a literal (see [`Argument`]).
 //! Neither form leaves anything in the session, so both work behind a pooler in transaction mode.
 
 use std::borrow::Cow;
@@ -46,6 +46,11 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
         cut: None,
         doing: None,
     }
+}
+
+/// Like [`statement`], but sends nothing and returns no rows unless `condition` holds.
+pub(in crate::store) fn statement_if(condition: bool, query: Query) -> Statement {
+    statement(if condition { query } else { NOTHING })
 }
 
 /// Begins a statement for a bare connection, which knows no schema.
@@ -116,8 +121,9 @@ impl Statement {
         let clause = self
             .sql
             .lines()
-            .find(|line| line.split_whitespace().next() == Some("INSERT"));
-        let clause = clause.unwrap_or_default().to_owned();
+            .find(|line| line.split_whitespace().next() == Some("INSERT"))
+            .unwrap_or_default()
+            .to_owned();
         self.fill(&clause, "")
     }
 
@@ -151,20 +157,21 @@ impl Statement {
 
     /// The cheapest form in which the statement can be sent.
     pub(super) fn into_wire(self, fit: Fit, schema: &Capabilities) -> Wire {
+        if self.query.is_some() && self.sql.is_empty() {
+            return Wire::Text(String::new());
+        }
+
         match &self.literals {
-            _ if self.query.is_some() && self.sql.is_empty() => Wire::Text(String::new()),
             Some(literals) => Wire::Text(with_literals(&self.fitted(fit, schema), literals)),
             None => Wire::Bound(self.into_bound(fit, schema)),
         }
     }
 
     pub(super) fn into_bound(self, fit: Fit, schema: &Capabilities) -> Bound {
-        let sql = self.fitted(fit, schema);
-        let sql = if self.query.is_some() {
-            without_comments(&sql)
-        } else {
-            sql
-        };
+        let mut sql = self.fitted(fit, schema);
+        if self.query.is_some() {
+            sql = without_comments(&sql);
+        }
 
         Bound {
             sql,
@@ -224,8 +231,12 @@ pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
             quote => after.find(quote).map_or(after.len(), |end| end + 1),
         };
         let token = &after[..length];
-        let parameter = token.parse::<usize>().ok().filter(|_| mark == "$");
 
+        let parameter = if mark == "$" {
+            token.parse::<usize>().ok()
+        } else {
+            None
+        };
         match parameter.and_then(|number| literals.get(number.checked_sub(1)?)) {
             Some(literal) => text.push_str(literal),
             None if mark == "-" && !token.is_empty() => {}
@@ -254,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn one_argument_from_outside_has_the_whole_statement_bound() {
+    fn one_untrusted_argument_makes_the_whole_statement_bound() {
         let select = statement(Query {
             parts: &["SELECT $1, $2"],
             ..NOTHING

@@ -1,7 +1,7 @@
-//! Why a connection could not be opened, in words for the user.
+//! Explains to the user why a connection could not be opened.
 //!
-//! Knows sqlx's errors and the server's SQLSTATEs. The server's texts name users, databases and
-//! hosts, but never hold a password.
+//! The server's messages may be shown, because they name users, databases and hosts, but never
+//! contain a password.
 
 use std::io::ErrorKind;
 use std::net::IpAddr;
@@ -45,63 +45,48 @@ pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Err
 /// The server answered, but does not match `target_session_attrs`.
 pub(super) fn unwanted(
     target: &ConnectTarget,
-    standing: &str,
+    role: &str,
     wanted: &Sourced<WantedServer>,
 ) -> Error {
-    unavailable(
-        target,
-        &format!(
-            "the server {standing}, which doesn't match target_session_attrs={}",
-            wanted.value
-        ),
-    )
-    .hint(format!(
+    let problem = format!(
+        "the server {role}, which doesn't match target_session_attrs={}",
+        wanted.value
+    );
+    unavailable(target, &problem).hint(format!(
         "list the other servers too, or change target_session_attrs, which came from {}",
         wanted.origin
     ))
 }
 
 /// Combines the failures of all servers into one error.
-pub(super) fn all(failures: Vec<Error>) -> Error {
-    let mut failures = failures.into_iter();
-    let Some(first) = failures.next() else {
-        return Error::bug("no server was tried");
-    };
-
-    let others: Vec<Error> = failures.collect();
-    if others.is_empty() {
-        return first;
+pub(super) fn all(mut failures: Vec<Error>) -> Error {
+    if failures.len() <= 1 {
+        return failures
+            .pop()
+            .unwrap_or_else(|| Error::bug("no server was tried"));
     }
 
-    let messages: Vec<_> = std::iter::once(&first)
-        .chain(&others)
-        .map(Error::with_causes)
-        .collect();
-    let hints = first
-        .hints()
-        .iter()
-        .chain(others.iter().flat_map(Error::hints));
-    let mut shown: Vec<&String> = Vec::new();
-
-    for hint in hints {
-        if !shown.contains(&hint) {
-            shown.push(hint);
+    let mut hints: Vec<&String> = Vec::new();
+    for hint in failures.iter().flat_map(Error::hints) {
+        if !hints.contains(&hint) {
+            hints.push(hint);
         }
     }
 
+    let messages: Vec<_> = failures.iter().map(Error::with_causes).collect();
     let error = Error::new(ExitStatus::Unavailable, messages.join("; "));
-    shown.into_iter().fold(error, Error::hint)
+    hints.into_iter().fold(error, Error::hint)
 }
 
-fn unavailable(target: &ConnectTarget, what: &str) -> Error {
+fn unavailable(target: &ConnectTarget, problem: &str) -> Error {
     Error::new(
         ExitStatus::Unavailable,
-        format!("cannot connect to {target}: {what}"),
+        format!("cannot connect to {target}: {problem}"),
     )
 }
 
-/// Exit code 8, a message that names the target, the server's or system's own words as cause, and a
-/// hint.
+/// Builds an error with exit code 8 and a hint. Its message names the target, and its cause is the
+/// server's or the system's own message.
 pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
     let explained = match &cause {
         SqlxError::Database(error) => match error.try_downcast_ref::<PgDatabaseError>() {
@@ -135,7 +120,8 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
         ),
         _ => explanation("the connection failed"),
     };
-    let error = unavailable(target, &explained.what);
+
+    let error = unavailable(target, &explained.problem);
     let error = explained.hints.into_iter().fold(error, Error::hint);
 
     // Keep only the inner error, because the outer one repeats its text.
@@ -150,7 +136,7 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
 /// The end of the error message, and its hints.
 #[derive(Debug)]
 struct Explanation {
-    what: String,
+    problem: String,
     hints: Vec<String>,
 }
 
@@ -161,9 +147,9 @@ impl Explanation {
     }
 }
 
-fn explanation(what: impl Into<String>) -> Explanation {
+fn explanation(problem: impl Into<String>) -> Explanation {
     Explanation {
-        what: what.into(),
+        problem: problem.into(),
         hints: Vec::new(),
     }
 }
@@ -172,19 +158,9 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
     let user = &target.user;
     match sqlstate {
         "28P01" => wrong_password(target),
-        // One code for a missing role, a wrong peer and pg_hba.conf; only the words (of an English
-        // server) differ.
-        _ if message.contains("pg_hba.conf") => {
-            explanation("the server's pg_hba.conf does not allow this login").hint(
-                match (target.effective_sslmode(), &target.server.host.value) {
-                    (SslMode::Disable, Host::Tcp(_)) => {
-                        "try sslmode=require, or ask a DBA to add an entry for this user, database \
-                         and address"
-                    }
-                    _ => "ask a DBA to add an entry for this user, database and address",
-                },
-            )
-        }
+        // A missing role, a wrong peer and pg_hba.conf share one code. Only the message differs,
+        // and only that of an English server is recognized.
+        _ if message.contains("pg_hba.conf") => rejected_by_hba(target),
         "28000" if message.contains("client certificate") => {
             explanation("the server requires a client certificate")
                 .hint("set sslcert and sslkey to the certificate and its private key")
@@ -220,29 +196,7 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
         "55000" => explanation("the database does not accept connections")
             .hint("check that it is not a template"),
         // PgBouncer uses this code for all of its refusals.
-        "08P01" if message.contains("no such database") => {
-            explanation("the pooler does not recognize the database").hint(format!(
-                "check the database, which came from {}",
-                target.database.origin
-            ))
-        }
-        "08P01"
-            if message.contains("no such user")
-                || message.contains("password authentication failed") =>
-        {
-            wrong_password(target)
-        }
-        "08P01" if message.contains("startup parameter") => explanation(
-            "the pooler rejected a session setting",
-        )
-        .hint("remove `options` from the URL and PGOPTIONS, or connect to the server directly"),
-        "08P01"
-            if message.contains("too many connections")
-                || message.contains("no more connections") =>
-        {
-            explanation("the pooler has no free connections")
-                .hint("try again, or connect to the server directly")
-        }
+        "08P01" => from_pooler(target, message),
         code if code.starts_with("22") || code == "42704" => {
             explanation("the server rejected a session setting")
                 .hint("check `options` in the URL and PGOPTIONS")
@@ -251,25 +205,52 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
     }
 }
 
+fn rejected_by_hba(target: &ConnectTarget) -> Explanation {
+    let hint = match (target.effective_sslmode(), &target.server.host.value) {
+        (SslMode::Disable, Host::Tcp(_)) => {
+            "try sslmode=require, or ask a DBA to add an entry for this user, database and address"
+        }
+        _ => "ask a DBA to add an entry for this user, database and address",
+    };
+    explanation("the server's pg_hba.conf does not allow this login").hint(hint)
+}
+
+fn from_pooler(target: &ConnectTarget, message: &str) -> Explanation {
+    if message.contains("no such database") {
+        let origin = &target.database.origin;
+        explanation("the pooler does not recognize the database")
+            .hint(format!("check the database, which came from {origin}"))
+    } else if message.contains("no such user") || message.contains("password authentication failed")
+    {
+        wrong_password(target)
+    } else if message.contains("startup parameter") {
+        explanation("the pooler rejected a session setting")
+            .hint("remove `options` from the URL and PGOPTIONS, or connect to the server directly")
+    } else if message.contains("too many connections") || message.contains("no more connections") {
+        explanation("the pooler has no free connections")
+            .hint("try again, or connect to the server directly")
+    } else {
+        explanation("the server refused the connection")
+    }
+}
+
 fn wrong_password(target: &ConnectTarget) -> Explanation {
     let user = &target.user.value;
-    match &target.server.password {
-        Some(password) => {
-            explanation(format!("authentication failed for user {user}")).hint(format!(
-                "check the user and the password, which came from {}",
-                password.origin
-            ))
-        }
-        None => target
-            .notes
-            .iter()
-            .filter(|note| note.contains("password file"))
-            .fold(
-                explanation(format!("user {user} needs a password, but none was found"))
-                    .hint("set PGPASSWORD, or add a line to ~/.pgpass"),
-                |explained, note| explained.hint(format!("note that {note}")),
-            ),
+    if let Some(password) = &target.server.password {
+        let origin = &password.origin;
+        return explanation(format!("authentication failed for user {user}")).hint(format!(
+            "check the user and the password, which came from {origin}"
+        ));
     }
+
+    let mut explained = explanation(format!("user {user} needs a password, but none was found"))
+        .hint("set PGPASSWORD, or add a line to ~/.pgpass");
+    for note in &target.notes {
+        if note.contains("password file") {
+            explained = explained.hint(format!("note that {note}"));
+        }
+    }
+    explained
 }
 
 fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
@@ -314,7 +295,7 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
 }
 
 /// Adds hints on how the server's administrator can create a verifiable certificate.
-fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explanation {
+fn with_certificate_hints(target: &ConnectTarget, explained: Explanation) -> Explanation {
     let name = match &target.server.host.value {
         Host::Tcp(name) => name.clone(),
         Host::Socket(_) => "localhost".to_owned(),
@@ -358,7 +339,7 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         let explained =
             explanation("the server has an X.509 version 1 certificate, which is not supported");
 
-        return better_certificate(target, explained).hint(format!(
+        return with_certificate_hints(target, explained).hint(format!(
             "until then, use an encrypted SSH tunnel: run `{tunnel}` in another terminal and \
              connect to localhost, port 6543, with sslmode=disable"
         ));
@@ -368,7 +349,7 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         let explained = explanation(
             "the server presented a CA certificate, which is not valid as a server certificate",
         );
-        return better_certificate(target, explained);
+        return with_certificate_hints(target, explained);
     }
 
     if message.contains("UnknownIssuer") {
@@ -386,7 +367,7 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
              hostaddr",
         );
 
-        return better_certificate(target, explained);
+        return with_certificate_hints(target, explained);
     }
 
     if message.contains("xpired") || message.contains("NotValidYet") {

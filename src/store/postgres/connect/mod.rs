@@ -13,7 +13,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use sqlx::postgres::{PgConnectOptions, PgConnection, PgSslMode};
-use sqlx::{ConnectOptions, Connection, Row};
+use sqlx::{ConnectOptions, Connection, FromRow};
 
 use crate::error::{Error, Result};
 use crate::settings::{ConnectTarget, Host, RootCertificates, SslMode, WantedServer};
@@ -21,7 +21,7 @@ use crate::settings::{ConnectTarget, Host, RootCertificates, SslMode, WantedServ
 queries! {
     // Whether the server is a standby and whether it is read-only, for choosing among several
     // servers.
-    STANDING = ["
+    SERVER_ROLE = ["
         SELECT pg_catalog.pg_is_in_recovery() AS standby,
                pg_catalog.current_setting('transaction_read_only')::boolean AS read_only"];
 }
@@ -29,27 +29,28 @@ queries! {
 /// The name of our sessions in `pg_stat_activity`.
 pub const APPLICATION_NAME: &str = "whizbang-cli";
 
-/// The first server of the target in sqlx's terms. A host that has no address yet is looked up by
-/// sqlx.
+/// Converts the target's first server to sqlx's options. If the host has no address yet, sqlx looks
+/// it up.
 ///
 /// sqlx fills its options from the process's `PG*` variables and has no other constructor. Every
-/// field is overridden here, so that only the target counts, with exceptions that sqlx does not let
-/// one unset: the settings of `PGOPTIONS` are added (the same ones, where the target comes from
-/// [`crate::settings::Env::from_process`]), `PGSSLCERT` with `PGSSLKEY` stay where the target has
-/// no client certificate, and `PGHOSTADDR` where it has no address, which [`open`] always gives.
+/// field is overridden here, so that only the target counts. sqlx can't unset these:
+///
+/// - The settings of `PGOPTIONS` are added. They are the target's own if it comes from
+///   [`crate::settings::Env::from_process`].
+/// - `PGSSLCERT` and `PGSSLKEY` stay if the target has no client certificate.
+/// - `PGHOSTADDR` stays if the target has no address, but [`open`] always sets one.
 pub fn options(target: &ConnectTarget) -> PgConnectOptions {
     let server = &target.server;
-    let options = PgConnectOptions::new_without_pgpass()
+    // An empty password is what sqlx sends if there is none.
+    let password = server
+        .password
+        .as_ref()
+        .map_or("", |password| password.value.reveal());
+    let mut options = PgConnectOptions::new_without_pgpass()
         .port(server.port.value)
         .username(&target.user.value)
         .database(&target.database.value)
-        // An empty password is what sqlx sends if there is none.
-        .password(
-            server
-                .password
-                .as_ref()
-                .map_or("", |password| password.value.reveal()),
-        )
+        .password(password)
         .ssl_mode(ssl_mode(target.effective_sslmode()))
         .application_name(APPLICATION_NAME)
         // Unnamed statements only: a pooler in transaction mode loses named ones.
@@ -59,33 +60,31 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         // It would warn of every statement that takes a second, on the user's terminal.
         .disable_statement_logging();
 
-    let options = match &server.address {
-        Some(address) => options.hostaddr(address.value),
-        None => options,
-    };
-    let options = match &server.host.value {
+    if let Some(address) = &server.address {
+        options = options.hostaddr(address.value);
+    }
+    options = match &server.host.value {
         // The certificate must match this name, whatever the address.
         Host::Tcp(name) => options.host(name),
         // The host is unused with a socket, but appears in logs.
         Host::Socket(folder) => options.host("localhost").socket(folder),
     };
 
-    let options = match target.root_certificates.as_ref().map(|roots| &roots.value) {
+    options = match target.root_certificates.as_ref().map(|roots| &roots.value) {
         Some(RootCertificates::File(path)) => options.ssl_root_cert(path),
         // An empty list leaves only the system's certificates.
         Some(RootCertificates::System) | None => options.ssl_root_cert_from_pem(Vec::new()),
     };
-    let options = match (&target.client_certificate, &target.client_key) {
-        (Some(certificate), Some(key)) => options
+    if let (Some(certificate), Some(key)) = (&target.client_certificate, &target.client_key) {
+        options = options
             .ssl_client_cert(&certificate.value)
-            .ssl_client_key(&key.value),
-        _ => options,
-    };
-
-    match &target.server_options {
-        Some(settings) => options.options(settings.value.iter().map(|(name, value)| (name, value))),
-        None => options,
+            .ssl_client_key(&key.value);
     }
+
+    if let Some(settings) = &target.server_options {
+        options = options.options(settings.value.iter().map(|(name, value)| (name, value)));
+    }
+    options
 }
 
 fn ssl_mode(mode: SslMode) -> PgSslMode {
@@ -120,75 +119,80 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
     }
 
     let wanted = &target.wanted;
+    let is_preference = matches!(
+        wanted.value,
+        WantedServer::PreferStandby | WantedServer::PreferPrimary
+    );
     let mut failures = Vec::new();
-    let mut spare = None;
+    let mut fallback = None;
     for server in servers {
-        match reach(&target.on(server), limit).await {
-            Ok(opened) if wanted.value == WantedServer::Any => return Ok(opened),
-            Ok(mut opened) => match server_role(&mut opened, limit).await {
-                Ok(server_role) if server_role.suits(wanted.value) => return Ok(opened),
-                Ok(_)
-                    if matches!(
-                        wanted.value,
-                        WantedServer::PreferStandby | WantedServer::PreferPrimary
-                    ) =>
-                {
-                    spare = spare.or(Some(opened))
-                }
-                Ok(server_role) => {
-                    failures.push(failure::unwanted(
-                        &opened.target,
-                        server_role.name(),
-                        wanted,
-                    ));
-                    // A failure to close the connection is harmless.
-                    let _ = opened.connection.close().await;
-                }
-                Err(error) => failures.push(error),
-            },
-            Err(ConnectFailure::Refused(error)) => return spare.ok_or(error),
-            Err(ConnectFailure::Away(error)) => failures.push(error),
+        let mut opened = match connect_to_server(&target.on(server), limit).await {
+            Ok(opened) => opened,
+            Err(ConnectFailure::Refused(error)) => return fallback.ok_or(error),
+            Err(ConnectFailure::Unreachable(error)) => {
+                failures.push(error);
+                continue;
+            }
+        };
+        if wanted.value == WantedServer::Any {
+            return Ok(opened);
+        }
+
+        match server_role(&mut opened, limit).await {
+            Ok(role) if role.suits(wanted.value) => return Ok(opened),
+            Ok(_) if is_preference => fallback = fallback.or(Some(opened)),
+            Ok(role) => {
+                failures.push(failure::unwanted(
+                    &opened.target,
+                    role.description(),
+                    wanted,
+                ));
+                // A failure to close the connection is harmless.
+                let _ = opened.connection.close().await;
+            }
+            Err(error) => failures.push(error),
         }
     }
 
-    spare.ok_or_else(|| failure::all(failures))
+    fallback.ok_or_else(|| failure::all(failures))
 }
 
 /// Why a server was not reached.
 enum ConnectFailure {
     /// The server is down or not accepting clients. Another one may work.
-    Away(Error),
+    Unreachable(Error),
     /// The server refused us for a reason that applies to the others too.
     Refused(Error),
 }
 
 /// Tries the addresses of the target's only server one after the other.
-async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, ConnectFailure> {
-    let silent = || ConnectFailure::Away(failure::silent(target, limit));
-    let looked_up = tokio::time::timeout(limit, addresses(target))
+async fn connect_to_server(
+    target: &ConnectTarget,
+    limit: Duration,
+) -> Result<Opened, ConnectFailure> {
+    let timed_out = || ConnectFailure::Unreachable(failure::silent(target, limit));
+    let mut resolved = tokio::time::timeout(limit, addresses(target))
         .await
-        .map_err(|_| silent())?;
-    let mut places =
-        looked_up.map_err(|cause| ConnectFailure::Away(failure::unknown_host(target, cause)))?;
+        .map_err(|_| timed_out())?
+        .map_err(|cause| ConnectFailure::Unreachable(failure::unknown_host(target, cause)))?;
     if target.shuffled.value {
-        shuffle(&mut places);
+        shuffle(&mut resolved);
     }
 
-    let mut last = None;
-    for target in places {
-        last = Some(
-            match tokio::time::timeout(limit, options(&target).connect()).await {
-                Ok(Ok(connection)) => return Ok(Opened { connection, target }),
-                Ok(Err(cause)) if failure::is_final(&cause) => {
-                    return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
-                }
-                Ok(Err(cause)) => ConnectFailure::Away(failure::explain(&target, cause)),
-                Err(_) => silent(),
-            },
-        );
+    let mut last_failure = None;
+    for target in resolved {
+        let unreachable = match tokio::time::timeout(limit, options(&target).connect()).await {
+            Ok(Ok(connection)) => return Ok(Opened { connection, target }),
+            Ok(Err(cause)) if failure::is_final(&cause) => {
+                return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
+            }
+            Ok(Err(cause)) => ConnectFailure::Unreachable(failure::explain(&target, cause)),
+            Err(_) => timed_out(),
+        };
+        last_failure = Some(unreachable);
     }
 
-    Err(last.unwrap_or_else(silent))
+    Err(last_failure.unwrap_or_else(timed_out))
 }
 
 /// Resolves the target's only server into one target per address.
@@ -213,7 +217,7 @@ fn shuffle<T>(items: &mut [T]) {
     items.sort_by_cached_key(|_| RandomState::new().hash_one(()));
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, FromRow)]
 struct ServerRole {
     standby: bool,
     read_only: bool,
@@ -230,29 +234,22 @@ impl ServerRole {
         }
     }
 
-    fn name(self) -> &'static str {
-        match (self.standby, self.read_only) {
-            (true, _) => "is a standby",
-            (false, true) => "is a read-only primary",
-            (false, false) => "is a primary",
+    fn description(self) -> &'static str {
+        if self.standby {
+            "is a standby"
+        } else if self.read_only {
+            "is a read-only primary"
+        } else {
+            "is a primary"
         }
     }
 }
 
 async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole> {
-    let ask = sqlx::raw_sql(sqlx::AssertSqlSafe(STANDING.text())).fetch_one(&mut opened.connection);
-    let answer = tokio::time::timeout(limit, ask)
+    let query = sqlx::raw_sql(sqlx::AssertSqlSafe(SERVER_ROLE.text()));
+    tokio::time::timeout(limit, query.fetch_one(&mut opened.connection))
         .await
-        .map_err(|_| failure::silent(&opened.target, limit))?;
-
-    let read = |row: sqlx::postgres::PgRow| {
-        Ok(ServerRole {
-            standby: row.try_get("standby")?,
-            read_only: row.try_get("read_only")?,
-        })
-    };
-
-    answer
-        .and_then(read)
+        .map_err(|_| failure::silent(&opened.target, limit))?
+        .and_then(|row| ServerRole::from_row(&row))
         .map_err(|error| super::failure::failure("check whether the server is the primary", error))
 }

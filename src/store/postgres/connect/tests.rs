@@ -32,17 +32,17 @@ async fn failure_of(url: &str, limit: Duration) -> Error {
     );
     assert!(!error.hints().is_empty(), "{error}");
 
-    let told = format!(
+    let output = format!(
         "{error} {:?} {:?}",
         error.source().map(ToString::to_string),
         error.hints()
     );
-    assert!(!told.contains("s3cret"), "{told}");
+    assert!(!output.contains("s3cret"), "{output}");
     error
 }
 
 /// Accepts one connection and replies to its first message. Returns the port.
-async fn answering(answer: Vec<u8>) -> u16 {
+async fn serve_once(answer: Vec<u8>) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
@@ -76,82 +76,85 @@ fn error_response(sqlstate: &str, message: &str) -> Vec<u8> {
     response
 }
 
+/// A SQLSTATE, the server's message, and a part of our explanation.
+const REFUSALS: [(&str, &str, &str); 14] = [
+    (
+        "28P01",
+        "password authentication failed for user \"ann\"",
+        "authentication failed for user ann",
+    ),
+    (
+        "28000",
+        "role \"ann\" does not exist",
+        "user ann is not allowed to log in",
+    ),
+    (
+        "28000",
+        "no pg_hba.conf entry for host \"::1\", user \"ann\"",
+        "pg_hba.conf does not allow",
+    ),
+    (
+        "28000",
+        "connection requires a valid client certificate",
+        "requires a client certificate",
+    ),
+    (
+        "28000",
+        "Peer authentication failed for user \"ann\"",
+        "the current OS user",
+    ),
+    (
+        "3D000",
+        "database \"x\" does not exist",
+        "database x does not exist",
+    ),
+    (
+        "53300",
+        "sorry, too many clients already",
+        "the server has no free connections",
+    ),
+    (
+        "57P03",
+        "the database system is starting up",
+        "starting up or recovering",
+    ),
+    (
+        "57P03",
+        "the database system is shutting down",
+        "is shutting down",
+    ),
+    (
+        "57P01",
+        "terminating connection due to administrator command",
+        "ended the session",
+    ),
+    (
+        "42501",
+        "permission denied for database \"x\"",
+        "is not allowed to connect to database x",
+    ),
+    (
+        "08P01",
+        "no such database: x",
+        "the pooler does not recognize the database",
+    ),
+    (
+        "08P01",
+        "unsupported startup parameter: options",
+        "the pooler rejected a session setting",
+    ),
+    (
+        "42704",
+        "unrecognized configuration parameter \"x\"",
+        "the server rejected a session setting",
+    ),
+];
+
 #[tokio::test]
-async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
+async fn each_kind_of_refusal_has_its_own_message_and_hint() {
     let mut messages = std::collections::HashSet::new();
-    for (sqlstate, message, expected) in [
-        (
-            "28P01",
-            "password authentication failed for user \"ann\"",
-            "authentication failed for user ann",
-        ),
-        (
-            "28000",
-            "role \"ann\" does not exist",
-            "user ann is not allowed to log in",
-        ),
-        (
-            "28000",
-            "no pg_hba.conf entry for host \"::1\", user \"ann\"",
-            "pg_hba.conf does not allow",
-        ),
-        (
-            "28000",
-            "connection requires a valid client certificate",
-            "requires a client certificate",
-        ),
-        (
-            "28000",
-            "Peer authentication failed for user \"ann\"",
-            "the current OS user",
-        ),
-        (
-            "3D000",
-            "database \"x\" does not exist",
-            "database x does not exist",
-        ),
-        (
-            "53300",
-            "sorry, too many clients already",
-            "the server has no free connections",
-        ),
-        (
-            "57P03",
-            "the database system is starting up",
-            "starting up or recovering",
-        ),
-        (
-            "57P03",
-            "the database system is shutting down",
-            "is shutting down",
-        ),
-        (
-            "57P01",
-            "terminating connection due to administrator command",
-            "ended the session",
-        ),
-        (
-            "42501",
-            "permission denied for database \"x\"",
-            "is not allowed to connect to database x",
-        ),
-        (
-            "08P01",
-            "no such database: x",
-            "the pooler does not recognize the database",
-        ),
-        (
-            "08P01",
-            "unsupported startup parameter: options",
-            "the pooler rejected a session setting",
-        ),
-        (
-            "42704",
-            "unrecognized configuration parameter \"x\"",
-            "the server rejected a session setting",
-        ),
-    ] {
-        let port = answering(error_response(sqlstate, message)).await;
+    for (sqlstate, message, expected) in REFUSALS {
+        let port = serve_once(error_response(sqlstate, message)).await;
         let url = format!("postgres://ann:s3cret@127.0.0.1:{port}/x?sslmode=disable");
         let error = failure_of(&url, Duration::from_secs(5)).await;
         assert_eq!(error.status(), ExitStatus::Unavailable);
@@ -162,14 +165,14 @@ async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
         );
         assert!(
             messages.insert(error.to_string()),
-            "said of two different things: {error}"
+            "the same message for two different refusals: {error}"
         );
     }
 }
 
 #[tokio::test]
 async fn a_missing_password_is_distinguished_from_a_wrong_one() {
-    let port = answering(error_response("28P01", "password authentication failed")).await;
+    let port = serve_once(error_response("28P01", "password authentication failed")).await;
     let url = format!("postgres://127.0.0.1:{port}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_secs(5)).await;
     assert!(
@@ -183,7 +186,7 @@ async fn a_missing_password_is_distinguished_from_a_wrong_one() {
 
 #[tokio::test]
 async fn unreachable_and_non_postgres_servers_are_explained() {
-    let second = Duration::from_secs(5);
+    let timeout = Duration::from_secs(5);
     let free = TcpListener::bind("127.0.0.1:0")
         .await
         .unwrap()
@@ -191,9 +194,9 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
         .unwrap()
         .port();
 
-    let web = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;
-    let plain = answering(b"N".to_vec()).await;
-    let silent = answering(Vec::new()).await;
+    let web = serve_once(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;
+    let plain = serve_once(b"N".to_vec()).await;
+    let silent = serve_once(Vec::new()).await;
 
     for (url, expected) in [
         (
@@ -217,19 +220,19 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
             "doesn't support TLS, which is required by sslmode require",
         ),
     ] {
-        let error = failure_of(&url, second).await;
+        let error = failure_of(&url, timeout).await;
         assert_eq!(error.status(), ExitStatus::Unavailable);
         assert!(error.to_string().contains(expected), "{error}");
     }
 
-    let begun = std::time::Instant::now();
+    let started = std::time::Instant::now();
     let url = format!("postgres://127.0.0.1:{silent}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_millis(200)).await;
     assert!(
         error.to_string().contains("no response within 200ms"),
         "{error}"
     );
-    assert!(begun.elapsed() < second);
+    assert!(started.elapsed() < timeout);
 }
 
 #[test]
@@ -255,7 +258,7 @@ fn sqlx_gets_the_target_and_nothing_else() {
 
 /// Runs itself again with variables set that sqlx reads by itself.
 #[test]
-fn the_process_s_own_variables_do_not_count() {
+fn pg_environment_variables_are_ignored() {
     const CHILD: &str = "WHIZBANG_TEST_CHILD";
 
     if std::env::var_os(CHILD).is_some() {
@@ -281,7 +284,7 @@ fn the_process_s_own_variables_do_not_count() {
     let output = std::process::Command::new(std::env::current_exe().unwrap())
         .args([
             "--exact",
-            "store::postgres::connect::tests::the_process_s_own_variables_do_not_count",
+            "store::postgres::connect::tests::pg_environment_variables_are_ignored",
         ])
         .envs(names.map(|name| (name, "evil")))
         .envs([
