@@ -24,7 +24,9 @@ queries! {
     // values by column. Long values are truncated so that a careless query cannot exhaust memory.
     ROWS = ["
         SELECT coalesce((
-                   SELECT jsonb_object_agg(key, CASE WHEN octet_length(value) > 8000 THEN left(value, 2000) || '...' ELSE value END)
+                   SELECT jsonb_object_agg(key,
+                       CASE WHEN octet_length(value) > 8000 THEN left(value, 2000) || '...'
+                            ELSE value END)
                    FROM jsonb_each_text(to_jsonb(q))), '{}') AS columns
           FROM (SELECT NULL) AS q"];
 }
@@ -45,7 +47,7 @@ pub struct ConfiguredQuery<'q> {
 }
 
 #[derive(FromRow)]
-struct Columns {
+struct ColumnsRow {
     columns: Json<ConfiguredRow>,
 }
 
@@ -79,7 +81,7 @@ pub async fn each(
         statement = statement.bind((*argument).to_owned());
     }
 
-    tx.each(doing, statement, |row: Columns| take(row.columns.0))
+    tx.each(doing, statement, |row: ColumnsRow| take(row.columns.0))
         .await
 }
 
@@ -98,33 +100,38 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
             .hint(format!("fix the {section} query in the configuration file"));
     }
 
-    let explained = Error::new(error.status(), message);
-    let explained = match error.status() {
-        ExitStatus::Timeout => explained.hint(format!(
+    let mut explained = Error::new(error.status(), message);
+    if error.status() == ExitStatus::Timeout {
+        explained = explained.hint(format!(
             "raise the `timeout` of {section}, or `--statement-timeout`"
-        )),
-        _ => error
-            .hints()
-            .iter()
-            .fold(explained, |explained, hint| explained.hint(hint)),
-    };
-
+        ));
+    } else {
+        explained = error.hints().iter().fold(explained, Error::hint);
+    }
     explained.because(error)
 }
 
 /// Whether the query itself is at fault: a syntax error, an unknown name, a type mismatch or an
 /// attempt to write.
 fn is_invalid_query(error: &Error) -> bool {
-    let code = error
+    const READ_ONLY_TRANSACTION: &str = "25006";
+    const INSUFFICIENT_PRIVILEGE: &str = "42501";
+
+    if error.status() == ExitStatus::Config {
+        return true;
+    }
+    let Some(refusal) = error
         .source()
         .and_then(|cause| cause.downcast_ref::<Refusal>())
-        .map(|refusal| refusal.code.as_str());
-    let wrong = |code: &str| {
-        let class = code.get(..2).unwrap_or_default();
-        code == "25006" || code != "42501" && ["0A", "21", "22", "42"].contains(&class)
+    else {
+        return false;
     };
 
-    error.status() == ExitStatus::Config || code.is_some_and(wrong)
+    match refusal.code.as_str() {
+        READ_ONLY_TRANSACTION => true,
+        INSUFFICIENT_PRIVILEGE => false,
+        code => matches!(code.get(..2), Some("0A" | "21" | "22" | "42")),
+    }
 }
 
 /// Runs a repair statement and returns the number of affected rows. The arguments are bound as
@@ -136,11 +143,12 @@ pub(in crate::store) async fn effect(
     timeout: Duration,
 ) -> Result<u64> {
     tx.limit(timeout).await?;
-    let named = (1..=arguments.len())
+
+    let highest_parameter = (1..=arguments.len())
         .rev()
         .find(|number| sql.contains(&format!("${number}")));
     let mut statement = Statement::configured(sql.to_owned());
-    for argument in &arguments[..named.unwrap_or_default()] {
+    for argument in &arguments[..highest_parameter.unwrap_or_default()] {
         statement = statement.bind((*argument).to_owned());
     }
 
@@ -152,13 +160,10 @@ pub(in crate::store) async fn effect(
 pub(in crate::store) fn within(wrapper: Query, query: &str) -> String {
     let wrapper = wrapper.text();
     let query = query.trim_end().trim_end_matches(';');
-    match wrapper
-        .split_once("FROM (")
-        .zip(wrapper.rsplit_once(") AS q"))
-    {
-        Some(((before, _), (_, after))) => {
+    match (wrapper.split_once("FROM ("), wrapper.rsplit_once(") AS q")) {
+        (Some((before, _)), Some((_, after))) => {
             format!("{before}FROM (\n{query}\n) AS q{}", after.trim_end())
         }
-        None => query.to_owned(),
+        _ => query.to_owned(),
     }
 }

@@ -43,8 +43,10 @@ pub const fn around_work_rows(
     [
         before,
         "(", OUTBOX, query,
-        ") UNION ALL (WITH inbox AS NOT MATERIALIZED (SELECT * FROM stateful_inbox AS w)", INBOX, query,
-        ") UNION ALL (WITH inbox AS NOT MATERIALIZED (SELECT * FROM stateless_inbox AS w)", INBOX, query,
+        ") UNION ALL (WITH inbox AS NOT MATERIALIZED (SELECT * FROM stateful_inbox AS w)",
+        INBOX, query,
+        ") UNION ALL (WITH inbox AS NOT MATERIALIZED (SELECT * FROM stateless_inbox AS w)",
+        INBOX, query,
         ") UNION ALL (", PERSPECTIVE, query,
         ")",
         after,

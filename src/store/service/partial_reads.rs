@@ -30,20 +30,24 @@ queries! {
 
     // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one
     // branch runs. Nearly all random ids sort after today's UUIDv7 (facts §1.9). They are not
-    // counted, so that they can't displace new ones. $20 dead letters before it  $21 the newest
+    // counted, so that they can't displace new ones.
+    // $20 dead letters before it  $21 the newest
     DEAD_LETTERS = [PASSING, "
         (SELECT d.dead_letter_id FROM passing AS d
-         WHERE $21 AND d.dead_letter_id < rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'), 32, '0')::uuid
+         WHERE $21 AND d.dead_letter_id <
+               rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'),
+                    32, '0')::uuid
          ORDER BY d.dead_letter_id DESC OFFSET $20::int LIMIT 1)
         UNION ALL
-        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $21 ORDER BY d.dead_letter_id OFFSET $20::int LIMIT 1)"],
+        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $21
+         ORDER BY d.dead_letter_id OFFSET $20::int LIMIT 1)"],
         needs: ["wh_dead_letters"];
 }
 
 const DOING: &str = "choose which part of a large table to read";
 /// Rows that are scattered over the table, or whose error texts are read, cost about this many
 /// times as much.
-const COSTLY: i32 = 10;
+const COST_FACTOR: i32 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
@@ -74,12 +78,13 @@ pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
         return None;
     };
 
-    let (table, times) = if part == Part::DeadLetters {
+    let (table, factor) = if part == Part::DeadLetters {
         ("wh_dead_letters", 1)
     } else {
         ("wh_outbox", 10)
     };
-    (*tx.capabilities().estimated_rows.get(table)? > i64::from(rows) * times).then_some(rows)
+    let estimate = *tx.capabilities().estimated_rows.get(table)?;
+    (estimate > i64::from(rows) * factor).then_some(rows)
 }
 
 /// Narrows the transaction's scans to `part` if its table is very large. Returns whether that
@@ -88,16 +93,12 @@ pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
 /// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is
 /// wrong.
 pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
-    narrow_from(
-        tx,
-        part,
-        if part == Part::DeadLetters {
-            TimeOrder::Newest
-        } else {
-            TimeOrder::Oldest
-        },
-    )
-    .await
+    let end = if part == Part::DeadLetters {
+        TimeOrder::Newest
+    } else {
+        TimeOrder::Oldest
+    };
+    narrow_from(tx, part, end).await
 }
 
 /// Like [`narrow`], for a list that begins at the given end of the table.
@@ -106,22 +107,23 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
         return false;
     };
 
-    let few = bound / COSTLY;
+    let costly_rows = bound / COST_FACTOR;
     let half = bound / 2;
     let newest = end == TimeOrder::Newest;
-    let ask = match part {
+    let query = match part {
         Part::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
-        Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(few),
-        Part::Scheduled => statement(SCHEDULED).bind(few),
+        Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(costly_rows),
+        Part::Scheduled => statement(SCHEDULED).bind(costly_rows),
         Part::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
             .up_to(None)
             .bind(half)
             .bind(newest),
     };
-    tx.foresee(vec![ask.clone()]).await;
 
-    let edge = tx.ids::<Vec<Uuid>>(DOING, ask).await;
-    let Some(edge) = edge.unwrap_or_default().pop() else {
+    // Prefetching keeps a failure from aborting the transaction.
+    tx.foresee(vec![query.clone()]).await;
+    let mut edges: Vec<Uuid> = tx.ids(DOING, query).await.unwrap_or_default();
+    let Some(edge) = edges.pop() else {
         return false;
     };
 
@@ -130,8 +132,8 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
         Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
         Part::Scheduled => {
             format!(
-                "outbox streams beyond the first {few} scheduled messages, and messages that have \
-                 no stream,"
+                "outbox streams beyond the first {costly_rows} scheduled messages, and messages \
+                 that have no stream,"
             )
         }
         Part::DeadLetters => all_but(end, half, "dead letters"),
@@ -148,8 +150,12 @@ pub(super) async fn narrow_dead_letters(
     let Some(bound) = bound(tx, Part::DeadLetters) else {
         return Ok(false);
     };
-    let beyond = stop_after(tx, filter, TimeOrder::Newest, bound / COSTLY).await?;
-    Ok(beyond.inspect(|beyond| leave_out(tx, beyond)).is_some())
+    let Some(beyond) = stop_after(tx, filter, TimeOrder::Newest, bound / COST_FACTOR).await? else {
+        return Ok(false);
+    };
+
+    leave_out(tx, &beyond);
+    Ok(true)
 }
 
 /// Narrows a list that has to look into each dead letter.
@@ -163,7 +169,7 @@ pub(super) async fn narrow_search(
 ) -> Result<Option<String>> {
     match bound(tx, Part::DeadLetters) {
         Some(bound) if filter.messages.is_judged() => {
-            stop_after(tx, filter, end, bound / COSTLY).await
+            stop_after(tx, filter, end, bound / COST_FACTOR).await
         }
         Some(bound) if filter.messages.searches() => stop_after(tx, filter, end, bound / 2).await,
         _ => Ok(None),
@@ -186,25 +192,22 @@ async fn stop_after(
         messages: filter.messages.without_searches(),
         ..filter.clone()
     };
-    let sql = DEAD_LETTERS;
-    let find = filters::dead_letters(sql, &cheap, &Admitted::ANY, FilterContext::by(tx));
-    let mut edge: Vec<Uuid> = tx
-        .ids(DOING, find.bind(rows).bind(end == TimeOrder::Newest))
-        .await?;
-    let Some(edge) = edge.pop() else {
+
+    let query = filters::dead_letters(DEAD_LETTERS, &cheap, &Admitted::ANY, FilterContext::by(tx))
+        .bind(rows)
+        .bind(end == TimeOrder::Newest);
+    let mut edges: Vec<Uuid> = tx.ids(DOING, query).await?;
+    let Some(edge) = edges.pop() else {
         return Ok(None);
     };
 
     stop_at(tx, Part::DeadLetters, end, edge);
-    Ok(Some(all_but(
-        end,
-        rows,
-        if cheap.narrows() {
-            "dead letters that may match"
-        } else {
-            "dead letters"
-        },
-    )))
+    let noun = if cheap.narrows() {
+        "dead letters that may match"
+    } else {
+        "dead letters"
+    };
+    Ok(Some(all_but(end, rows, noun)))
 }
 
 fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
@@ -214,14 +217,13 @@ fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
         (_, TimeOrder::Newest) => ">",
     };
 
-    tx.bounds.cuts.insert(
-        part.column(),
-        Cut {
-            column: part.column(),
-            operator,
-            edge,
-        },
-    );
+    let column = part.column();
+    let cut = Cut {
+        column,
+        operator,
+        edge,
+    };
+    tx.bounds.cuts.insert(column, cut);
 }
 
 fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {
@@ -233,7 +235,7 @@ fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {
     format!("all but the {end} {count} {rows}")
 }
 
-/// Notes something that a complete reading would have told.
+/// Notes something that a complete read would have included.
 pub(super) fn leave_out(tx: &ReadTx<'_>, what: &str) {
     tx.bounds
         .leave_out(format!("{what} in {}", tx.capabilities().service));

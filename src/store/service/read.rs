@@ -22,8 +22,9 @@ queries! {
 pub(in crate::store) const PROBE: Probe = Probe {
     question: SESSION_PROBE,
     choose: |rows, wanted| {
-        let relations: Result<Vec<Relation>, _> = rows.iter().map(Relation::from_row).collect();
-        Ok(choose(relations?, wanted))
+        let relations: Result<Vec<CatalogRelation>, _> =
+            rows.iter().map(CatalogRelation::from_row).collect();
+        Ok(choose_service(relations?, wanted))
     },
     fit: shapes::fit,
 };
@@ -72,10 +73,10 @@ impl Store {
 
         let mut results = Vec::with_capacity(schemas.len());
         for schema in schemas {
-            results.push(
-                self.read_in(Some(&schema), async |tx| work(tx).await)
-                    .await?,
-            );
+            let result = self
+                .read_in(Some(&schema), async |tx| work(tx).await)
+                .await?;
+            results.push(result);
         }
 
         Ok(results)
@@ -124,30 +125,28 @@ pub(in crate::store) fn require_service(
 ) -> Result<()> {
     if capabilities.locked_out {
         let service = &capabilities.service;
-        return Err(Error::new(
-            ExitStatus::Forbidden,
-            format!("this role is not allowed to use schema '{service}'"),
-        )
-        .hint(format!(
-            "request the privileges listed by {}",
-            command!("migrate grants --role NAME")
-        )));
+        let message = format!("this role is not allowed to use schema '{service}'");
+        let grants = command!("migrate grants --role NAME");
+        return Err(Error::new(ExitStatus::Forbidden, message)
+            .hint(format!("request the privileges listed by {grants}")));
     }
 
     if !capabilities.service.is_empty() {
         return Ok(());
     }
 
-    let services = &capabilities.services;
+    if capabilities.services.is_empty() {
+        return Err(no_service());
+    }
+
+    let services = capabilities.services.join(", ");
     match schema {
-        _ if services.is_empty() => Err(no_service()),
         Some(schema) => Err(Error::schema(format!("schema '{schema}' has no wh_outbox"))
-            .hint(format!("choose one of: {}", services.join(", ")))),
-        None => Err(Error::usage(format!(
-            "the database has several services: {}",
-            services.join(", ")
-        ))
-        .hint("choose one with `--schema`; read-only commands also accept `--all-schemas`")),
+            .hint(format!("choose one of: {services}"))),
+        None => Err(
+            Error::usage(format!("the database has several services: {services}"))
+                .hint("choose one with `--schema`; read-only commands also accept `--all-schemas`"),
+        ),
     }
 }
 
@@ -168,108 +167,120 @@ fn no_service() -> Error {
 
 /// Chooses among the schemas with wh_outbox. The service's relations include those that era B left
 /// in public.
-fn choose(
-    relations: Vec<Relation>,
-    Wanted {
-        schema,
-        search_path,
-    }: Wanted<'_>,
-) -> Capabilities {
+fn choose_service(relations: Vec<CatalogRelation>, wanted: Wanted<'_>) -> Capabilities {
     let services: BTreeSet<&str> = relations
         .iter()
         .filter(|relation| relation.relation == "wh_outbox" && !relation.schema.starts_with("pg_"))
         .map(|relation| relation.schema.as_str())
         .collect();
-    let chosen = match (schema, services.first()) {
-        (Some(schema), _) => services.get(schema).copied(),
-        (None, Some(only)) if services.len() == 1 => Some(*only),
-        _ => search_path
+    let chosen = match wanted.schema {
+        Some(schema) => services.get(schema),
+        None if services.len() == 1 => services.first(),
+        None => wanted
+            .search_path
             .iter()
-            .find_map(|schema| services.get(schema.as_str()).copied()),
+            .find_map(|schema| services.get(schema.as_str())),
     };
 
-    let of = |schema: &str| -> BTreeMap<String, BTreeSet<String>> {
-        relations
-            .iter()
-            .filter(|relation| relation.schema == schema)
-            .map(|relation| (relation.relation.clone(), relation.columns.clone()))
-            .collect()
-    };
-    let mut tables = chosen.map(of).unwrap_or_default();
-    let shared = of("public");
-    let dead_letters_in_public = chosen.is_some_and(|chosen| chosen != "public")
-        && !tables.contains_key(DEAD_LETTERS)
-        && shared.contains_key(DEAD_LETTERS);
-    let dead_letters_left_in_public = chosen.is_some_and(|chosen| chosen != "public")
-        && !dead_letters_in_public
-        && shared.contains_key(DEAD_LETTERS);
-
-    if dead_letters_in_public {
-        for (relation, columns) in shared {
-            tables.entry(relation).or_insert(columns);
-        }
+    let mut capabilities = operator_capabilities(&relations);
+    capabilities.services = services.iter().map(|&schema| schema.to_owned()).collect();
+    if let Some(service) = chosen {
+        add_service_tables(&mut capabilities, &relations, service);
+        add_relation_details(&mut capabilities, &relations, service);
     }
+    capabilities
+}
 
-    let home = |relation: &&Relation| {
-        Some(relation.schema.as_str()) == chosen
-            || (dead_letters_in_public
-                && relation.schema == "public"
-                && relation.relation == DEAD_LETTERS)
-    };
-
-    let ours = |name: &str| {
+/// What our own schema has, and what this role may do in it.
+fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
+    let find = |name: &str| {
         relations
             .iter()
-            .find(|one| one.schema == OPERATOR_SCHEMA && one.relation == name)
+            .find(|relation| relation.schema == OPERATOR_SCHEMA && relation.relation == name)
     };
-    let is_ours = |name: &str| ours(name).is_some();
-    let may_use = |name: &str| ours(name).is_some_and(|one| one.usable && one.readable);
+    let exists = |name: &str| find(name).is_some();
+    let may_use = |name: &str| find(name).is_some_and(CatalogRelation::is_granted);
 
     Capabilities {
-        unknown: relations
-            .iter()
-            .filter(home)
-            .flat_map(Relation::unknown)
-            .collect(),
-        estimated_rows: relations
-            .iter()
-            .filter(home)
-            .map(|one| (one.relation.clone(), one.rows))
-            .collect(),
-        service: chosen.unwrap_or_default().to_owned(),
-        services: services.iter().map(|&schema| schema.to_owned()).collect(),
-        tables,
-        dead_letters_in_public,
-        dead_letters_left_in_public,
-        locked_out: relations
-            .iter()
-            .any(|relation| Some(relation.schema.as_str()) == chosen && !relation.usable),
-        operator_schema: is_ours("operations"),
-        approvals: is_ours("approvals"),
-        findings: is_ours("findings"),
-        repairs: is_ours("repairs"),
-        operator_retention: is_ours("pruned"),
-        operator_erasure: is_ours("erase_items()"),
-        granted: relations
-            .iter()
-            .filter(|relation| {
-                Some(relation.schema.as_str()) == chosen && relation.usable && relation.readable
-            })
-            .map(|relation| relation.relation.clone())
-            .collect(),
+        operator_schema: exists("operations"),
+        approvals: exists("approvals"),
+        findings: exists("findings"),
+        repairs: exists("repairs"),
+        operator_retention: exists("pruned"),
+        operator_erasure: exists("erase_items()"),
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
         is_requester: may_use("submit_request()")
-            && ours("operations").is_some_and(|one| !one.insertable),
+            && find("operations").is_some_and(|operations| !operations.insertable),
         ..Capabilities::default()
     }
+}
+
+/// Adds the service's tables, and determines where its dead letters are.
+fn add_service_tables(
+    capabilities: &mut Capabilities,
+    relations: &[CatalogRelation],
+    service: &str,
+) {
+    let mut tables = tables_in(relations, service);
+    let public_tables = tables_in(relations, "public");
+
+    if service != "public" && public_tables.contains_key(DEAD_LETTERS) {
+        if tables.contains_key(DEAD_LETTERS) {
+            capabilities.dead_letters_left_in_public = true;
+        } else {
+            capabilities.dead_letters_in_public = true;
+            for (name, columns) in public_tables {
+                tables.entry(name).or_insert(columns);
+            }
+        }
+    }
+
+    capabilities.service = service.to_owned();
+    capabilities.tables = tables;
+}
+
+/// Adds the grants, sizes and unknown objects of the service's relations.
+fn add_relation_details(
+    capabilities: &mut Capabilities,
+    relations: &[CatalogRelation],
+    service: &str,
+) {
+    for relation in relations {
+        let is_own = relation.schema == service;
+        if is_own && !relation.usable {
+            capabilities.locked_out = true;
+        }
+        if is_own && relation.is_granted() {
+            capabilities.granted.insert(relation.relation.clone());
+        }
+
+        let is_shared_dead_letters = capabilities.dead_letters_in_public
+            && relation.schema == "public"
+            && relation.relation == DEAD_LETTERS;
+        if is_own || is_shared_dead_letters {
+            capabilities.unknown.extend(relation.unknown());
+            capabilities
+                .estimated_rows
+                .insert(relation.relation.clone(), relation.rows);
+        }
+    }
+}
+
+/// The columns of each relation in `schema`.
+fn tables_in(relations: &[CatalogRelation], schema: &str) -> BTreeMap<String, BTreeSet<String>> {
+    relations
+        .iter()
+        .filter(|relation| relation.schema == schema)
+        .map(|relation| (relation.relation.clone(), relation.columns.clone()))
+        .collect()
 }
 
 const DEAD_LETTERS: &str = "wh_dead_letters";
 const OPERATOR_SCHEMA: &str = "whizbang_operator";
 
 /// A table or view in a possible service schema. Columns are listed only if we adapt to them.
-struct Relation {
+struct CatalogRelation {
     schema: String,
     relation: String,
     usable: bool,
@@ -283,7 +294,11 @@ struct Relation {
     rows: i64,
 }
 
-impl Relation {
+impl CatalogRelation {
+    fn is_granted(&self) -> bool {
+        self.usable && self.readable
+    }
+
     /// Lists unknown columns and triggers that could affect inserted rows.
     fn unknown(&self) -> Vec<String> {
         let Self {
@@ -305,13 +320,14 @@ impl Relation {
     }
 }
 
-impl FromRow<'_, PgRow> for Relation {
+impl FromRow<'_, PgRow> for CatalogRelation {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         // regnamespace quotes names that need it.
         let schema: &str = row.try_get("schema")?;
-        let bare = schema
+        let unquoted = schema
             .strip_prefix('"')
             .and_then(|rest| rest.strip_suffix('"'));
+        // Each column has a one-character prefix, which is `!` if it has a default or is NOT NULL.
         let marked: Vec<String> = row.try_get::<Option<_>, _>("columns")?.unwrap_or_default();
 
         Ok(Self {
@@ -322,7 +338,10 @@ impl FromRow<'_, PgRow> for Relation {
                 .collect(),
             columns: marked.iter().map(|column| column[1..].to_owned()).collect(),
             triggers: row.try_get::<Option<_>, _>("triggers")?.unwrap_or_default(),
-            schema: bare.map_or_else(|| schema.to_owned(), |bare| bare.replace("\"\"", "\"")),
+            schema: unquoted.map_or_else(
+                || schema.to_owned(),
+                |unquoted| unquoted.replace("\"\"", "\""),
+            ),
             relation: row.try_get("relation")?,
             rows: row
                 .try_get::<Option<f32>, _>("reltuples")?
@@ -346,12 +365,10 @@ mod tests {
         }
     }
 
-    fn relation(schema: &str, relation: &str) -> Relation {
-        let schema = schema.to_owned();
-        let relation = relation.to_owned();
-        Relation {
-            schema,
-            relation,
+    fn relation(schema: &str, relation: &str) -> CatalogRelation {
+        CatalogRelation {
+            schema: schema.to_owned(),
+            relation: relation.to_owned(),
             usable: true,
             readable: false,
             insertable: false,
@@ -364,7 +381,7 @@ mod tests {
 
     #[test]
     fn the_only_service_is_chosen_and_several_are_not() {
-        let one = choose(
+        let one = choose_service(
             vec![
                 relation("orders", "wh_outbox"),
                 relation("public", "wh_dead_letters"),
@@ -377,7 +394,7 @@ mod tests {
         );
         assert_eq!(search_path(&one), "pg_catalog, \"orders\", public");
 
-        let two = choose(
+        let two = choose_service(
             vec![
                 relation("orders", "wh_outbox"),
                 relation("stock", "wh_outbox"),
@@ -396,16 +413,16 @@ mod tests {
                 relation("public", "wh_dead_letters"),
             ]
         };
-        let own = choose(relations(), named("o"));
+        let own = choose_service(relations(), named("o"));
         assert!(
             !own.dead_letters_in_public && own.dead_letters() && own.dead_letters_left_in_public
         );
-        assert_eq!(choose(relations(), named("x")).service, "");
+        assert_eq!(choose_service(relations(), named("x")).service, "");
     }
 
     #[test]
     fn a_schema_name_with_quotes_stays_one_name() {
-        let odd = choose(
+        let odd = choose_service(
             vec![relation("o\", pg_temp, \"", "wh_outbox")],
             Wanted::default(),
         );

@@ -5,9 +5,8 @@ use std::time::Duration;
 use sqlx::FromRow;
 
 use crate::error::{Error, Result};
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement_if};
 
 queries! {
     // Reads one of the service's settings.
@@ -16,24 +15,24 @@ queries! {
         needs: ["wh_settings"];
 }
 
-const DAY: u64 = 86_400;
+const SECONDS_PER_DAY: u64 = 86_400;
 const INBOX_RETENTION: &str = "stuck_inbox_retention_days";
 /// The service's default (facts §6.11).
 const STUCK_INBOX_RETENTION_DAYS: u64 = 7;
 
 #[derive(FromRow)]
-struct Setting {
+struct SettingValueRow {
     value: String,
 }
 
 /// How long after receipt maintenance deletes an unleased inbox row, even an unprocessed one. A
 /// setting that is not a number of days is a configuration error.
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
-    let days = |days: u64| Duration::from_secs(days.saturating_mul(DAY));
-    let setting: Option<Setting> = tx
+    let days = |days: u64| Duration::from_secs(days.saturating_mul(SECONDS_PER_DAY));
+    let setting: Option<SettingValueRow> = tx
         .optional("read the service's settings", ask_inbox_retention(tx))
         .await?;
-    let Some(Setting { value }) = setting else {
+    let Some(SettingValueRow { value }) = setting else {
         return Ok(days(STUCK_INBOX_RETENTION_DAYS));
     };
 
@@ -50,10 +49,5 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
 
 /// The query behind [`stuck_inbox_retention`], for prefetching.
 pub fn ask_inbox_retention(tx: &ReadTx<'_>) -> Statement {
-    statement(if tx.capabilities().table("wh_settings") {
-        VALUE
-    } else {
-        NOTHING
-    })
-    .bind(INBOX_RETENTION)
+    statement_if(tx.capabilities().table("wh_settings"), VALUE).bind(INBOX_RETENTION)
 }

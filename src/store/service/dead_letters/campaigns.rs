@@ -13,7 +13,8 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::partial_reads::{self, Part};
 
 queries! {
-    LIST = [include_str!("campaigns/list.sql")], needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+    LIST = [include_str!("campaigns/list.sql")],
+        needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
     OF_DEAD_LETTERS = [include_str!("campaigns/of_dead_letters.sql")],
         needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
 
@@ -29,12 +30,13 @@ queries! {
         needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
 
     // Whether the service has recorded any campaign.
-    ANY = ["SELECT EXISTS (SELECT FROM wh_dlq_probe_campaigns) AS found"], needs: ["wh_dlq_probe_campaigns"];
+    ANY = ["SELECT EXISTS (SELECT FROM wh_dlq_probe_campaigns) AS found"],
+        needs: ["wh_dlq_probe_campaigns"];
 }
 
 const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
 /// How many characters of an error text to read.
-const ERROR_TEXT: i32 = 400;
+const ERROR_TEXT_LENGTH: i32 = 400;
 
 /// The service's function that releases a cohort.
 pub const RELEASE: &str = "release_held_dead_letter_cohort";
@@ -81,7 +83,7 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
     let list = statement(LIST)
         .up_to(partial_reads::cut(tx, Part::DeadLetters))
         .bind(limit)
-        .bind(ERROR_TEXT);
+        .bind(ERROR_TEXT_LENGTH);
 
     tx.rows("list the service's campaigns", list)
         .await
@@ -122,7 +124,7 @@ pub async fn of_dead_letters(
     let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
     Ok(found
         .into_iter()
-        .map(|found| (found.dead_letter_id, (found.cohort, found.probe)))
+        .map(|row| (row.dead_letter_id, (row.cohort, row.probe)))
         .collect())
 }
 
@@ -130,14 +132,14 @@ pub async fn of_dead_letters(
 /// if the service cannot release cohorts.
 pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
     if !known(tx) || !tx.capabilities().function(RELEASE) {
-        return Err(missing(&tx.capabilities().service));
+        return Err(release_unsupported(&tx.capabilities().service));
     }
     let find = statement(COHORT).bind(fingerprint.to_owned());
     tx.ids("find the dead letters held for this error", find)
         .await
 }
 
-fn missing(service: &str) -> Error {
+fn release_unsupported(service: &str) -> Error {
     Error::schema(format!(
         "service '{service}' cannot release held dead letters as a group; this needs Whizbang from \
          September 2026 or later"

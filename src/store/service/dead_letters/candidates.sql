@@ -1,6 +1,6 @@
 -- Reads all dead letters of the requested messages. With an index they are looked up one by one, because a join would
 -- scan the table for a few thousand ids. Without one, the scan is unavoidable. Error texts are large and rarely needed,
--- so error_texts.sql reads them separately.
+-- so replay_facts::ERROR_TEXTS reads them separately.
 -- $2 there is an index on the source
 SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
        d.destination, d.perspective_name,

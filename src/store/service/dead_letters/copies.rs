@@ -20,11 +20,14 @@ queries! {
     // Counts the dead letters that pass the filter.
     // $20 only these ids (null: all)
     COUNT = [PASSING, "
-        SELECT count(*) AS count FROM passing AS d WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)"],
+        SELECT count(*) AS count FROM passing AS d
+        WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)"],
         needs: ["wh_dead_letters"];
 
     // Fails if the table cannot store a value of the JSON object $1.
-    PARSE = ["SELECT count(to_jsonb(r)) AS count FROM json_populate_record(NULL::wh_dead_letters, $1::text::json) AS r"],
+    PARSE = ["
+        SELECT count(to_jsonb(r)) AS count
+        FROM json_populate_record(NULL::wh_dead_letters, $1::text::json) AS r"],
         needs: ["wh_dead_letters"];
 
     EXPORT = [PASSING, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
@@ -74,13 +77,13 @@ pub struct Page {
 }
 
 #[derive(FromRow)]
-struct Line {
+struct JsonLineRow {
     id: Uuid,
     line: String,
 }
 
 #[derive(FromRow)]
-struct Fields {
+struct CsvFieldsRow {
     id: Uuid,
     fields: Vec<Option<String>>,
 }
@@ -116,13 +119,12 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
         }
 
         text.push('"');
-        for (part, piece) in field.split('"').enumerate() {
-            if part > 0 {
+        for (index, piece) in field.split('"').enumerate() {
+            if index > 0 {
                 text.push_str("\"\"");
             }
             text.push_str(piece);
         }
-
         text.push('"');
     }
     text.push_str("\r\n");
@@ -131,11 +133,11 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
 /// Evaluates the filter's signatures and verdicts once for the whole export.
 pub async fn admitted(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<Admitted> {
     tx.capabilities().require_dead_letters()?;
-    Ok(verdict_filter::dead_letters(tx, filter, false).await?.0)
+    verdict_filter::admitted_dead_letters(tx, filter).await
 }
 
 #[derive(FromRow)]
-struct Count {
+struct CopyCountRow {
     count: i64,
 }
 
@@ -149,46 +151,45 @@ pub async fn count(
 ) -> Result<u64> {
     tx.capabilities().require_dead_letters()?;
     tx.limit(Duration::from_secs(2)).await?;
-    let count = filters::dead_letters(COUNT, filter, admitted, FilterContext::by(tx));
-    let counted: Count = tx
-        .row(
-            "count the dead letters",
-            count.bind(only.map(<[Uuid]>::to_vec)),
-        )
-        .await?;
 
-    Ok(counted.count.unsigned_abs())
+    let query = filters::dead_letters(COUNT, filter, admitted, FilterContext::by(tx))
+        .bind(only.map(<[Uuid]>::to_vec));
+    let row: CopyCountRow = tx.row("count the dead letters", query).await?;
+    Ok(row.count.unsigned_abs())
 }
 
-/// Reads one page of matching dead letters from `place` on, oldest first. `only` restricts them by
+/// Reads one page of matching dead letters from `cursor` on, oldest first. `only` restricts them by
 /// id, and `admitted` comes from [`admitted`].
 pub async fn page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     only: Option<&[Uuid]>,
     admitted: &Admitted,
-    form: Form,
-    place: Place,
+    format: Form,
+    cursor: Place,
 ) -> Result<Page> {
     tx.capabilities().require_dead_letters()?;
-    let sql = match form {
+
+    let sql = match format {
         Form::Ndjson => EXPORT,
         Form::Csv => EXPORT_CSV,
     };
     let rows = filters::dead_letters(sql, filter, admitted, FilterContext::by(tx))
-        .bind(place.after)
-        .bind(place.limit)
+        .bind(cursor.after)
+        .bind(cursor.limit)
         .bind(PAGE_BYTES)
         .bind(only.map(<[Uuid]>::to_vec));
+
     let mut page = Page::default();
     let mut bytes = 0;
     let mut last = None;
     let doing = "read the dead letters";
 
-    match form {
+    match format {
         Form::Ndjson => {
-            tx.each(doing, rows, |row: Line| {
-                (page.count, last) = (page.count + 1, Some(row.id));
+            tx.each(doing, rows, |row: JsonLineRow| {
+                page.count += 1;
+                last = Some(row.id);
                 bytes += row.line.len();
                 page.text.push_str(&row.line);
                 page.text.push('\n');
@@ -196,8 +197,9 @@ pub async fn page(
             .await?;
         }
         Form::Csv => {
-            tx.each(doing, rows, |row: Fields| {
-                (page.count, last) = (page.count + 1, Some(row.id));
+            tx.each(doing, rows, |row: CsvFieldsRow| {
+                page.count += 1;
+                last = Some(row.id);
                 bytes += row.fields.iter().flatten().map(String::len).sum::<usize>();
                 csv_line(row.fields.iter().map(Option::as_deref), &mut page.text);
             })
@@ -252,28 +254,28 @@ pub async fn arrivals(
     }
 
     // The server does not say which line is invalid, so try them one at a time.
-    let mut each = Vec::with_capacity(lines.len());
+    let mut results = Vec::with_capacity(lines.len());
     for line in lines {
-        let one = try_arrivals(tx, std::slice::from_ref(line))
+        let arrival = try_arrivals(tx, std::slice::from_ref(line))
             .await?
-            .and_then(|mut one| one.pop());
-        each.push(one.ok_or_else(|| "a value does not fit its column".to_owned()));
+            .and_then(|mut arrivals| arrivals.pop());
+        results.push(arrival.ok_or_else(|| "a value does not fit its column".to_owned()));
     }
-    Ok(each)
+    Ok(results)
 }
 
 /// Whether the table can store the values of a JSON object, which may have any of its columns.
 pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
-    let parse = async |tx: &mut ReadTx<'_>| -> Result<Count> {
+    let parse = async |tx: &mut ReadTx<'_>| -> Result<CopyCountRow> {
         tx.row("check a value", statement(PARSE).bind(values)).await
     };
     Ok(unless_invalid(tx, parse).await?.is_some())
 }
 
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
-    let look = statement(IMPORT_LOOK).bind(lines.to_vec());
+    let query = statement(IMPORT_LOOK).bind(lines.to_vec());
     unless_invalid(tx, async |tx| {
-        tx.rows("compare with the existing dead letters", look)
+        tx.rows("compare with the existing dead letters", query)
             .await
     })
     .await
@@ -320,10 +322,10 @@ mod tests {
     #[test]
     fn the_page_limit_is_just_above_what_fits_and_at_least_one() {
         let room = PAGE_BYTES / 1_000;
-        let asked = next_limit(5_000, 5_000 * 1_000);
+        let limit = next_limit(5_000, 5_000 * 1_000);
         assert!(
-            asked > room && asked < room + room / 16,
-            "{asked} of {room}"
+            limit > room && limit < room + room / 16,
+            "{limit} of {room}"
         );
         assert_eq!(next_limit(1, 1_000_000_000), 1);
         assert_eq!(next_limit(10, 10), MAX_PAGE_ROWS);

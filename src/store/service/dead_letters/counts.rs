@@ -14,7 +14,8 @@ use crate::store::service::fragments::{NEEDS_DECISION, PASSING};
 use crate::store::service::partial_reads;
 
 queries! {
-    HISTOGRAM = [PASSING, NEEDS_DECISION, include_str!("counts/histogram.sql")], needs: ["wh_dead_letters"];
+    HISTOGRAM = [PASSING, NEEDS_DECISION, include_str!("counts/histogram.sql")],
+        needs: ["wh_dead_letters"];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -32,12 +33,6 @@ pub enum CountBy {
     Stream,
     /// The error text alone.
     Error,
-}
-
-impl CountBy {
-    fn word(self) -> &'static str {
-        self.into()
-    }
 }
 
 /// Dead letters with the same key and, if requested, the same error text.
@@ -71,19 +66,17 @@ pub async fn count(
     limit: Option<i64>,
     take: impl FnMut(Counted),
 ) -> Result<()> {
-    const DOING: &str = "count the dead letters";
-
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
-    let with_errors = by == CountBy::Error;
-    let sql = HISTOGRAM;
-    let (admitted, _) = verdict_filter::dead_letters(tx, filter, false).await?;
-    let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
-        .bind(by.word())
-        .bind(age_bounds(tx.now()))
-        .bind(with_errors)
-        .bind(ERROR_TEXT)
-        .bind(limit.filter(|_| !with_errors));
+    let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
 
-    tx.each(DOING, count, take).await
+    let by_error = by == CountBy::Error;
+    let limit = if by_error { None } else { limit };
+    let query = filters::dead_letters(HISTOGRAM, filter, &admitted, FilterContext::by(tx))
+        .bind(<&'static str>::from(by))
+        .bind(age_bounds(tx.now()))
+        .bind(by_error)
+        .bind(ERROR_TEXT)
+        .bind(limit);
+    tx.each("count the dead letters", query, take).await
 }

@@ -39,6 +39,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<(DuePlace, Decoded<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
+
     let mut open = filter.clone();
     if open.statuses.is_empty() {
         open.statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::RECOVERING];
@@ -48,8 +49,8 @@ pub async fn list(
     }
 
     let list = filters::dead_letters(DUE, filter, &Admitted::ANY, FilterContext::by(tx))
-        .bind(after.map(|(place, _)| place.due_at))
-        .bind(after.map(|(place, _)| place.dead_letter_id))
+        .bind(after.map(|(position, _)| position.due_at))
+        .bind(after.map(|(position, _)| position.dead_letter_id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
         .bind(ERROR_TEXT)

@@ -24,15 +24,17 @@ use crate::store::service::fragments::{NEEDS_DECISION, PASSING};
 use crate::store::service::partial_reads::{self, Part};
 
 queries! {
-    // Lists distinct error texts, so that whizbang can compute their signatures.
+    // Lists distinct error texts, whose signatures are computed here.
     // $20 length of the error text
     ERROR_TEXTS = [PASSING, "
-        SELECT DISTINCT left(d.error_text, $20) AS text FROM passing AS d WHERE d.error_text IS NOT NULL"],
+        SELECT DISTINCT left(d.error_text, $20) AS text FROM passing AS d
+        WHERE d.error_text IS NOT NULL"],
         needs: ["wh_dead_letters"];
 
     FIRSTS = [PASSING, include_str!("groups/firsts.sql")], needs: ["wh_dead_letters"];
     GENERATIONS = [include_str!("groups/generations.sql")], needs: ["wh_dead_letters"];
-    GROUPS = [PASSING, NEEDS_DECISION, include_str!("groups/groups.sql")], needs: ["wh_dead_letters"];
+    GROUPS = [PASSING, NEEDS_DECISION, include_str!("groups/groups.sql")],
+        needs: ["wh_dead_letters"];
 }
 
 /// Dead letters that failed with the same error.
@@ -80,7 +82,7 @@ pub struct Groups {
 }
 
 #[derive(FromRow)]
-struct TextRow {
+struct FirstSeenRow {
     hash: Option<i64>,
     #[sqlx(try_from = "LossyText")]
     text: Option<String>,
@@ -89,13 +91,13 @@ struct TextRow {
 }
 
 #[derive(FromRow)]
-struct Text {
+struct ErrorTextRow {
     #[sqlx(try_from = "LossyText")]
     text: String,
 }
 
 #[derive(FromRow)]
-struct Generation {
+struct GenerationNameRow {
     generation: String,
 }
 
@@ -122,6 +124,70 @@ struct FirstAppearance {
     new_in: String,
 }
 
+/// The signatures of the error texts that were read, and where each first appeared.
+#[derive(Default)]
+struct SignatureIndex {
+    first_appearances: HashMap<Option<ErrorSignature>, FirstAppearance>,
+    /// The number of each text's signature, by the hash of the text.
+    numbers: HashMap<i64, i32>,
+    /// When each generation's first dead letter was created.
+    generations: BTreeMap<String, Instant>,
+}
+
+impl SignatureIndex {
+    /// Adds a text, which is returned once for each generation that it appeared in.
+    fn add(&mut self, row: FirstSeenRow, signature: Option<ErrorSignature>) {
+        let first_at = self
+            .generations
+            .entry(row.generation.clone())
+            .or_insert(row.first_at);
+        *first_at = row.first_at.min(*first_at);
+
+        let number = i32::try_from(self.first_appearances.len()).unwrap_or(i32::MAX);
+        let first = self
+            .first_appearances
+            .entry(signature)
+            .or_insert_with(|| FirstAppearance {
+                number,
+                first_at: row.first_at,
+                new_in: row.generation.clone(),
+            });
+        if row.first_at < first.first_at {
+            first.first_at = row.first_at;
+            first.new_in = row.generation;
+        }
+
+        if signature.is_some()
+            && let Some(hash) = row.hash
+        {
+            self.numbers.insert(hash, first.number);
+        }
+    }
+
+    fn newest_build(&self) -> Option<String> {
+        self.generations
+            .iter()
+            .filter(|(generation, _)| is_build(generation))
+            .max_by_key(|(_, first_at)| **first_at)
+            .map(|(generation, _)| generation.clone())
+    }
+
+    /// The generation in which `signature` first appeared, if that is a build.
+    fn first_build(&self, signature: Option<ErrorSignature>) -> Option<String> {
+        self.first_appearances
+            .get(&signature)
+            .filter(|first| is_build(&first.new_in))
+            .map(|first| first.new_in.clone())
+    }
+
+    fn signatures_by_number(&self) -> HashMap<i32, ErrorSignature> {
+        self.first_appearances
+            .iter()
+            .filter_map(|(signature, first)| Some((first.number, (*signature)?)))
+            .collect()
+    }
+}
+
 /// Returns LIKE patterns for the error types that pass the filter. `None` means that all texts must
 /// be read, because the filter is empty or an error names no type.
 async fn types_that_pass(
@@ -133,20 +199,66 @@ async fn types_that_pass(
         return Ok(None);
     }
 
-    let texts = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx));
-    let mut types = BTreeSet::new();
-    let mut all = true;
-    tx.each(
-        "read the errors",
-        texts.bind(ERROR_TEXT),
-        |row: Text| match exception_type(&row.text) {
-            Some(of) => drop(types.insert(format!("%{of}%"))),
-            None => all = false,
-        },
-    )
+    let query = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx))
+        .bind(ERROR_TEXT);
+    let mut patterns = BTreeSet::new();
+    let mut has_untyped = false;
+    tx.each("read the errors", query, |row: ErrorTextRow| {
+        if let Some(name) = exception_type(&row.text) {
+            patterns.insert(format!("%{name}%"));
+        } else {
+            has_untyped = true;
+        }
+    })
     .await?;
 
-    Ok(all.then(|| types.into_iter().collect()))
+    if has_untyped {
+        return Ok(None);
+    }
+    Ok(Some(patterns.into_iter().collect()))
+}
+
+/// Computes the signatures of the error texts, and finds the newest generation.
+async fn index_signatures(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    admitted: &Admitted,
+    only_passing: bool,
+) -> Result<(SignatureIndex, Option<String>)> {
+    // The filter may exclude an error's first appearance, so search all dead letters that could
+    // have the error.
+    let (query, types) = if only_passing {
+        (
+            filters::dead_letters(FIRSTS, filter, admitted, FilterContext::by(tx)),
+            None,
+        )
+    } else {
+        let types = types_that_pass(tx, filter, admitted).await?;
+        (filters::unfiltered(FIRSTS, tx), types)
+    };
+    let is_narrowed = types.is_some();
+    let query = query.bind(ERROR_TEXT).bind(types);
+
+    let mut index = SignatureIndex::default();
+    let mut cache = ShapeCache::default();
+    tx.each("read the errors", query, |row: FirstSeenRow| {
+        let signature = row
+            .text
+            .as_deref()
+            .and_then(|text| cache.get(text, (), || signature(text)));
+        index.add(row, signature);
+    })
+    .await?;
+
+    let newest = if is_narrowed {
+        let row: Option<GenerationNameRow> = tx
+            .optional("read the generations", statement(GENERATIONS))
+            .await?;
+        row.map(|row| row.generation)
+    } else {
+        index.newest_build()
+    };
+    Ok((index, newest))
 }
 
 /// Groups the matching dead letters by error signature and returns the `limit` largest groups.
@@ -169,97 +281,30 @@ pub async fn groups(
     let only_passing = too_many || !details.first_appearance;
     let (admitted, mut verdicts) =
         verdict_filter::dead_letters(tx, filter, details.verdicts).await?;
-    let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
+    let (index, newest) = index_signatures(tx, filter, &admitted, only_passing).await?;
 
-    // A text is returned once for each generation it appeared in.
-    let mut numbers: HashMap<i64, i32> = HashMap::new();
-    // The filter may exclude an error's first appearance, so search all dead letters that could
-    // have the error.
-    let types = if only_passing {
-        None
-    } else {
-        types_that_pass(tx, filter, &admitted).await?
-    };
-    let narrowed = types.is_some();
-    let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
-    let sql = FIRSTS;
-    let firsts = if only_passing {
-        filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
-    } else {
-        filters::unfiltered(sql, tx)
-    };
-    let mut signatures = ShapeCache::default();
-    tx.each(
-        "read the errors",
-        firsts.bind(ERROR_TEXT).bind(types),
-        |row: TextRow| {
-            let first = generations
-                .entry(row.generation.clone())
-                .or_insert(row.first_at);
-            *first = row.first_at.min(*first);
-
-            let found = row
-                .text
-                .as_deref()
-                .and_then(|text| signatures.get(text, (), || signature(text)));
-            let number = i32::try_from(known.len()).unwrap_or(i32::MAX);
-            let group = known.entry(found).or_insert_with(|| FirstAppearance {
-                number,
-                first_at: row.first_at,
-                new_in: row.generation.clone(),
-            });
-
-            if row.first_at < group.first_at {
-                group.first_at = row.first_at;
-                group.new_in = row.generation;
-            }
-
-            if let (Some(_), Some(hash)) = (found, row.hash) {
-                numbers.insert(hash, group.number);
-            }
-        },
-    )
-    .await?;
-
-    let newest = if narrowed {
-        let newest = statement(GENERATIONS);
-        let newest: Option<Generation> = tx.optional("read the generations", newest).await?;
-        newest.map(|row| row.generation)
-    } else {
-        generations.retain(|generation, _| is_build(generation));
-        generations
-            .into_iter()
-            .max_by_key(|(_, first)| *first)
-            .map(|(generation, _)| generation)
-    };
-
-    let by_number: HashMap<i32, ErrorSignature> = known
-        .iter()
-        .filter_map(|(found, group)| Some((group.number, (*found)?)))
-        .collect();
-
-    let (hashes, numbers): (Vec<i64>, Vec<i32>) = numbers.into_iter().unzip();
-    let sql = GROUPS;
-    let groups = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
+    let (hashes, numbers): (Vec<i64>, Vec<i32>) = index.numbers.iter().unzip();
+    let query = filters::dead_letters(GROUPS, filter, &admitted, FilterContext::by(tx))
         .bind(hashes)
         .bind(numbers)
         .bind(ERROR_TEXT)
         .bind(limit);
-    let mut found = Groups::default();
+    let rows: Vec<GroupRow> = tx.rows("group the dead letters", query).await?;
 
-    for row in tx
-        .rows::<GroupRow>("group the dead letters", groups)
-        .await?
-    {
+    let signatures = index.signatures_by_number();
+    let mut found = Groups::default();
+    for row in rows {
         found.group_count = row.groups;
         found.total = row.total;
+
         let signature = row
             .number
-            .and_then(|number| by_number.get(&number).copied());
-        let new_in = known
-            .get(&signature)
-            .filter(|group| !only_passing && is_build(&group.new_in))
-            .map(|group| group.new_in.clone());
+            .and_then(|number| signatures.get(&number).copied());
+        let new_in = if only_passing {
+            None
+        } else {
+            index.first_build(signature)
+        };
 
         found.groups.push(Group {
             signature,
@@ -285,8 +330,9 @@ fn admitted_verdicts(
     filter: &MessageFilter,
     counts: Option<BTreeMap<Verdict, i64>>,
 ) -> Vec<(Verdict, i64)> {
-    let counts = counts.unwrap_or_default().into_iter();
     let mut counts: Vec<(Verdict, i64)> = counts
+        .unwrap_or_default()
+        .into_iter()
         .filter(|(verdict, count)| *count > 0 && filter.admits_verdict(Some(*verdict)))
         .collect();
     counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));

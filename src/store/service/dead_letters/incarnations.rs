@@ -25,7 +25,8 @@ queries! {
     // Reads the bodies as text, so they can be shown without being serialized again.
     // $1 dead letters
     ENVELOPES = ["
-        SELECT d.dead_letter_id AS id, d.envelope::text AS body, d.metadata::text AS metadata, NULL::text AS scope
+        SELECT d.dead_letter_id AS id, d.envelope::text AS body, d.metadata::text AS metadata,
+               NULL::text AS scope
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($1)"],
         needs: ["wh_dead_letters"];
@@ -80,10 +81,12 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     if !tx.capabilities().dead_letters() {
         return statement(NOTHING);
     }
+
+    let whole_errors = false;
     statement(INCARNATIONS)
         .bind(ids)
         .bind(ERROR_TEXT)
-        .bind(false)
+        .bind(whole_errors)
 }
 
 pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
@@ -139,37 +142,34 @@ struct CopyRow {
 /// Looks for the same dead letters in every other schema that has a dead letter table.
 pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
     let doing = "search the other schemas";
-    let own = tx.capabilities().dead_letter_home().to_owned();
+    let own_schema = tx.capabilities().dead_letter_home().to_owned();
     let homes: Vec<DeadLetterSchema> = tx.rows(doing, statement(HOMES)).await?;
     let mut elsewhere = OtherSchemaCopies::default();
     let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else {
         return Ok(elsewhere);
     };
 
-    let enter =
+    let set_search_path =
         |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
-    for home in homes.into_iter().filter(|home| home.schema != own) {
+    for home in homes.into_iter().filter(|home| home.schema != own_schema) {
         if !home.readable {
             elsewhere.unreadable.push(home.schema);
             continue;
         }
 
-        tx.raw_rows(doing, enter(Some(home.schema.clone()))).await?;
-        let find = statement(ELSEWHERE).bind(ids.to_vec());
-        let found: Vec<CopyRow> = tx.rows(doing, find).await?;
-        tx.raw_rows(doing, enter(None)).await?;
+        tx.raw_rows(doing, set_search_path(Some(home.schema.clone())))
+            .await?;
+        let rows: Vec<CopyRow> = tx
+            .rows(doing, statement(ELSEWHERE).bind(ids.to_vec()))
+            .await?;
+        tx.raw_rows(doing, set_search_path(None)).await?;
 
-        for found in found {
-            let copy = Copy {
+        for row in rows {
+            let copies = elsewhere.copies.entry(row.dead_letter_id).or_default();
+            copies.push(Copy {
                 schema: home.schema.clone(),
-                recovered: found.recovered,
-            };
-
-            elsewhere
-                .copies
-                .entry(found.dead_letter_id)
-                .or_default()
-                .push(copy);
+                recovered: row.recovered,
+            });
         }
     }
 

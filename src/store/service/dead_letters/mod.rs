@@ -45,18 +45,20 @@ queries! {
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
     // The dead letters among these that maintenance marked as recovered without running them
-    // (facts §1.17). $1 ids
+    // (facts §1.17).
+    // $1 ids
     NEVER_RAN = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes COLLATE \"default\" ~ '(?n)^auto-settled by maintenance'"],
+        WHERE d.dead_letter_id = ANY ($1)
+          AND d.operator_notes COLLATE \"default\" ~ '(?n)^auto-settled by maintenance'"],
         needs: ["wh_dead_letters"];
 }
 
 /// How many characters of the error text a list reads. This is enough for the error signature too.
 pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
 /// The column that identifies an unreadable dead letter.
-const DEAD_LETTER: &str = "dead_letter_id";
+const ID_COLUMN: &str = "dead_letter_id";
 
 /// The time of a listed dead letter, which can be read even if the rest of its row can't.
 #[derive(FromRow)]
@@ -81,21 +83,20 @@ pub async fn list(
 
     let previous = after.map(|(position, _)| position);
     let by_id_alone = previous.is_some_and(|position| position.dead_lettered_at.is_none());
+    let previous_time = previous.and_then(|position| position.dead_lettered_at);
     let list = filters::dead_letters(LIST, filter, &Admitted::ANY, FilterContext::by(tx))
-        .bind(
-            previous
-                .and_then(|position| position.dead_lettered_at)
-                .unwrap_or(Instant::NegInfinity),
-        )
+        .bind(previous_time.unwrap_or(Instant::NegInfinity))
         .bind(previous.map(|position| position.id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
         .bind(ERROR_TEXT)
         .bind(order == TimeOrder::Newest)
         .bind(by_id_alone);
-    let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", DEAD_LETTER, list).await?;
+    let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", ID_COLUMN, list).await?;
 
-    if let Some(beyond) = beyond.filter(|_| (rows.len() as i64) < limit) {
+    if let Some(beyond) = beyond
+        && (rows.len() as i64) < limit
+    {
         partial_reads::leave_out(tx, &beyond);
     }
 
@@ -143,17 +144,12 @@ pub struct UnreadableLetter {
 }
 
 impl UnreadableLetter {
-    fn of(about: LetterSource, odd: Unreadable) -> Self {
-        let LetterSource {
-            source_id,
-            source_table,
-        } = about;
-
+    fn new(source: LetterSource, row: Unreadable) -> Self {
         Self {
-            dead_letter_id: odd.id,
-            source_id,
-            source_table,
-            why: odd.why,
+            dead_letter_id: row.id,
+            source_id: source.source_id,
+            source_table: source.source_table,
+            why: row.why,
         }
     }
 
@@ -184,27 +180,23 @@ pub struct LetterMatches {
 /// that message.
 pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
     tx.capabilities().require_dead_letters()?;
-    let mut named: BTreeMap<Uuid, LetterMatches> = BTreeMap::new();
-    add_named(
-        &mut named,
-        tx.keyed(
-            "find the dead letters",
-            DEAD_LETTER,
-            by_id(ids.to_vec(), Ids::DeadLetters),
-        )
-        .await?,
-    );
+
+    let mut named = BTreeMap::new();
+    let by_dead_letter = by_id(ids.to_vec(), Ids::DeadLetters);
+    let found = tx
+        .keyed("find the dead letters", ID_COLUMN, by_dead_letter)
+        .await?;
+    add_named(&mut named, found);
 
     let messages: Vec<Uuid> = ids
         .iter()
         .copied()
         .filter(|id| !named.contains_key(id))
         .collect();
-
     if !messages.is_empty() {
         let by_message = by_id(messages, Ids::Messages);
         let found = tx
-            .keyed("find the messages' dead letters", DEAD_LETTER, by_message)
+            .keyed("find the messages' dead letters", ID_COLUMN, by_message)
             .await?;
         add_named(&mut named, found);
     }
@@ -219,11 +211,11 @@ pub(super) enum Ids {
     Messages,
 }
 
-pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement {
+pub(super) fn by_id(ids: Vec<Uuid>, kind: Ids) -> Statement {
     statement(BY_ID)
         .bind(ids)
         .bind(ERROR_TEXT)
-        .bind(of == Ids::Messages)
+        .bind(kind == Ids::Messages)
 }
 
 fn add_named(
@@ -234,7 +226,9 @@ fn add_named(
         let named = named.entry(key.named).or_default();
         match row {
             Decoded::Read(found) => named.found.push(found),
-            Decoded::Unreadable(odd) => named.unreadable.push(UnreadableLetter::of(key.about, odd)),
+            Decoded::Unreadable(row) => named
+                .unreadable
+                .push(UnreadableLetter::new(key.source, row)),
         }
     }
 }
@@ -243,7 +237,7 @@ fn add_named(
 struct RequestedSource {
     named: Uuid,
     #[sqlx(flatten)]
-    about: LetterSource,
+    source: LetterSource,
 }
 
 /// Finds all dead letters of the messages that these dead letter or message ids refer to, without
@@ -253,33 +247,33 @@ pub async fn of_same_messages(
     ids: &[Uuid],
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
     tx.capabilities().require_dead_letters()?;
-    let find = ask_same_messages(tx, ids);
+    let find = same_messages_query(tx, ids);
     let mut letters = Vec::new();
     let mut unreadable = Vec::new();
-    for (about, row) in tx.keyed("find the dead letters", DEAD_LETTER, find).await? {
+    for (source, row) in tx.keyed("find the dead letters", ID_COLUMN, find).await? {
         match row {
             Decoded::Read(letter) => letters.push(letter),
-            Decoded::Unreadable(odd) => unreadable.push(UnreadableLetter::of(about, odd)),
+            Decoded::Unreadable(row) => unreadable.push(UnreadableLetter::new(source, row)),
         }
     }
 
     Ok((letters, unreadable))
 }
 
-fn ask_same_messages(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+fn same_messages_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement(CANDIDATES)
         .bind(ids)
         .bind(tx.capabilities().dead_letter_source_index())
 }
 
-/// The queries behind [`of_same_messages`] and [`put_back_before`], for prefetching.
+/// The queries behind [`of_same_messages`] and [`requeued_before`], for prefetching.
 pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
-    let put_back = if tx.capabilities().recovery().follows_message {
+    let requeued = if tx.capabilities().recovery().follows_message {
         REQUEUED
     } else {
         NOTHING
     };
-    vec![ask_same_messages(tx, ids), statement(put_back).bind(ids)]
+    vec![same_messages_query(tx, ids), statement(requeued).bind(ids)]
 }
 
 /// The queries behind [`named`] and [`back_in_work`], for prefetching.
@@ -309,35 +303,33 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<
         .rows("check whether the messages were requeued", find)
         .await?;
 
-    let row = |(id, was_refused)| {
-        (
-            id,
-            if was_refused {
-                RowInWork::Refused
-            } else {
-                RowInWork::Live
-            },
-        )
-    };
-
-    Ok(rows.into_iter().map(row).collect())
+    let mut in_work = BTreeMap::new();
+    for (id, was_refused) in rows {
+        let row = if was_refused {
+            RowInWork::Refused
+        } else {
+            RowInWork::Live
+        };
+        in_work.insert(id, row);
+    }
+    Ok(in_work)
 }
 
 #[derive(FromRow)]
-struct PutBack {
+struct RequeuedLetterRow {
     id: Uuid,
     in_work: bool,
 }
 
-/// For each dead letter that the service has put back before, returns whether the message is still
-/// waiting or running. If not, it has probably run. This only works since the service began linking
-/// the two.
+/// For each dead letter that the service has requeued before, returns whether the message is still
+/// waiting or running. If not, it has probably run. This only works in schemas that link the work
+/// row to its dead letter.
 pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
     let find = statement(REQUEUED).bind(ids.to_vec());
-    let found: Vec<PutBack> = tx.rows("check the messages' outcomes", find).await?;
+    let found: Vec<RequeuedLetterRow> = tx.rows("check the messages' outcomes", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
@@ -364,19 +356,17 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
 
 /// The ids of those dead letters that maintenance marked as recovered without running them.
 pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
-    let recovered = letters
+    let ids: Vec<Uuid> = letters
         .iter()
-        .filter(|letter| letter.recovered_at.is_some());
-    let ids: Vec<Uuid> = recovered.map(|letter| letter.dead_letter_id).collect();
+        .filter(|letter| letter.recovered_at.is_some())
+        .map(|letter| letter.dead_letter_id)
+        .collect();
     if ids.is_empty() {
         return Ok(ids);
     }
 
-    tx.ids(
-        "read the dead letters' notes",
-        statement(NEVER_RAN).bind(ids),
-    )
-    .await
+    let query = statement(NEVER_RAN).bind(ids);
+    tx.ids("read the dead letters' notes", query).await
 }
 
 impl FromRow<'_, PgRow> for DeadLetter {

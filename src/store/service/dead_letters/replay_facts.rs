@@ -25,14 +25,18 @@ use crate::store::service::health::instances;
 queries! {
     pub(in crate::store) FORMER_DEATHS = [include_str!("replay_facts/former_deaths.sql")],
         needs: ["wh_dead_letters"];
-    DETAILS = [include_str!("replay_facts/details.sql")], needs: ["wh_dead_letters", "wh_message_deduplication"];
+    DETAILS = [include_str!("replay_facts/details.sql")],
+        needs: ["wh_dead_letters", "wh_message_deduplication"];
 
     // Finds the events whose body is a complete message. A body without its envelope cannot be
-    // received (facts §3.6). $1 events
+    // received (facts §3.6).
+    // $1 events
     EVENT_BODY = ["
-        SELECT e.event_id AS id FROM events AS e WHERE e.event_id = ANY ($1) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
+        SELECT e.event_id AS id FROM events AS e
+        WHERE e.event_id = ANY ($1) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
 
-    OUTBOX_NEIGHBOURS = [include_str!("replay_facts/outbox_neighbours.sql")], needs: ["wh_dead_letters"];
+    OUTBOX_NEIGHBOURS = [include_str!("replay_facts/outbox_neighbours.sql")],
+        needs: ["wh_dead_letters"];
     LATER_ITEMS = [include_str!("replay_facts/later_items.sql")], needs: ["wh_dead_letters"];
     HABITS = [include_str!("replay_facts/habits.sql")];
 
@@ -44,8 +48,9 @@ queries! {
         WHERE a.message_type = ANY ($1) AND a.association_type = 'perspective'"],
         needs: ["wh_message_associations"];
 
-    // Reads error texts, to check whether a message that were dead-lettered more than once died the
-    // same way. $1 dead letters  $2 length of the error text
+    // Reads error texts, to check whether a message that was dead-lettered more than once failed
+    // with the same error.
+    // $1 dead letters  $2 length of the error text
     ERROR_TEXTS = ["
         SELECT d.dead_letter_id AS id, left(d.error_text, $2) AS text
         FROM wh_dead_letters AS d
@@ -54,7 +59,7 @@ queries! {
 }
 
 /// How many recent rows per table are sampled to learn what is usual for a message type.
-const SAMPLE: i64 = 5_000;
+const SAMPLE_ROWS: i64 = 5_000;
 
 #[derive(FromRow)]
 struct DetailsRow {
@@ -85,27 +90,24 @@ struct DetailsRow {
     held_notes: Option<String>,
 }
 
-/// The statement of [`details`], to prefetch it.
+/// The query behind [`details`], for prefetching.
 pub fn ask_details(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> Statement {
-    let image = |id: &Uuid| found.images.get(id).copied();
+    let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) = ids
+        .iter()
+        .map(|id| found.images.get(id).copied().unzip())
+        .unzip();
+
     statement(DETAILS)
         .bind(ids.to_vec())
-        .bind(
-            ids.iter()
-                .map(|id| image(id).map(|(operation, _)| operation))
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            ids.iter()
-                .map(|id| image(id).map(|(_, ordinal)| ordinal))
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            ids.iter()
-                .map(|id| found.events.get(id).copied())
-                .collect::<Vec<_>>(),
-        )
+        .bind(operations)
+        .bind(ordinals)
+        .bind(event_ids(found, ids))
         .bind(tx.capabilities().orders_by_version())
+}
+
+/// The event of each dead letter that is a projection item.
+fn event_ids(found: &ReplayCandidates, ids: &[Uuid]) -> Vec<Option<Uuid>> {
+    ids.iter().map(|id| found.events.get(id).copied()).collect()
 }
 
 /// Reads the details of these dead letters and related rows. Decoding failures are returned
@@ -115,41 +117,44 @@ pub async fn details(
     found: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
-    let ask = ask_details(tx, found, ids);
+    let query = ask_details(tx, found, ids);
     let rows = tx
-        .decoded::<DetailsRow>("read the dead letters", "dead_letter_id", ask)
+        .decoded::<DetailsRow>("read the dead letters", "dead_letter_id", query)
         .await?;
-    let (rows, odd) = Decoded::split(rows);
-    let mut details: BTreeMap<Uuid, Details> = rows
+    let (rows, unreadable) = Decoded::split(rows);
+
+    let mut details = rows
         .into_iter()
-        .map(|row| {
-            let id = row.dead_letter_id;
-            let image = if row.before_is_made_up {
-                None
-            } else {
-                found.images.get(&id)
-            };
-            let before = image.map(|&(operation_id, ordinal)| BeforeImage {
-                operation_id,
-                ordinal,
-                created_at: row.before_created_at,
-                position: row.before_position,
-                was_requeued: row.before_was_requeued,
-            });
-
-            (id, row.details(before, found.events.get(&id).copied()))
-        })
+        .map(|row| (row.dead_letter_id, row.into_details(found)))
         .collect();
-    bodies(tx, found, &mut details).await?;
+    find_missing_bodies(tx, found, &mut details).await?;
 
-    Ok((
-        details,
-        odd.into_iter().map(|odd| (odd.id, odd.why)).collect(),
-    ))
+    let unreadable = unreadable
+        .into_iter()
+        .map(|row| (row.id, row.why))
+        .collect();
+    Ok((details, unreadable))
 }
 
 impl DetailsRow {
-    fn details(self, before: Option<BeforeImage>, event_id: Option<Uuid>) -> Details {
+    fn before_image(&self, found: &ReplayCandidates) -> Option<BeforeImage> {
+        if self.before_is_made_up {
+            return None;
+        }
+
+        let &(operation_id, ordinal) = found.images.get(&self.dead_letter_id)?;
+        Some(BeforeImage {
+            operation_id,
+            ordinal,
+            created_at: self.before_created_at,
+            position: self.before_position,
+            was_requeued: self.before_was_requeued,
+        })
+    }
+
+    fn into_details(self, found: &ReplayCandidates) -> Details {
+        let before = self.before_image(found);
+        let event_id = found.events.get(&self.dead_letter_id).copied();
         let event = self
             .event_version
             .zip(self.event_created_at)
@@ -194,7 +199,7 @@ impl DetailsRow {
 }
 
 /// Looks in the event store for bodies that the dead letters lack.
-async fn bodies(
+async fn find_missing_bodies(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
     details: &mut BTreeMap<Uuid, Details>,
@@ -206,17 +211,17 @@ async fn bodies(
         .filter(|(_, id)| {
             details
                 .get(id)
-                .is_some_and(|known| known.body == Body::Missing && known.event_id.is_none())
+                .is_some_and(|details| details.body == Body::Missing && details.event_id.is_none())
         })
         .collect();
     if lacking.is_empty() {
         return Ok(());
     }
 
-    let ask = statement(EVENT_BODY).bind(lacking.keys().copied().collect::<Vec<_>>());
-    for event in tx.ids::<Vec<_>>("look for the bodies", ask).await? {
-        if let Some(known) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
-            known.body = Body::InEventStore;
+    let query = statement(EVENT_BODY).bind(lacking.keys().copied().collect::<Vec<_>>());
+    for event in tx.ids::<Vec<_>>("look for the bodies", query).await? {
+        if let Some(details) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
+            details.body = Body::InEventStore;
         }
     }
 
@@ -239,6 +244,32 @@ struct NeighboursRow {
     mixed: bool,
     waits: bool,
     version_gone: bool,
+}
+
+impl NeighboursRow {
+    fn neighbours(&self) -> Neighbours {
+        Neighbours {
+            latest_before: self.latest_before,
+            earliest_after: self.earliest_after,
+            last: self.last,
+            unordered: self.unordered,
+            position_before: self.position_before,
+            position_after: self.position_after,
+            dead_after: self.dead_after,
+            ties_by_id: self.ties_by_id,
+        }
+    }
+
+    fn later_messages(&self) -> LaterMessages {
+        LaterMessages {
+            leased: self.leased,
+            held: self.held,
+            mixed: self.mixed,
+            waits: self.waits,
+            version_gone: self.version_gone,
+            ..LaterMessages::default()
+        }
+    }
 }
 
 #[derive(FromRow)]
@@ -275,86 +306,72 @@ pub async fn surroundings(
     found: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<Surroundings> {
-    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    let mut known = Surroundings::default();
     let doing = "read the streams";
-    let asked: BTreeSet<Uuid> = ids.iter().copied().collect();
-    let of = |table: &str| -> Vec<&DeadLetter> {
-        let letters = found
-            .candidates
-            .iter()
-            .map(|candidate| candidate.letter.as_ref());
-        letters
-            .filter(|letter| letter.source_table == table && asked.contains(&letter.dead_letter_id))
-            .collect()
-    };
+    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+    let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
+    let mut surroundings = Surroundings::default();
 
-    let ids = |letters: &[&DeadLetter]| -> Vec<Uuid> {
-        letters.iter().map(|letter| letter.dead_letter_id).collect()
-    };
-    let outbox = of("wh_outbox");
+    let outbox = letters_from(found, "wh_outbox", &requested);
     if !outbox.is_empty() {
         let streams: BTreeSet<Uuid> = outbox
             .iter()
             .filter_map(|letter| letter.stream_id)
             .collect();
         let scan = !tx.capabilities().outbox_stream_index();
-        let ask = statement(OUTBOX_NEIGHBOURS)
-            .bind(ids(&outbox))
+        let query = statement(OUTBOX_NEIGHBOURS)
+            .bind(dead_letter_ids(&outbox))
             .bind(live.clone())
             .bind(scan)
-            .bind(streams.into_iter().collect::<Vec<_>>());
+            .bind(Vec::from_iter(streams));
 
-        for row in tx.rows::<NeighboursRow>(doing, ask).await? {
-            let neighbours = Neighbours {
-                latest_before: row.latest_before,
-                earliest_after: row.earliest_after,
-                last: row.last,
-                unordered: row.unordered,
-                position_before: row.position_before,
-                position_after: row.position_after,
-                dead_after: row.dead_after,
-                ties_by_id: row.ties_by_id,
-            };
-
-            let later = LaterMessages {
-                leased: row.leased,
-                held: row.held,
-                mixed: row.mixed,
-                waits: row.waits,
-                version_gone: row.version_gone,
-                ..LaterMessages::default()
-            };
-
-            known.neighbours.insert(row.dead_letter_id, neighbours);
-            known.later.insert(row.dead_letter_id, later);
+        for row in tx.rows::<NeighboursRow>(doing, query).await? {
+            surroundings
+                .neighbours
+                .insert(row.dead_letter_id, row.neighbours());
+            surroundings
+                .later
+                .insert(row.dead_letter_id, row.later_messages());
         }
     }
 
-    let perspective = of("wh_perspective_events");
-    if !perspective.is_empty() {
-        let perspective = ids(&perspective);
-        let events: Vec<Option<Uuid>> = perspective
-            .iter()
-            .map(|id| found.events.get(id).copied())
-            .collect();
-        let ask = statement(LATER_ITEMS)
-            .bind(perspective)
+    let projections = dead_letter_ids(&letters_from(found, "wh_perspective_events", &requested));
+    if !projections.is_empty() {
+        let events = event_ids(found, &projections);
+        let query = statement(LATER_ITEMS)
+            .bind(projections)
             .bind(events)
             .bind(live)
             .bind(tx.capabilities().orders_by_version());
 
-        for row in tx.rows::<LaterRow>(doing, ask).await? {
+        for row in tx.rows::<LaterRow>(doing, query).await? {
             let later = LaterMessages {
                 leased: row.leased,
                 waits: row.waits,
                 ..LaterMessages::default()
             };
-            known.later.insert(row.dead_letter_id, later);
+            surroundings.later.insert(row.dead_letter_id, later);
         }
     }
 
-    Ok(known)
+    Ok(surroundings)
+}
+
+/// The `requested` dead letters that came from `table`.
+fn letters_from<'c>(
+    found: &'c ReplayCandidates,
+    table: &str,
+    requested: &BTreeSet<Uuid>,
+) -> Vec<&'c DeadLetter> {
+    found
+        .candidates
+        .iter()
+        .map(|candidate| candidate.letter.as_ref())
+        .filter(|letter| letter.source_table == table && requested.contains(&letter.dead_letter_id))
+        .collect()
+}
+
+fn dead_letter_ids(letters: &[&DeadLetter]) -> Vec<Uuid> {
+    letters.iter().map(|letter| letter.dead_letter_id).collect()
 }
 
 #[derive(FromRow)]
@@ -373,37 +390,35 @@ pub async fn habits(
         return Ok(BTreeMap::new());
     }
 
-    let ask = statement(HABITS)
+    let query = statement(HABITS)
         .bind(types.iter().cloned().collect::<Vec<_>>())
-        .bind(SAMPLE);
-    let mut rows: Vec<HabitsRow> = tx.rows("read existing rows of this type", ask).await?;
-    if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
-        let unsampled = types
-            .iter()
-            .filter(|name| rows.iter().all(|row| row.message_type != **name));
-        let ask = statement(PROJECTED).bind(unsampled.cloned().collect::<Vec<_>>());
+        .bind(SAMPLE_ROWS);
+    let mut rows: Vec<HabitsRow> = tx.rows("read existing rows of this type", query).await?;
 
-        rows.extend(
-            tx.rows::<HabitsRow>("determine which types are events", ask)
-                .await?,
-        );
+    if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
+        let unsampled: Vec<String> = types
+            .iter()
+            .filter(|name| rows.iter().all(|row| row.message_type != **name))
+            .cloned()
+            .collect();
+        let query = statement(PROJECTED).bind(unsampled);
+        let projected: Vec<HabitsRow> = tx.rows("determine which types are events", query).await?;
+        rows.extend(projected);
     }
 
-    let habits = |row: HabitsRow| {
-        (
-            row.message_type,
-            Habits {
-                is_event: row.is_event,
-                flags: row.flags,
-            },
-        )
-    };
-
-    Ok(rows.into_iter().map(habits).collect())
+    let mut by_type = BTreeMap::new();
+    for row in rows {
+        let habits = Habits {
+            is_event: row.is_event,
+            flags: row.flags,
+        };
+        by_type.insert(row.message_type, habits);
+    }
+    Ok(by_type)
 }
 
 #[derive(FromRow)]
-struct Death {
+struct FormerDeathRow {
     message_id: Uuid,
     source_table: Option<String>,
     generation: Option<String>,
@@ -418,113 +433,118 @@ pub async fn deaths(
     found: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, usize>> {
-    let asked: BTreeSet<Uuid> = ids.iter().copied().collect();
-    let mut of_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
-    for candidate in found
-        .candidates
-        .iter()
-        .filter(|candidate| candidate.owner != Owner::Foreign)
-    {
-        of_message
-            .entry(candidate.letter.source_id)
-            .or_default()
-            .push(&candidate.letter);
-    }
-
-    let messages: Vec<Uuid> = of_message.keys().copied().collect();
-    let ask = statement(FORMER_DEATHS)
-        .bind(messages)
-        .bind(tx.service())
-        .bind(ERROR_TEXT);
-    let mut former: BTreeMap<Uuid, Vec<Death>> = BTreeMap::new();
-    let recorded = if tx.capabilities().operator_schema {
-        tx.rows::<Death>("check for earlier dead letters", ask)
-            .await?
-    } else {
-        Vec::new()
-    };
-
-    for death in recorded {
-        former.entry(death.message_id).or_default().push(death);
-    }
-
-    let compared = of_message
-        .iter()
-        .filter(|(message, letters)| letters.len() > 1 || former.contains_key(message));
-    let compared: Vec<Uuid> = compared
-        .flat_map(|(_, letters)| letters)
-        .map(|letter| letter.dead_letter_id)
-        .collect();
-    let errors = errors(tx, compared).await?;
-    let mut counts = BTreeMap::new();
-
-    for (message, letters) in of_message {
-        let deleted = former.remove(&message).unwrap_or_default();
-        for &letter in letters
-            .iter()
-            .filter(|letter| asked.contains(&letter.dead_letter_id))
-        {
-            let error = errors.get(&letter.dead_letter_id);
-            // An uninformative error, or a message removed before it failed, does not count as the
-            // same death.
-            let known = matches!(error, Some(Some(Some(_))));
-            let others = letters
-                .iter()
-                .filter(|other| other.dead_letter_id != letter.dead_letter_id);
-            let still_there = others.filter(|other| {
-                other.source_table == letter.source_table
-                    && other.generation == letter.generation
-                    && errors.get(&other.dead_letter_id) == error
-                    && known
-            });
-
-            let deleted = deleted.iter().filter(|death| {
-                death.source_table.as_deref() == Some(letter.source_table.as_str())
-                    && death.generation.as_deref() == Some(letter.generation.as_str())
-                    && Some(&death.error_text.as_deref().map(signature)) == error
-                    && known
-            });
-
-            counts.insert(
-                letter.dead_letter_id,
-                1 + still_there.count() + deleted.count(),
-            );
+    let mut by_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
+    for candidate in &found.candidates {
+        if candidate.owner != Owner::Foreign {
+            by_message
+                .entry(candidate.letter.source_id)
+                .or_default()
+                .push(&candidate.letter);
         }
     }
 
+    let mut former = former_deaths(tx, by_message.keys().copied().collect()).await?;
+    let to_compare: Vec<Uuid> = by_message
+        .iter()
+        .filter(|(message, letters)| letters.len() > 1 || former.contains_key(message))
+        .flat_map(|(_, letters)| dead_letter_ids(letters))
+        .collect();
+    let signatures = error_signatures(tx, to_compare).await?;
+
+    let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
+    let mut counts = BTreeMap::new();
+    for (message, letters) in by_message {
+        let deleted = former.remove(&message).unwrap_or_default();
+        for letter in &letters {
+            if requested.contains(&letter.dead_letter_id) {
+                let repeats = count_repeats(letter, &letters, &deleted, &signatures);
+                counts.insert(letter.dead_letter_id, 1 + repeats);
+            }
+        }
+    }
     Ok(counts)
 }
 
+/// Reads the deleted dead letters of these messages from the audit log.
+async fn former_deaths(
+    tx: &mut ReadTx<'_>,
+    messages: Vec<Uuid>,
+) -> Result<BTreeMap<Uuid, Vec<FormerDeathRow>>> {
+    let mut by_message: BTreeMap<Uuid, Vec<FormerDeathRow>> = BTreeMap::new();
+    if !tx.capabilities().operator_schema {
+        return Ok(by_message);
+    }
+
+    let query = statement(FORMER_DEATHS)
+        .bind(messages)
+        .bind(tx.service())
+        .bind(ERROR_TEXT);
+    let rows: Vec<FormerDeathRow> = tx.rows("check for earlier dead letters", query).await?;
+    for row in rows {
+        by_message.entry(row.message_id).or_default().push(row);
+    }
+    Ok(by_message)
+}
+
+/// Counts the message's other dead letters, existing or deleted, that failed just like `letter`.
+fn count_repeats(
+    letter: &DeadLetter,
+    existing: &[&DeadLetter],
+    deleted: &[FormerDeathRow],
+    signatures: &BTreeMap<Uuid, ErrorSignature>,
+) -> usize {
+    // An uninformative error, or a message removed before it failed, does not count as the same
+    // failure.
+    let Some(own_signature) = signatures.get(&letter.dead_letter_id) else {
+        return 0;
+    };
+
+    let existing = existing.iter().filter(|other| {
+        other.dead_letter_id != letter.dead_letter_id
+            && other.source_table == letter.source_table
+            && other.generation == letter.generation
+            && signatures.get(&other.dead_letter_id) == Some(own_signature)
+    });
+    let deleted = deleted.iter().filter(|death| {
+        death.source_table.as_deref() == Some(letter.source_table.as_str())
+            && death.generation.as_deref() == Some(letter.generation.as_str())
+            && death.error_text.as_deref().and_then(signature) == Some(*own_signature)
+    });
+    existing.count() + deleted.count()
+}
+
 #[derive(FromRow)]
-struct ErrorText {
+struct LetterErrorRow {
     id: Uuid,
     text: Option<String>,
 }
 
 /// Reads the start of each dead letter's error text, omitting those without one.
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
-    let ask = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
-    let found: Vec<ErrorText> = tx.rows("read the errors", ask).await?;
+    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
+    let found: Vec<LetterErrorRow> = tx.rows("read the errors", query).await?;
     Ok(found
         .into_iter()
         .filter_map(|row| Some((row.id, row.text?)))
         .collect())
 }
 
-/// Classifies each dead letter's error for comparison: absent, uninformative, or a signature.
-async fn errors(
+/// Computes each dead letter's error signature, omitting those with no or an uninformative error.
+async fn error_signatures(
     tx: &mut ReadTx<'_>,
     ids: Vec<Uuid>,
-) -> Result<BTreeMap<Uuid, Option<Option<ErrorSignature>>>> {
-    let mut errors = BTreeMap::new();
+) -> Result<BTreeMap<Uuid, ErrorSignature>> {
+    let mut signatures = BTreeMap::new();
     if ids.is_empty() {
-        return Ok(errors);
+        return Ok(signatures);
     }
 
-    let ask = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
-    tx.each("compare the errors", ask, |row: ErrorText| {
-        errors.insert(row.id, row.text.as_deref().map(signature));
+    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
+    tx.each("compare the errors", query, |row: LetterErrorRow| {
+        if let Some(signature) = row.text.as_deref().and_then(signature) {
+            signatures.insert(row.id, signature);
+        }
     })
     .await?;
-    Ok(errors)
+    Ok(signatures)
 }

@@ -1,5 +1,5 @@
-//! Reads what else a dead letter's stream has waiting as dead letters, and which received events
-//! have overtaken it.
+//! Reads the other open dead letters of a dead letter's stream, and the received events that have
+//! overtaken it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,7 +74,7 @@ impl StreamLetterRow {
     }
 }
 
-/// The statement of [`stream_letters`], to prefetch it. There is none if no dead letter has a
+/// The query behind [`stream_letters`], for prefetching. Returns `None` if no dead letter has a
 /// stream.
 pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
@@ -85,22 +85,16 @@ pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<St
         return None;
     }
 
-    let ask = statement(OPEN_LETTERS)
-        .bind(
-            letters
-                .iter()
-                .map(|letter| letter.dead_letter_id)
-                .collect::<Vec<_>>(),
-        )
-        .bind(streams.into_iter().collect::<Vec<_>>())
-        .bind(
-            letters
-                .iter()
-                .any(|letter| replay_table(letter) == Some(WorkTable::Inbox)),
-        )
+    let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
+    let any_for_inbox = letters
+        .iter()
+        .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
+    let query = statement(OPEN_LETTERS)
+        .bind(ids)
+        .bind(Vec::from_iter(streams))
+        .bind(any_for_inbox)
         .bind(tx.capabilities().recovery().follows_message);
-
-    Some(ask)
+    Some(query)
 }
 
 /// Reads these dead letters as members of their streams, together with the other open dead letters
@@ -109,12 +103,12 @@ pub async fn stream_letters(
     tx: &mut ReadTx<'_>,
     letters: &[&DeadLetter],
 ) -> Result<Vec<StreamLetter>> {
-    let Some(ask) = ask_stream_letters(tx, letters) else {
+    let Some(query) = ask_stream_letters(tx, letters) else {
         return Ok(Vec::new());
     };
 
     let rows: Vec<StreamLetterRow> = tx
-        .rows("look for earlier dead letters in the streams", ask)
+        .rows("look for earlier dead letters in the streams", query)
         .await?;
     Ok(rows
         .into_iter()
@@ -142,26 +136,20 @@ pub async fn later_events(
     }
 
     let (ids, received_at): (Vec<Uuid>, Vec<Option<Instant>>) = letters.into_iter().unzip();
-    let ask = statement(LATER_EVENTS).bind(ids).bind(received_at);
-    let rows: Vec<LaterEventsRow> = tx.rows("look for later events in the streams", ask).await?;
+    let query = statement(LATER_EVENTS).bind(ids).bind(received_at);
+    let rows: Vec<LaterEventsRow> = tx
+        .rows("look for later events in the streams", query)
+        .await?;
 
-    let later = |LaterEventsRow {
-                     dead_letter_id,
-                     is_stored,
-                     waits,
-                     waits_unsequenced,
-                     follows_requeued,
-                 }| {
-        (
-            dead_letter_id,
-            LaterEvents {
-                is_stored,
-                waits,
-                waits_unsequenced,
-                follows_requeued,
-            },
-        )
-    };
-
-    Ok(rows.into_iter().map(later).collect())
+    let mut by_dead_letter = BTreeMap::new();
+    for row in rows {
+        let later = LaterEvents {
+            is_stored: row.is_stored,
+            waits: row.waits,
+            waits_unsequenced: row.waits_unsequenced,
+            follows_requeued: row.follows_requeued,
+        };
+        by_dead_letter.insert(row.dead_letter_id, later);
+    }
+    Ok(by_dead_letter)
 }

@@ -12,14 +12,16 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::{Candidate, replay_table};
 use crate::domain::replay::ownership::Evidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read, read_ids};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 use crate::store::service::dead_letters;
 
 queries! {
-    EVIDENCE = [include_str!("replay_owners/evidence.sql")], needs: ["wh_dead_letters", "wh_message_deduplication"];
+    EVIDENCE = [include_str!("replay_owners/evidence.sql")],
+        needs: ["wh_dead_letters", "wh_message_deduplication"];
 
     // Finds which of these instances were evicted from this service.
     // $1 instances
@@ -32,20 +34,23 @@ queries! {
     ELSEWHERE = [include_str!("replay_owners/elsewhere.sql")];
 
     // Points the search_path at one schema for the following statements, and returns the previous
-    // path. $1 schema
-    LOOK_INTO = ["
+    // path.
+    // $1 schema
+    ENTER_SCHEMA = ["
         SELECT
             current_setting('search_path') AS path,
             set_config('search_path', 'pg_catalog, ' || quote_ident($1), true) AS changed"];
 
-    // Restores the search_path after look_into.sql.
+    // Restores the search_path after ENTER_SCHEMA.
     // $1 the previous path
-    LOOK_BACK = ["SELECT set_config('search_path', $1, true) AS path"];
+    RESTORE_SEARCH_PATH = ["SELECT set_config('search_path', $1, true) AS path"];
 
-    TRACES_ELSEWHERE = [include_str!("replay_owners/traces_elsewhere.sql")], needs: ["wh_message_deduplication"];
+    TRACES_ELSEWHERE = [include_str!("replay_owners/traces_elsewhere.sql")],
+        needs: ["wh_message_deduplication"];
 
     // Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to
-    // that schema. $1 dead letters
+    // that schema.
+    // $1 dead letters
     COPIES_ELSEWHERE = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
@@ -72,20 +77,18 @@ impl ReplayCandidates {
     /// message id.
     pub fn of(&self, id: Uuid) -> &[Candidate] {
         let message = self.messages.get(&id).copied().unwrap_or(id);
-        let of = |candidate: &Candidate| candidate.letter.source_id;
         let begin = self
             .candidates
-            .partition_point(|candidate| of(candidate) < message);
+            .partition_point(|candidate| candidate.letter.source_id < message);
         let end = self
             .candidates
-            .partition_point(|candidate| of(candidate) <= message);
-
+            .partition_point(|candidate| candidate.letter.source_id <= message);
         &self.candidates[begin..end]
     }
 }
 
 #[derive(FromRow)]
-struct EvidenceRow {
+struct OwnershipRow {
     dead_letter_id: Uuid,
     promoted_in: Option<String>,
     operation_id: Option<Uuid>,
@@ -96,6 +99,25 @@ struct EvidenceRow {
     event_id: Option<Uuid>,
 }
 
+impl OwnershipRow {
+    fn into_evidence(self) -> Evidence {
+        let mut traces_here = Vec::new();
+        if self.deduplicated {
+            traces_here.push("its id is in the deduplication table");
+        }
+        if self.event_stored {
+            traces_here.push("its event is in the event store");
+        }
+
+        Evidence {
+            promoted_in: self.promoted_in,
+            mover_here: self.mover_here,
+            traces_here,
+            ..Evidence::default()
+        }
+    }
+}
+
 /// Finds dead letters by dead letter id or message id, and determines who owns them.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
     let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
@@ -103,27 +125,17 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         unreadable,
         ..ReplayCandidates::default()
     };
-    let mut evidence = BTreeMap::new();
-    if !letters.is_empty() {
-        let others;
-        (evidence, others) = evidence_here(tx, &letters, &mut found).await?;
-        evidence_elsewhere(tx, &others, &letters, &found.events, &mut evidence).await?;
+
+    if letters.is_empty() {
+        return Ok(found);
     }
+
+    let (mut evidence, others) = evidence_here(tx, &letters, &mut found).await?;
+    evidence_elsewhere(tx, &others, &letters, &found.events, &mut evidence).await?;
 
     let service = tx.capabilities().service.clone();
     let has_trigger = tx.capabilities().recovery().follows_message;
-
-    // One id can die in the outbox and in the inbox, and those deaths have nothing to do with each
-    // other (facts §6.24).
-    let work = |letter: &DeadLetter| (letter.source_id, replay_table(letter));
-    let mut newest: BTreeMap<_, (Instant, Uuid)> = BTreeMap::new();
-    for letter in &letters {
-        let died = newest
-            .entry(work(letter))
-            .or_insert((Instant::NegInfinity, Uuid::nil()));
-        *died = (*died).max(letter.chronological_key());
-    }
-
+    let newest = newest_by_work_row(&letters);
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it
         // (facts §6.32).
@@ -131,20 +143,19 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             && letter.recovery_status == RecoveryStatus::HELD
             && letter.disposition == Disposition::HOLD_INDEFINITELY
             && newest
-                .get(&work(&letter))
+                .get(&work_row_key(&letter))
                 .is_some_and(|(_, id)| *id != letter.dead_letter_id);
 
-        let known = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
-        let (owner, why) = known.judge(&service);
+        let evidence = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
+        let (owner, reason) = evidence.judge(&service);
         found
             .messages
             .insert(letter.dead_letter_id, letter.source_id);
-
         found.candidates.push(Candidate {
             letter: letter.into(),
             owner,
-            evidence: why,
-            copies: known.copies,
+            evidence: reason,
+            copies: evidence.copies,
             superseded,
         });
     }
@@ -159,6 +170,26 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     Ok(found)
 }
 
+type WorkRowKey = (Uuid, Option<WorkTable>);
+
+/// One id can be dead-lettered from the outbox and from the inbox, and those dead letters have
+/// nothing to do with each other (facts §6.24).
+fn work_row_key(letter: &DeadLetter) -> WorkRowKey {
+    (letter.source_id, replay_table(letter))
+}
+
+/// The chronological key of each work row's newest dead letter.
+fn newest_by_work_row(letters: &[DeadLetter]) -> BTreeMap<WorkRowKey, (Instant, Uuid)> {
+    let mut by_work_row = BTreeMap::new();
+    for letter in letters {
+        let newest = by_work_row
+            .entry(work_row_key(letter))
+            .or_insert((Instant::NegInfinity, Uuid::nil()));
+        *newest = letter.chronological_key().max(*newest);
+    }
+    by_work_row
+}
+
 /// Gathers evidence of ownership from this service's schema, and lists the schemas that may have
 /// more.
 async fn evidence_here(
@@ -171,58 +202,45 @@ async fn evidence_here(
         .iter()
         .filter_map(|letter| letter.dead_lettered_by)
         .collect();
-    let has = |table| tx.capabilities().table(table);
-    let evicts = has("wh_instance_evictions");
-    let registers = has("wh_message_associations") && has("wh_service_config");
-    let questions = [
-        statement(EVIDENCE).bind(&ids),
-        statement(if evicts { EVICTED } else { NOTHING }).bind(Vec::from_iter(movers)),
-        statement(if registers { ASSOCIATED } else { NOTHING }).bind(&ids),
-        other_schemas(tx).doing(FIND_OTHERS),
-    ];
 
+    let capabilities = tx.capabilities();
+    let evicts = capabilities.table("wh_instance_evictions");
+    let registers =
+        capabilities.table("wh_message_associations") && capabilities.table("wh_service_config");
+    let queries = [
+        statement(EVIDENCE).bind(&ids),
+        statement_if(evicts, EVICTED).bind(Vec::from_iter(movers)),
+        statement_if(registers, ASSOCIATED).bind(&ids),
+        other_schemas_query(tx).doing(FIND_OTHERS),
+    ];
     let doing = "determine which service owns the dead letters";
-    let [rows, evicted, associated, others] = tx.batch(doing, questions).await?;
+    let [rows, evicted, associated, others] = tx.batch(doing, queries).await?;
+
     let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
-    for row in read::<EvidenceRow>(doing, &rows)? {
+    for row in read::<OwnershipRow>(doing, &rows)? {
         if let (Some(operation), Some(ordinal)) = (row.operation_id, row.ordinal) {
             found
                 .images
                 .insert(row.dead_letter_id, (operation, ordinal));
         }
-
         if let Some(event) = row.event_id {
             found.events.insert(row.dead_letter_id, event);
         }
 
-        let mut known = Evidence {
-            promoted_in: row.promoted_in,
-            mover_here: row.mover_here,
-            ..Evidence::default()
-        };
-
-        if row.deduplicated {
-            known
-                .traces_here
-                .push("its id is in the deduplication table");
-        }
-
-        if row.event_stored {
-            known.traces_here.push("its event is in the event store");
-        }
-
-        evidence.insert(row.dead_letter_id, known);
+        evidence.insert(row.dead_letter_id, row.into_evidence());
     }
 
     let evicted: BTreeSet<Uuid> = read_ids(doing, &evicted)?;
-    for letter in letters
-        .iter()
-        .filter(|l| l.dead_lettered_by.is_some_and(|by| evicted.contains(&by)))
-    {
-        evidence
-            .entry(letter.dead_letter_id)
-            .or_default()
-            .mover_here = true;
+    for letter in letters {
+        if letter
+            .dead_lettered_by
+            .is_some_and(|instance| evicted.contains(&instance))
+        {
+            evidence
+                .entry(letter.dead_letter_id)
+                .or_default()
+                .mover_here = true;
+        }
     }
 
     for letter in read_ids::<Vec<_>>(doing, &associated)? {
@@ -238,8 +256,8 @@ async fn evidence_here(
 
 const FIND_OTHERS: &str = "look for other services";
 
-/// Asks for the other services, and for `public` if a migration may have left dead letters there.
-fn other_schemas(tx: &ReadTx<'_>) -> Statement {
+/// Lists the other services, and `public` if a migration may have left dead letters there.
+fn other_schemas_query(tx: &ReadTx<'_>) -> Statement {
     let capabilities = tx.capabilities();
     let own = &capabilities.service;
     let others: Vec<String> = capabilities
@@ -268,12 +286,12 @@ struct OtherSchema {
 }
 
 #[derive(FromRow)]
-struct Path {
+struct SearchPathRow {
     path: String,
 }
 
 #[derive(FromRow)]
-struct Traces {
+struct ForeignTracesRow {
     dead_letter_id: Uuid,
     mover: bool,
     traces: bool,
@@ -288,20 +306,21 @@ async fn evidence_elsewhere(
     evidence: &mut BTreeMap<Uuid, Evidence>,
 ) -> Result<()> {
     for schema in schemas {
-        if !(schema.dead_letters || schema.service && schema.traces) {
+        let may_have_traces = schema.service && schema.traces;
+        if !schema.dead_letters && !may_have_traces {
             continue;
         }
 
-        let look = statement(LOOK_INTO).bind(schema.schema.clone());
-        let before: Path = tx.row("read another service", look).await?;
-        look_into(tx, schema, letters, events, evidence).await?;
-        let look = statement(LOOK_BACK).bind(before.path);
-        let _: Path = tx.row("switch back to the service", look).await?;
+        let query = statement(ENTER_SCHEMA).bind(schema.schema.clone());
+        let before: SearchPathRow = tx.row("read another service", query).await?;
+        evidence_in_schema(tx, schema, letters, events, evidence).await?;
+        let query = statement(RESTORE_SEARCH_PATH).bind(before.path);
+        let _: SearchPathRow = tx.row("switch back to the service", query).await?;
     }
     Ok(())
 }
 
-async fn look_into(
+async fn evidence_in_schema(
     tx: &mut ReadTx<'_>,
     schema: &OtherSchema,
     letters: &[DeadLetter],
@@ -310,40 +329,40 @@ async fn look_into(
 ) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
     let doing = "read another service";
+
     if schema.service && schema.traces {
-        let inbox = |letter: &DeadLetter| {
+        let inbox_message_id = |letter: &DeadLetter| {
             matches!(letter.source_table.as_str(), "wh_inbox" | "broker")
                 .then_some(letter.source_id)
         };
-        let event = |letter: &DeadLetter| match letter.source_table.as_str() {
+        let event_id = |letter: &DeadLetter| match letter.source_table.as_str() {
             "wh_perspective_events" => events.get(&letter.dead_letter_id).copied(),
             _ => Some(letter.source_id),
         };
-        let ask = statement(TRACES_ELSEWHERE)
+        let movers: Vec<Option<Uuid>> = letters
+            .iter()
+            .map(|letter| letter.dead_lettered_by)
+            .collect();
+        let query = statement(TRACES_ELSEWHERE)
             .bind(ids.clone())
-            .bind(
-                letters
-                    .iter()
-                    .map(|letter| letter.dead_lettered_by)
-                    .collect::<Vec<_>>(),
-            )
-            .bind(letters.iter().map(inbox).collect::<Vec<_>>())
-            .bind(letters.iter().map(event).collect::<Vec<_>>());
+            .bind(movers)
+            .bind(letters.iter().map(inbox_message_id).collect::<Vec<_>>())
+            .bind(letters.iter().map(event_id).collect::<Vec<_>>());
 
-        for row in tx.rows::<Traces>(doing, ask).await? {
-            let known = evidence.entry(row.dead_letter_id).or_default();
+        for row in tx.rows::<ForeignTracesRow>(doing, query).await? {
+            let evidence = evidence.entry(row.dead_letter_id).or_default();
             if row.mover {
-                known.mover_in = Some(schema.schema.clone());
+                evidence.mover_in = Some(schema.schema.clone());
             }
             if row.traces {
-                known.traces_in.push(schema.schema.clone());
+                evidence.traces_in.push(schema.schema.clone());
             }
         }
     }
 
     if schema.dead_letters {
-        let ask = statement(COPIES_ELSEWHERE).bind(ids);
-        for letter in tx.ids::<Vec<_>>(doing, ask).await? {
+        let query = statement(COPIES_ELSEWHERE).bind(ids);
+        for letter in tx.ids::<Vec<_>>(doing, query).await? {
             evidence
                 .entry(letter)
                 .or_default()

@@ -33,7 +33,7 @@ struct Bucket {
     reason: FailureReason,
     next: Next,
     /// Whether the service recovers them at its first scan after the time in [`Next`].
-    comes_back: bool,
+    retried_automatically: bool,
     hours_ago: Option<usize>,
     count: i64,
     oldest: Instant,
@@ -68,7 +68,7 @@ pub async fn count(
     let rules = tx.capabilities().recovery();
     let buckets = read::<BucketRow>(DOING, &rows)?
         .into_iter()
-        .map(|line| line.judged(rules))
+        .map(|row| row.into_bucket(rules))
         .collect();
 
     Ok(DeadLetterTotals { buckets, rules })
@@ -94,27 +94,16 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statemen
 impl DeadLetterTotals {
     pub fn by_status(&self) -> Vec<StatusCount> {
         let mut counts: BTreeMap<RecoveryStatus, StatusCount> = BTreeMap::new();
-        for Bucket {
-            status,
-            count,
-            oldest,
-            newest,
-            ..
-        } in self.buckets.iter().copied()
-        {
-            counts
-                .entry(status)
-                .and_modify(|known| {
-                    known.count += count;
-                    known.oldest = known.oldest.min(oldest);
-                    known.newest = known.newest.max(newest);
-                })
-                .or_insert(StatusCount {
-                    status,
-                    count,
-                    oldest,
-                    newest,
-                });
+        for bucket in &self.buckets {
+            let total = counts.entry(bucket.status).or_insert(StatusCount {
+                status: bucket.status,
+                count: 0,
+                oldest: bucket.oldest,
+                newest: bucket.newest,
+            });
+            total.count += bucket.count;
+            total.oldest = total.oldest.min(bucket.oldest);
+            total.newest = total.newest.max(bucket.newest);
         }
 
         counts.into_values().collect()
@@ -125,12 +114,10 @@ impl DeadLetterTotals {
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
         let statuses = unrecovered(self.rules);
-        for bucket in self
-            .buckets
-            .iter()
-            .filter(|bucket| statuses.contains(&bucket.status))
-        {
-            *counts.entry(bucket.reason).or_default() += bucket.count;
+        for bucket in &self.buckets {
+            if statuses.contains(&bucket.status) {
+                *counts.entry(bucket.reason).or_default() += bucket.count;
+            }
         }
 
         let mut counts: Vec<_> = counts.into_iter().collect();
@@ -145,7 +132,7 @@ impl DeadLetterTotals {
 
     /// How many undecided dead letters the service will recover by itself.
     pub fn retried_automatically(&self) -> i64 {
-        self.sum(|bucket| bucket.comes_back)
+        self.sum(|bucket| bucket.retried_automatically)
     }
 
     /// Counts what `--status needs-decision` finds.
@@ -170,11 +157,10 @@ impl DeadLetterTotals {
     pub fn by_hour(&self) -> [i64; HOURS] {
         let mut hours = [0; HOURS];
         for bucket in &self.buckets {
-            if let Some(hour) = bucket
-                .hours_ago
-                .and_then(|ago| hours.get_mut(HOURS.checked_sub(ago + 1)?))
+            if let Some(ago) = bucket.hours_ago
+                && ago < HOURS
             {
-                *hour += bucket.count;
+                hours[HOURS - 1 - ago] += bucket.count;
             }
         }
         hours
@@ -185,10 +171,10 @@ impl DeadLetterTotals {
         self.buckets.iter().map(|bucket| bucket.newest).max()
     }
 
-    fn sum(&self, which: impl Fn(&Bucket) -> bool) -> i64 {
+    fn sum(&self, predicate: impl Fn(&Bucket) -> bool) -> i64 {
         self.buckets
             .iter()
-            .filter(|bucket| which(bucket))
+            .filter(|bucket| predicate(bucket))
             .map(|bucket| bucket.count)
             .sum()
     }
@@ -203,7 +189,7 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
     statuses
 }
 
-/// The same condition as in `service/dead_letters/passing.sql`.
+/// The same condition as in [`PASSING`](crate::store::service::fragments::PASSING).
 fn is_undecided(next: Next) -> bool {
     !matches!(
         next,
@@ -242,7 +228,7 @@ impl FromRow<'_, PgRow> for BucketRow {
 }
 
 impl BucketRow {
-    fn judged(self, rules: RecoveryRules) -> Bucket {
+    fn into_bucket(self, rules: RecoveryRules) -> Bucket {
         let next = Next::of(
             self.status,
             self.disposition,
@@ -253,12 +239,13 @@ impl BucketRow {
         );
 
         let step = next_step(self.reason, self.recovery_attempts);
-        let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
+        let retried_automatically =
+            matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
         Bucket {
             status: self.status,
             reason: self.reason,
             next,
-            comes_back,
+            retried_automatically,
             hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),
             count: self.count,
             oldest: self.oldest,

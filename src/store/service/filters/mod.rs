@@ -46,22 +46,21 @@ pub(in crate::store) fn dead_letters(
     sql: Query,
     filter: &DeadLetterFilter,
     admitted: &Admitted,
-    seen: FilterContext,
+    context: FilterContext,
 ) -> Statement {
-    messages(sql, &filter.messages, seen.now, seen.cut)
-        .bind(any(filter
-            .tables
-            .iter()
-            .map(|table| table.wh_name())
-            .collect()))
-        .bind(any(filter
-            .statuses
-            .iter()
-            .map(|status| status.as_i32())
-            .collect()))
+    let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
+    let statuses = filter
+        .statuses
+        .iter()
+        .map(|status| status.as_i32())
+        .collect();
+
+    messages(sql, &filter.messages, context.now, context.cut)
+        .bind(any(tables))
+        .bind(any(statuses))
         .bind(any(filter.generations.clone()))
         .bind(admitted.0.clone())
-        .bind(seen.recovery.follows_message)
+        .bind(context.recovery.follows_message)
         .bind(recoveries())
 }
 
@@ -93,34 +92,35 @@ pub(super) fn work_rows_up_to(
     now: Instant,
     cut: Option<Cut>,
 ) -> Statement {
+    let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
+
     messages(sql, &filter.messages, now, cut)
-        .bind(any(filter
-            .tables
-            .iter()
-            .map(|table| table.wh_name())
-            .collect()))
-        .bind(likes(&filter.handlers))
+        .bind(any(tables))
+        .bind(like_patterns(&filter.handlers))
         .bind(filter.failed_only)
         .bind(admitted.0.clone())
 }
 
 fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
+    let reasons = filter
+        .failure_reasons
+        .iter()
+        .map(|reason| reason.as_i32())
+        .collect();
+    let error_patterns = filter
+        .error_contains
+        .iter()
+        .map(|text| contains(text))
+        .collect();
+
     statement(sql)
         .up_to(cut)
-        .bind(any(filter
-            .failure_reasons
-            .iter()
-            .map(|reason| reason.as_i32())
-            .collect()))
-        .bind(likes(&filter.message_types))
-        .bind(likes(&filter.destinations))
-        .bind(likes(&filter.perspectives))
+        .bind(any(reasons))
+        .bind(like_patterns(&filter.message_types))
+        .bind(like_patterns(&filter.destinations))
+        .bind(like_patterns(&filter.perspectives))
         .bind(any(filter.stream_ids.clone()))
-        .bind(any(filter
-            .error_contains
-            .iter()
-            .map(|text| contains(text))
-            .collect()))
+        .bind(any(error_patterns))
         .bind(any(filter.error_matches.clone()))
         .bind(filter.attempts.least)
         .bind(filter.attempts.most)
@@ -132,21 +132,24 @@ fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) 
 
 /// Turns an empty list into `None`, which means no condition.
 pub(in crate::store) fn any<T>(values: Vec<T>) -> Option<Vec<T>> {
-    (!values.is_empty()).then_some(values)
+    if values.is_empty() {
+        None
+    } else {
+        Some(values)
+    }
 }
 
-fn likes(globs: &[Glob]) -> Option<Vec<String>> {
+fn like_patterns(globs: &[Glob]) -> Option<Vec<String>> {
     any(globs.iter().map(Glob::to_like).collect())
 }
 
 /// A pattern for LIKE that finds the text anywhere.
 pub(super) fn contains(text: &str) -> String {
-    format!(
-        "%{}%",
-        text.replace('\\', "\\\\")
-            .replace('%', "\\%")
-            .replace('_', "\\_")
-    )
+    let escaped = text
+        .replace('\\', "\\\\")
+        .replace('%', "\\%")
+        .replace('_', "\\_");
+    format!("%{escaped}%")
 }
 
 /// The conditions of `--where` for `jsonb_to_recordset`.

@@ -31,12 +31,14 @@ use crate::store::service::fragments::{PASSING, on_work_rows};
 use crate::store::service::partial_reads::{self, Part};
 
 queries! {
-    DEAD_LETTERS = [PASSING, include_str!("verdict_filter/dead_letters.sql")], needs: ["wh_dead_letters"];
+    DEAD_LETTERS = [PASSING, include_str!("verdict_filter/dead_letters.sql")],
+        needs: ["wh_dead_letters"];
 
     // Lists the dead letters of the given cases, with their case keys, so that each can be judged
     // by its message's history.
     WHICH_DEAD_LETTERS = [PASSING, "
-        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ',
+        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ',
+                      d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
                d.dead_letter_id AS id, d.source_table, d.source_id AS message_id
         FROM passing AS d"],
@@ -45,11 +47,14 @@ queries! {
     // Lists dead letters that belong to a schedule, with their case keys. The caller checks their
     // metadata for an at-most-once guarantee. Occurrences only go through the outbox.
     ONCE_DEAD_LETTERS = [PASSING, "
-        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ',
+        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ',
+                      d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
-               d.dead_letter_id AS id, d.source_table, jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
+               d.dead_letter_id AS id, d.source_table,
+               jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
         FROM passing AS d
-        WHERE d.source_table = 'wh_outbox' AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
+        WHERE d.source_table = 'wh_outbox'
+          AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
         needs: ["wh_dead_letters"];
 
     WORK_ROWS = on_work_rows(include_str!("verdict_filter/work_rows.sql"));
@@ -72,21 +77,26 @@ queries! {
         FROM passing AS p");
 
     // Reads the dead letters of some messages. The source tables are listed because the index
-    // starts with that column. $1 messages
+    // starts with that column.
+    // $1 messages
     DEATHS = ["
-        SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id, left(d.error_text, 4000) AS error_text,
+        SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id,
+               left(d.error_text, 4000) AS error_text,
                d.attempts_when_dlq AS attempts
         FROM wh_dead_letters AS d
-        WHERE d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
+        WHERE d.source_id = ANY ($1)
+          AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
         needs: ["wh_dead_letters"];
 
     // Finds which of these dead letters belong to a schedule. The caller checks their metadata for
     // an at-most-once guarantee.
     // $1 ids
     SCHEDULES = ["
-        SELECT d.dead_letter_id AS id, jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
+        SELECT d.dead_letter_id AS id,
+               jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
+        WHERE d.dead_letter_id = ANY ($1)
+          AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
         needs: ["wh_dead_letters"];
 }
 
@@ -133,18 +143,18 @@ impl CaseRow {
 /// A different verdict for some rows of a case, because of earlier incarnations or an at-most-once
 /// guarantee.
 #[derive(Clone, Copy)]
-struct Exception {
+struct VerdictException {
     signature: Option<ErrorSignature>,
     /// How many additional tries with the same error change the verdict.
-    more: i64,
+    extra_tries: i64,
     verdict: Option<Verdict>,
-    turned: Option<Verdict>,
+    changed_verdict: Option<Verdict>,
 }
 
-impl Exception {
+impl VerdictException {
     /// Whether the exception changes the result of the filter.
     fn changes_match(&self, filter: &MessageFilter) -> bool {
-        filter.admits_verdict(self.verdict) != filter.admits_verdict(self.turned)
+        filter.admits_verdict(self.verdict) != filter.admits_verdict(self.changed_verdict)
     }
 }
 
@@ -163,22 +173,22 @@ struct CaseMember {
 }
 
 #[derive(FromRow)]
-struct Scheduled {
+struct ScheduledCaseRow {
     #[sqlx(try_from = "LossyText")]
     key: String,
     source_table: String,
     #[sqlx(flatten)]
-    occurrence: Occurrence,
+    occurrence: OccurrenceRow,
 }
 
 /// A row that belongs to a schedule.
 #[derive(FromRow)]
-struct Occurrence {
+struct OccurrenceRow {
     id: Uuid,
     metadata: AnyDepth,
 }
 
-impl Occurrence {
+impl OccurrenceRow {
     fn runs_once(&self) -> bool {
         at_most_once(&self.metadata.0).is_some()
     }
@@ -188,14 +198,14 @@ impl Occurrence {
 struct JudgedCases {
     keys: Vec<String>,
     /// Cases whose verdict differs for messages that already died of the same error.
-    repeated: HashMap<String, Exception>,
+    repeated: HashMap<String, VerdictException>,
     /// Cases whose verdict differs for at-most-once rows.
-    once: HashMap<String, Exception>,
+    once: HashMap<String, VerdictException>,
     verdicts: Verdicts,
 }
 
 impl JudgedCases {
-    fn take(&mut self, row: CaseRow, prospects: Prospects, asked: &CaseRequest<'_>) {
+    fn add_case(&mut self, row: CaseRow, prospects: Prospects, request: &CaseRequest<'_>) {
         let Prospects {
             signature,
             verdict,
@@ -203,7 +213,7 @@ impl JudgedCases {
             if_repeated,
         } = prospects;
 
-        let filter = asked.filter;
+        let filter = request.filter;
         if !filter.admits_signature(signature) {
             return;
         }
@@ -217,21 +227,21 @@ impl JudgedCases {
                 .or_default() += row.count;
         }
 
-        let exception = |(more, turned)| {
-            (turned != verdict).then(|| {
-                (
-                    row.key.clone(),
-                    Exception {
-                        signature,
-                        more,
-                        verdict,
-                        turned,
-                    },
-                )
-            })
+        let exception = |extra_tries, changed_verdict| VerdictException {
+            signature,
+            extra_tries,
+            verdict,
+            changed_verdict,
         };
-        self.once.extend(exception((0, if_once)));
-        self.repeated.extend(if_repeated.and_then(exception));
+        if if_once != verdict {
+            self.once.insert(row.key.clone(), exception(0, if_once));
+        }
+        if let Some((extra_tries, changed_verdict)) = if_repeated
+            && changed_verdict != verdict
+        {
+            self.repeated
+                .insert(row.key.clone(), exception(extra_tries, changed_verdict));
+        }
 
         if filter.is_judged() && filter.admits_verdict(verdict) {
             self.keys.push(row.key);
@@ -239,18 +249,30 @@ impl JudgedCases {
     }
 
     fn admitted(&self, filter: &MessageFilter) -> Admitted {
-        Admitted(filter.is_judged().then(|| self.keys.clone()))
+        if filter.is_judged() {
+            Admitted(Some(self.keys.clone()))
+        } else {
+            Admitted::ANY
+        }
     }
 
     /// Gives one row the exception's verdict instead of that of its case.
-    fn apply_exception(&mut self, exception: Exception, row: String, filter: &MessageFilter) {
-        self.keys
-            .extend(exception.changes_match(filter).then_some(row));
-        let of_signature = self.verdicts.entry(exception.signature).or_default();
-        for (verdict, one) in [(exception.verdict, -1), (exception.turned, 1)] {
-            if let Some(verdict) = verdict {
-                *of_signature.entry(verdict).or_default() += one;
-            }
+    fn apply_exception(
+        &mut self,
+        exception: VerdictException,
+        row: String,
+        filter: &MessageFilter,
+    ) {
+        if exception.changes_match(filter) {
+            self.keys.push(row);
+        }
+
+        let counts = self.verdicts.entry(exception.signature).or_default();
+        if let Some(verdict) = exception.verdict {
+            *counts.entry(verdict).or_default() -= 1;
+        }
+        if let Some(verdict) = exception.changed_verdict {
+            *counts.entry(verdict).or_default() += 1;
         }
     }
 }
@@ -259,10 +281,12 @@ struct CaseRequest<'f> {
     filter: &'f MessageFilter,
     /// Whether the verdicts are counted as well.
     counts: bool,
+    /// Whether the rows are dead letters rather than work rows.
+    dead: bool,
 }
 
 impl CaseRequest<'_> {
-    fn judges(&self) -> bool {
+    fn needs_verdicts(&self) -> bool {
         self.counts || !self.filter.verdicts.is_empty()
     }
 }
@@ -274,26 +298,29 @@ pub(in crate::store) async fn dead_letters(
     filter: &DeadLetterFilter,
     counts: bool,
 ) -> Result<(Admitted, Verdicts)> {
-    let seen = FilterContext::by(tx);
-    let cases = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, seen);
-    let all = cases(DEAD_LETTERS, Admitted::ANY);
-    let which = |keys| cases(WHICH_DEAD_LETTERS, keys);
-    let once = cases(ONCE_DEAD_LETTERS, Admitted::ANY);
-    let found = judged(
-        tx,
-        CaseRequest {
-            filter: &filter.messages,
-            counts,
-        },
-        true,
-        all,
-        which,
-        once,
-    )
-    .await?;
-    let admitted = found.admitted(&filter.messages);
+    let context = FilterContext::by(tx);
+    let query = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, context);
+    let request = CaseRequest {
+        filter: &filter.messages,
+        counts,
+        dead: true,
+    };
 
-    Ok((admitted, found.verdicts))
+    let cases = query(DEAD_LETTERS, Admitted::ANY);
+    let members = |keys| query(WHICH_DEAD_LETTERS, keys);
+    let scheduled = query(ONCE_DEAD_LETTERS, Admitted::ANY);
+    let judged = judge_all(tx, &request, cases, members, scheduled).await?;
+    Ok((judged.admitted(&filter.messages), judged.verdicts))
+}
+
+/// Like [`dead_letters`], without counting the verdicts.
+pub(in crate::store) async fn admitted_dead_letters(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<Admitted> {
+    let counts = false;
+    let (admitted, _) = dead_letters(tx, filter, counts).await?;
+    Ok(admitted)
 }
 
 /// Judges the work rows that pass the rest of the filter.
@@ -303,36 +330,63 @@ pub(in crate::store) async fn work_rows(
 ) -> Result<Admitted> {
     let now = tx.now();
     let cut = partial_reads::cut(tx, Part::Outbox);
-    let cases = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
-    let all = cases(WORK_ROWS, Admitted::ANY);
-    let once = cases(ONCE_WORK_ROWS, Admitted::ANY);
-    let which = |keys| cases(WHICH_WORK_ROWS, keys);
-    let asked = CaseRequest {
+    let query = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
+    let request = CaseRequest {
         filter: &filter.messages,
         counts: false,
+        dead: false,
     };
-    let found = judged(tx, asked, false, all, which, once).await?;
 
-    Ok(found.admitted(&filter.messages))
+    let cases = query(WORK_ROWS, Admitted::ANY);
+    let members = |keys| query(WHICH_WORK_ROWS, keys);
+    let scheduled = query(ONCE_WORK_ROWS, Admitted::ANY);
+    let judged = judge_all(tx, &request, cases, members, scheduled).await?;
+    Ok(judged.admitted(&filter.messages))
 }
 
-async fn judged(
+/// Judges the cases, and then the rows that may be exceptions to them.
+///
+/// `cases` lists the cases, `members` the rows of some cases, and `scheduled` the rows that belong
+/// to a schedule.
+async fn judge_all(
     tx: &mut ReadTx<'_>,
-    asked: CaseRequest<'_>,
-    dead: bool,
-    all: Statement,
-    which: impl FnOnce(Admitted) -> Statement,
-    once: Statement,
+    request: &CaseRequest<'_>,
+    cases: Statement,
+    members: impl FnOnce(Admitted) -> Statement,
+    scheduled: Statement,
 ) -> Result<JudgedCases> {
-    let mut found = JudgedCases::default();
-    if !asked.filter.is_judged() && !asked.counts {
-        return Ok(found);
+    if !request.filter.is_judged() && !request.counts {
+        return Ok(JudgedCases::default());
     }
 
+    let mut judged = judge_cases(tx, request, cases).await?;
+
+    if !judged.repeated.is_empty() {
+        let keys = Admitted(Some(judged.repeated.keys().cloned().collect()));
+        apply_repeat_exceptions(tx, request, members(keys), &mut judged).await?;
+    }
+
+    judged
+        .once
+        .retain(|_, exception| request.counts || exception.changes_match(request.filter));
+    if !judged.once.is_empty() {
+        apply_once_exceptions(tx, request, scheduled, &mut judged).await?;
+    }
+
+    Ok(judged)
+}
+
+async fn judge_cases(
+    tx: &mut ReadTx<'_>,
+    request: &CaseRequest<'_>,
+    cases: Statement,
+) -> Result<JudgedCases> {
     let now = tx.now();
-    let judge = &asked.filter.judge;
+    let judge = &request.filter.judge;
     let mut cache = ShapeCache::default();
-    tx.each("read the errors", all, |row: CaseRow| {
+    let mut judged = JudgedCases::default();
+
+    tx.each("read the errors", cases, |row: CaseRow| {
         let error = row.error.as_deref().unwrap_or_default();
         let context = (
             row.failure_reason,
@@ -340,10 +394,9 @@ async fn judged(
             row.message_type.clone(),
             judge.text_conditions(error),
         );
-
         let prospects = cache.get(error, context, || {
-            if asked.judges() {
-                judge.prospects(&row.case(dead, now))
+            if request.needs_verdicts() {
+                judge.prospects(&row.case(request.dead, now))
             } else {
                 Prospects {
                     signature: signature(error),
@@ -351,81 +404,73 @@ async fn judged(
                 }
             }
         });
-
-        found.take(row, prospects, &asked);
+        judged.add_case(row, prospects, request);
     })
     .await?;
 
-    if !found.repeated.is_empty() {
-        let keys = Admitted(Some(found.repeated.keys().cloned().collect()));
-        let rows: Vec<CaseMember> = tx
-            .rows("find the rows with repeated errors", which(keys))
-            .await?;
+    Ok(judged)
+}
 
-        for rows in rows.chunks(BATCH_SIZE) {
-            let messages: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
-            let deaths = deaths(tx, &messages).await?;
-            for CaseMember {
-                key,
-                id,
-                source_table,
-                message_id,
-            } in rows
-            {
-                let Some(&exception) = found.repeated.get(key) else {
-                    continue;
-                };
+/// Changes the verdict of rows whose message has failed with the same error often enough before.
+async fn apply_repeat_exceptions(
+    tx: &mut ReadTx<'_>,
+    request: &CaseRequest<'_>,
+    members: Statement,
+    judged: &mut JudgedCases,
+) -> Result<()> {
+    let rows: Vec<CaseMember> = tx
+        .rows("find the rows with repeated errors", members)
+        .await?;
+    for batch in rows.chunks(BATCH_SIZE) {
+        let messages: Vec<Uuid> = batch.iter().map(|row| row.message_id).collect();
+        let deaths = deaths(tx, &messages).await?;
 
-                let before = deaths.before(
-                    source_table,
-                    *message_id,
-                    dead.then_some(*id),
-                    exception.signature,
-                );
+        for row in batch {
+            let Some(&exception) = judged.repeated.get(&row.key) else {
+                continue;
+            };
 
-                if before >= exception.more {
-                    found.apply_exception(
-                        exception,
-                        exception_key(key, source_table, *id),
-                        asked.filter,
-                    );
-                }
+            let own_dead_letter = request.dead.then_some(row.id);
+            let earlier_tries = deaths.before(
+                &row.source_table,
+                row.message_id,
+                own_dead_letter,
+                exception.signature,
+            );
+            if earlier_tries >= exception.extra_tries {
+                let key = exception_key(&row.key, &row.source_table, row.id);
+                judged.apply_exception(exception, key, request.filter);
             }
         }
     }
+    Ok(())
+}
 
-    found
-        .once
-        .retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
-
-    if !found.once.is_empty() {
-        // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys
-        // are compared here.
-        let rows: Vec<Scheduled> = tx
-            .rows("check for messages that must run only once", once)
-            .await?;
-
-        for Scheduled {
-            key,
-            source_table,
-            occurrence,
-        } in rows.iter().filter(|row| row.occurrence.runs_once())
+/// Changes the verdict of rows that must run at most once.
+async fn apply_once_exceptions(
+    tx: &mut ReadTx<'_>,
+    request: &CaseRequest<'_>,
+    scheduled: Statement,
+    judged: &mut JudgedCases,
+) -> Result<()> {
+    // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys are
+    // compared here.
+    let rows: Vec<ScheduledCaseRow> = tx
+        .rows("check for messages that must run only once", scheduled)
+        .await?;
+    for row in rows {
+        if row.occurrence.runs_once()
+            && let Some(&exception) = judged.once.get(&row.key)
         {
-            if let Some(&exception) = found.once.get(key) {
-                found.apply_exception(
-                    exception,
-                    exception_key(key, source_table, occurrence.id),
-                    asked.filter,
-                );
-            }
+            let key = exception_key(&row.key, &row.source_table, row.occurrence.id);
+            judged.apply_exception(exception, key, request.filter);
         }
     }
-
-    Ok(found)
+    Ok(())
 }
 
 #[derive(FromRow)]
-struct Death {
+struct PastDeathRow {
     source_table: Option<String>,
     message_id: Uuid,
     dead_letter_id: Option<Uuid>,
@@ -457,8 +502,10 @@ impl DeadLetterSeries {
         own: Option<Uuid>,
         signature: Option<ErrorSignature>,
     ) -> i64 {
-        let known = self.0.get(&message_id).into_iter().flatten();
-        known
+        self.0
+            .get(&message_id)
+            .into_iter()
+            .flatten()
             .filter(|death| death.table == table && (own.is_none() || death.dead_letter_id != own))
             .filter(|death| signature.is_some() && death.signature == signature)
             .map(|death| death.tries)
@@ -472,19 +519,9 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
         return Ok(deaths);
     }
 
-    let mut known = |death: Death| {
-        let known = PastDeath {
-            table: death.source_table.unwrap_or_default(),
-            dead_letter_id: death.dead_letter_id,
-            signature: death.error_text.as_deref().and_then(signature),
-            tries: i64::from(death.attempts.unwrap_or(1).max(1)),
-        };
-        deaths.0.entry(death.message_id).or_default().push(known);
-    };
-
     let doing = "check for earlier dead letters";
-    let there = statement(DEATHS).bind(messages);
-    let gone = if tx.capabilities().operations_readable {
+    let existing = statement(DEATHS).bind(messages);
+    let deleted = if tx.capabilities().operations_readable {
         statement(FORMER_DEATHS)
             .bind(messages)
             .bind(tx.service())
@@ -492,11 +529,18 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
     } else {
         statement(NOTHING)
     };
-    let [there, gone] = tx.batch(doing, [there, gone]).await?;
-    read(doing, &there)?
-        .into_iter()
-        .chain(read(doing, &gone)?)
-        .for_each(&mut known);
+
+    for rows in tx.batch(doing, [existing, deleted]).await? {
+        for row in read::<PastDeathRow>(doing, &rows)? {
+            let death = PastDeath {
+                table: row.source_table.unwrap_or_default(),
+                dead_letter_id: row.dead_letter_id,
+                signature: row.error_text.as_deref().and_then(signature),
+                tries: i64::from(row.attempts.unwrap_or(1).max(1)),
+            };
+            deaths.0.entry(row.message_id).or_default().push(death);
+        }
+    }
 
     Ok(deaths)
 }
@@ -556,38 +600,36 @@ pub async fn note_guarantees(
     judge: &Judge,
     subjects: &mut [Subject<'_>],
 ) -> Result<()> {
-    let matters = |case: &Case<'_>| {
-        judge.judge(case)
-            != judge.judge(&Case {
-                once: true,
-                ..case.clone()
-            })
+    let guarantee_matters = |case: &Case<'_>| {
+        let if_once = Case {
+            once: true,
+            ..case.clone()
+        };
+        judge.judge(case) != judge.judge(&if_once)
     };
-
-    let asked: Vec<Uuid> = subjects
+    let ids: Vec<Uuid> = subjects
         .iter()
-        .filter(|one| matters(&one.case))
-        .filter_map(|one| one.dead_letter_id)
+        .filter(|subject| guarantee_matters(&subject.case))
+        .filter_map(|subject| subject.dead_letter_id)
         .collect();
-    if asked.is_empty() {
+    if ids.is_empty() {
         return Ok(());
     }
 
-    let look = statement(SCHEDULES).bind(asked);
-    let found: Vec<Occurrence> = tx
-        .rows("check for messages that must run only once", look)
+    let query = statement(SCHEDULES).bind(ids);
+    let rows: Vec<OccurrenceRow> = tx
+        .rows("check for messages that must run only once", query)
         .await?;
-    let once: BTreeSet<Uuid> = found
+    let once: BTreeSet<Uuid> = rows
         .iter()
-        .filter(|one| one.runs_once())
-        .map(|one| one.id)
+        .filter(|row| row.runs_once())
+        .map(|row| row.id)
         .collect();
 
-    for subject in subjects
-        .iter_mut()
-        .filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id)))
-    {
-        subject.case.once = true;
+    for subject in subjects {
+        if subject.dead_letter_id.is_some_and(|id| once.contains(&id)) {
+            subject.case.once = true;
+        }
     }
 
     Ok(())
@@ -600,23 +642,23 @@ pub async fn judge(
     subjects: &mut [Subject<'_>],
 ) -> Result<Vec<Option<Judgement>>> {
     note_guarantees(tx, judge, subjects).await?;
-    let history_matters = |subject: &&mut Subject<'_>| judge.turns_at(&subject.case).is_some();
+
     let messages: Vec<Uuid> = subjects
-        .iter_mut()
-        .filter(history_matters)
+        .iter()
+        .filter(|subject| judge.turns_at(&subject.case).is_some())
         .map(|subject| subject.message_id)
         .collect();
     let deaths = deaths(tx, &messages).await?;
-    let judged = |subject: &mut Subject<'_>| {
-        let Subject {
-            case,
-            table,
-            message_id,
-            dead_letter_id,
-        } = subject;
-        case.before = deaths.before(table, *message_id, *dead_letter_id, case.signature);
-        judge.judge(case)
-    };
 
-    Ok(subjects.iter_mut().map(judged).collect())
+    let mut judgements = Vec::new();
+    for subject in subjects {
+        subject.case.before = deaths.before(
+            subject.table,
+            subject.message_id,
+            subject.dead_letter_id,
+            subject.case.signature,
+        );
+        judgements.push(judge.judge(&subject.case));
+    }
+    Ok(judgements)
 }

@@ -32,7 +32,8 @@ queries! {
             SELECT i.message_id, i.received_at FROM stateless_inbox AS i
         )
         SELECT (SELECT count(*) FROM stateless) AS count,
-               ARRAY(SELECT s.message_id FROM stateless AS s ORDER BY s.received_at, s.message_id LIMIT 5) AS earliest"],
+               ARRAY(SELECT s.message_id FROM stateless AS s
+                     ORDER BY s.received_at, s.message_id LIMIT 5) AS earliest"],
         needs: ["wh_inbox_state"];
 
     // Counts waiting outbox rows without a position and returns the earliest. A comparison with the
@@ -40,10 +41,12 @@ queries! {
     // (facts §4).
     UNPLACED_OUTBOX = ["
         WITH unplaced AS (
-            SELECT w.message_id, w.created_at FROM outbox_part AS w WHERE w.processed_at IS NULL AND w.emission_position IS NULL
+            SELECT w.message_id, w.created_at FROM outbox_part AS w
+            WHERE w.processed_at IS NULL AND w.emission_position IS NULL
         )
         SELECT (SELECT count(*) FROM unplaced) AS count,
-               ARRAY(SELECT u.message_id FROM unplaced AS u ORDER BY u.created_at, u.message_id LIMIT 5) AS earliest"],
+               ARRAY(SELECT u.message_id FROM unplaced AS u
+                     ORDER BY u.created_at, u.message_id LIMIT 5) AS earliest"],
         needs: ["wh_outbox.emission_position"];
 }
 
@@ -84,7 +87,7 @@ pub struct Function {
 }
 
 /// Functions that commands call, directly or indirectly (facts §3).
-const CALLED: [&str; 14] = [
+const CALLED_FUNCTIONS: [&str; 14] = [
     "_notify_debounced",
     "calculate_instance_rank",
     "compute_dead_letter_fingerprint",
@@ -115,7 +118,7 @@ pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
     let service = tx.capabilities().service.clone();
     let shared = tx.capabilities().dead_letters_in_public;
     let functions = statement(FUNCTIONS)
-        .bind(CALLED.map(str::to_owned).to_vec())
+        .bind(CALLED_FUNCTIONS.map(str::to_owned).to_vec())
         .bind(service)
         .bind(shared);
     tx.rows("read the service's functions", functions).await
@@ -139,6 +142,17 @@ struct IndexRow {
     valid: bool,
 }
 
+impl IndexRow {
+    fn serves(&self, wanted: &RecommendedIndex) -> bool {
+        self.valid
+            && wanted.served_by(&Index {
+                table: self.table.clone(),
+                columns: self.columns.clone(),
+                predicate: self.predicate.clone(),
+            })
+    }
+}
+
 /// Compares the existing indexes with those that our queries need.
 pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     let wanted: Vec<RecommendedIndex> = WANTED
@@ -147,36 +161,23 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
         .collect();
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
-    let indexes = statement(INDEXES).bind(tables);
-    let found: Vec<IndexRow> = tx.rows("read the indexes", indexes).await?;
-    let serves = |wanted: &RecommendedIndex| {
-        found.iter().filter(|found| found.valid).any(|found| {
-            wanted.served_by(&Index {
-                table: found.table.clone(),
-                columns: found.columns.clone(),
-                predicate: found.predicate.clone(),
-            })
-        })
-    };
+    let rows: Vec<IndexRow> = tx
+        .rows("read the indexes", statement(INDEXES).bind(tables))
+        .await?;
 
-    let relation = |wanted: &RecommendedIndex| {
-        found
-            .iter()
-            .find(|found| found.table == wanted.table)
-            .map(|found| found.relation.clone())
-    };
+    let mut missing = Vec::new();
+    for index in wanted {
+        let is_served = rows.iter().any(|row| row.serves(&index));
+        if !is_served && let Some(row) = rows.iter().find(|row| row.table == index.table) {
+            missing.push((index, row.relation.clone()));
+        }
+    }
 
-    let missing = wanted
+    let invalid = rows
         .iter()
-        .filter(|wanted| !serves(wanted))
-        .filter_map(|wanted| relation(wanted).map(|relation| (*wanted, relation)))
+        .filter(|row| !row.valid)
+        .filter_map(|row| row.index.clone())
         .collect();
-    let invalid = found
-        .iter()
-        .filter(|found| !found.valid)
-        .filter_map(|found| found.index.clone())
-        .collect();
-
     Ok(Indexes { missing, invalid })
 }
 
@@ -204,13 +205,8 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
         return Ok(None);
     }
 
-    let twins = statement(TWIN_DEAD_LETTERS);
-    tx.row(
-        "compare the service's dead letters with those in public",
-        twins,
-    )
-    .await
-    .map(Some)
+    let doing = "compare the service's dead letters with those in public";
+    tx.row(doing, statement(TWIN_DEAD_LETTERS)).await.map(Some)
 }
 
 #[derive(Clone, Debug, FromRow)]
@@ -238,10 +234,13 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
         return Ok(None);
     }
 
-    let is_part = partial_reads::narrow(tx, Part::Outbox).await;
+    let is_partial = partial_reads::narrow(tx, Part::Outbox).await;
     let find = statement(UNPLACED_OUTBOX).up_to(partial_reads::cut(tx, Part::Outbox));
     let found: OddRows = tx
         .row("look for outbox rows without a position", find)
         .await?;
-    Ok((found.count > 0 || !is_part).then_some(found))
+    if found.count == 0 && is_partial {
+        return Ok(None);
+    }
+    Ok(Some(found))
 }

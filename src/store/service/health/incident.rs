@@ -29,7 +29,7 @@ queries! {
 const BY_PERIOD: &str = include_str!("incident/backlog.sql");
 
 #[derive(FromRow)]
-struct PeriodRow {
+struct IncidentPeriodRow {
     period: i32,
     count: i64,
     #[sqlx(default)]
@@ -71,7 +71,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<DeadLetterSe
         .bind(window.since)
         .bind(window.until)
         .bind(edges(window));
-    let rows: Vec<PeriodRow> = tx.rows("count the dead letters", count).await?;
+    let rows: Vec<IncidentPeriodRow> = tx.rows("count the dead letters", count).await?;
 
     Ok(DeadLetterSeries {
         recovered: series(window, &rows, |row| row.recovered),
@@ -87,7 +87,7 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
         WorkTable::Perspective => BACKLOG_PERSPECTIVE,
     };
 
-    let rows: Vec<PeriodRow> = tx
+    let rows: Vec<IncidentPeriodRow> = tx
         .rows("count the backlog", statement(query).bind(edges(window)))
         .await?;
     Ok(series(window, &rows, |row| row.count))
@@ -96,8 +96,7 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
 /// Up to `limit` tenants and as many customers, those with the most dead letters first.
 pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Result<Vec<Affected>> {
     tx.capabilities().require_dead_letters()?;
-    let sql = AFFECTED;
-    let count = filters::unfiltered(sql, tx)
+    let count = filters::unfiltered(AFFECTED, tx)
         .bind(window.since)
         .bind(window.until)
         .bind(limit);
@@ -125,16 +124,23 @@ pub async fn money(
     currency: Option<Vec<String>>,
 ) -> Result<Vec<BodySum>> {
     tx.capabilities().require_dead_letters()?;
-    let sum = statement(MONEY).bind(window.since).bind(window.until);
-    tx.rows("sum the amounts", sum.bind(amount).bind(currency))
-        .await
+    let sum = statement(MONEY)
+        .bind(window.since)
+        .bind(window.until)
+        .bind(amount)
+        .bind(currency);
+    tx.rows("sum the amounts", sum).await
 }
 
 fn edges(window: &Window) -> Vec<String> {
     window.edges.iter().map(ToString::to_string).collect()
 }
 
-fn series(window: &Window, rows: &[PeriodRow], count: fn(&PeriodRow) -> i64) -> Series {
+fn series(
+    window: &Window,
+    rows: &[IncidentPeriodRow],
+    count: fn(&IncidentPeriodRow) -> i64,
+) -> Series {
     window.series(
         rows.iter()
             .map(|row| (usize::try_from(row.period).unwrap_or(0), count(row))),

@@ -13,7 +13,8 @@ use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    ALIVE_BY_RULE = [include_str!("instances/alive_by_rule.sql")], needs: ["function wh_instance_is_live"];
+    ALIVE_BY_RULE = [include_str!("instances/alive_by_rule.sql")],
+        needs: ["function wh_instance_is_live"];
     ALIVE_BY_SIGNS = [include_str!("instances/alive_by_signs.sql")];
     OTHERS_WORK = [include_str!("instances/others_work.sql")];
 }
@@ -29,8 +30,7 @@ columns!(InstanceFacts {
 
 /// All registered instances, latest heartbeat first.
 pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
-    let ask = ask(tx);
-    let [instances] = tx.batch(DOING, [ask]).await?;
+    let [instances] = tx.batch(DOING, [ask(tx)]).await?;
     read(DOING, &instances)
 }
 
@@ -39,11 +39,11 @@ pub(in crate::store) const DOING: &str = "list the instances";
 /// The query behind [`list`], for batching. If the service has a liveness function, that function
 /// alone decides.
 pub fn ask(tx: &ReadTx<'_>) -> Statement {
-    statement(if tx.capabilities().function(RULE) {
-        ALIVE_BY_RULE
+    if tx.capabilities().function(RULE) {
+        statement(ALIVE_BY_RULE)
     } else {
-        ALIVE_BY_SIGNS
-    })
+        statement(ALIVE_BY_SIGNS)
+    }
 }
 
 pub async fn live(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
@@ -58,16 +58,16 @@ pub(in crate::store) fn live_among(instances: Vec<InstanceFacts>) -> impl Iterat
 }
 
 #[derive(FromRow)]
-struct Busy {
+struct OthersWorkRow {
     others_work: bool,
 }
 
-/// Whether other programs may have used this server within `lately`. Sessions of other roles count
-/// as active if we cannot inspect them.
-pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
-    let ask = statement(OTHERS_WORK).bind(lately.as_secs_f64() * 1000.0);
-    Ok(tx
-        .row::<Busy>("check whether other instances are working", ask)
-        .await?
-        .others_work)
+/// Whether other programs may have used this server within the last `period`. Sessions of other
+/// roles count as active if we cannot inspect them.
+pub async fn others_work(tx: &mut ReadTx<'_>, period: Duration) -> Result<bool> {
+    let query = statement(OTHERS_WORK).bind(period.as_secs_f64() * 1000.0);
+    let row: OthersWorkRow = tx
+        .row("check whether other instances are working", query)
+        .await?;
+    Ok(row.others_work)
 }

@@ -23,19 +23,21 @@ use crate::store::service::{service_settings, streams};
 
 queries! {
     // The messages among these that a receptor has handled since a time. No index serves this, so
-    // it is read only while the table is small (see service/messages/unsearched.sql).
+    // it is read only while the table is small (see UNSEARCHED in `messages::other_tables`).
     // $1 messages  $2 since
     pub(in crate::store) RECEPTORS = ["
         SELECT DISTINCT r.event_id AS id
         FROM wh_receptor_processing AS r
-        WHERE r.event_id = ANY ($1) AND r.completed_at >= $2 AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024"],
+        WHERE r.event_id = ANY ($1) AND r.completed_at >= $2
+          AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024"],
         needs: ["wh_receptor_processing.event_id"];
 
     // Finds inbox rows that are never claimed because their state row is missing (facts §1.3).
     // $1 limit
     INBOX_WITHOUT_STATE = ["
         SELECT i.message_id::text AS key,
-               jsonb_build_object('message_type', i.message_type, 'stream_id', i.stream_id, 'received_at', i.received_at) AS details
+               jsonb_build_object('message_type', i.message_type, 'stream_id', i.stream_id,
+                                  'received_at', i.received_at) AS details
         FROM stateless_inbox AS i
         ORDER BY i.received_at, i.message_id
         LIMIT $1"],
@@ -44,29 +46,36 @@ queries! {
     IN_TWO_PLACES = [include_str!("invariants/in_two_places.sql")],
         needs: ["wh_dead_letters", "public.wh_dead_letters"];
     LEASES = [include_str!("invariants/leases.sql")];
-    PERSPECTIVE_EVENT_WITHOUT_EVENT = [include_str!("invariants/perspective_event_without_event.sql")];
+    PERSPECTIVE_EVENT_WITHOUT_EVENT =
+        [include_str!("invariants/perspective_event_without_event.sql")];
     PARKED = [include_str!("invariants/parked.sql")];
-    TWO_INCARNATIONS = [include_str!("invariants/two_incarnations.sql")], needs: ["wh_dead_letters"];
+    TWO_INCARNATIONS = [include_str!("invariants/two_incarnations.sql")],
+        needs: ["wh_dead_letters"];
 
     // Work rows that were claimed more often than the cap allows and never reported an error
-    // (facts §3.3). $1 limit  $2 the cap
+    // (facts §3.3).
+    // $1 limit  $2 the cap
     PAST_CAP = ["
         SELECT w.id::text AS key,
-               jsonb_build_object('table', w.name, 'stream_id', w.stream_id, 'attempts', w.attempts) AS details
+               jsonb_build_object('table', w.name, 'stream_id', w.stream_id,
+                                  'attempts', w.attempts) AS details
         FROM work AS w
-        WHERE w.processed_at IS NULL AND w.attempts > $2 AND (w.status & 32768) = 0 AND w.error IS NULL
+        WHERE w.processed_at IS NULL AND w.attempts > $2 AND (w.status & 32768) = 0
+          AND w.error IS NULL
         LIMIT $1"];
 
     DELETION = [include_str!("invariants/deletion.sql")];
     BLOCKED_FOR_EVER = [include_str!("invariants/blocked_for_ever.sql")];
-    RECOVERED_PROJECTION = [include_str!("invariants/recovered_projection.sql")], needs: ["wh_dead_letters"];
+    RECOVERED_PROJECTION = [include_str!("invariants/recovered_projection.sql")],
+        needs: ["wh_dead_letters"];
 
     // Lists the message types that have a handler. A registry with only perspectives says nothing
     // about what receptors handle.
     HANDLED = ["
         SELECT DISTINCT a.message_type AS text
         FROM wh_message_associations AS a
-        WHERE EXISTS (SELECT FROM wh_message_associations AS other WHERE other.association_type <> 'perspective')"],
+        WHERE EXISTS (SELECT FROM wh_message_associations AS other
+                      WHERE other.association_type <> 'perspective')"],
         needs: ["wh_message_associations"];
 
     RECOVERED_INBOX = [include_str!("invariants/recovered_inbox.sql")], needs: ["wh_dead_letters"];
@@ -76,7 +85,7 @@ queries! {
 const MAX_ROWS: i64 = 10_000;
 /// How far ahead to warn that an inbox row will be deleted. A quarter of the service's retention is
 /// used if that is shorter.
-const MARGIN: Duration = Duration::from_secs(86_400);
+const DELETION_MARGIN: Duration = Duration::from_secs(86_400);
 
 #[derive(Clone, Debug)]
 pub struct Answer {
@@ -100,6 +109,7 @@ pub async fn ask(
 ) -> Result<Option<Answer>> {
     let at = tx.now();
     let limit = invariant.timeout.unwrap_or(limit);
+
     let (found, read) = match &invariant.query {
         invariant::Query::Configured(sql) => {
             let query = ConfiguredQuery {
@@ -110,7 +120,6 @@ pub async fn ask(
             };
             let rows = configured::rows(tx, "run its query", query).await?;
             let count = rows.len();
-
             (violations(rows), count)
         }
         invariant::Query::BuiltIn(built_in) => {
@@ -118,13 +127,13 @@ pub async fn ask(
                 return Ok(None);
             }
             tx.limit(limit).await?;
-            let ViolationScan { violations, read } = look(tx, *built_in).await?;
+            let ViolationScan { violations, read } = scan_built_in(tx, *built_in).await?;
             (merged(violations), read)
         }
     };
+
     let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
     let partial_view = tx.capabilities().partial_view;
-
     if partial_view && violations.is_empty() {
         return Err(Error::new(
             ExitStatus::Forbidden,
@@ -168,11 +177,11 @@ struct ViolationRow {
 }
 
 impl From<ViolationRow> for Violation {
-    fn from(found: ViolationRow) -> Self {
+    fn from(row: ViolationRow) -> Self {
         Self {
-            key: found.key,
+            key: row.key,
             saga_id: None,
-            details: found.details.0,
+            details: row.details.0,
         }
     }
 }
@@ -186,39 +195,44 @@ struct ViolationScan {
     read: usize,
 }
 
-async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
-    let one = |sql: Query| statement(sql).bind(MAX_ROWS);
+async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
+    let limited = |sql: Query| statement(sql).bind(MAX_ROWS);
     match built_in {
-        BuiltIn::InboxWithoutState => found(tx, one(INBOX_WITHOUT_STATE)).await,
+        BuiltIn::InboxWithoutState => scan(tx, limited(INBOX_WITHOUT_STATE)).await,
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
-        BuiltIn::DeadLetterInTwoPlaces => found(tx, one(IN_TWO_PLACES)).await,
+        BuiltIn::DeadLetterInTwoPlaces => scan(tx, limited(IN_TWO_PLACES)).await,
         BuiltIn::LeaseOfGoneInstance => {
             let held = streams::circumstances(tx)
                 .await?
                 .instances_needing_no_operator();
-            found(tx, one(LEASES).bind(held)).await
+            scan(tx, limited(LEASES).bind(held)).await
         }
         BuiltIn::PerspectiveEventWithoutEvent => {
-            found(tx, one(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
+            scan(tx, limited(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
         }
         BuiltIn::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
-            found(tx, one(PARKED).bind(service)).await
+            scan(tx, limited(PARKED).bind(service)).await
         }
-        BuiltIn::TwoUnrecoveredIncarnations => found(tx, one(TWO_INCARNATIONS)).await,
-        BuiltIn::PastCapWithoutError => found(tx, one(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await,
-        BuiltIn::StreamBlockedForEver => blocked_for_ever(tx).await,
+        BuiltIn::TwoUnrecoveredIncarnations => scan(tx, limited(TWO_INCARNATIONS)).await,
+        BuiltIn::PastCapWithoutError => {
+            scan(tx, limited(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await
+        }
+        BuiltIn::StreamBlockedForEver => blocked_indefinitely(tx).await,
         BuiltIn::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
-            let before = tx
-                .now()
-                .saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
-            found(tx, one(DELETION).bind(before).bind(retention.as_secs_f64())).await
+            let margin = DELETION_MARGIN.min(retention / 4);
+            let before = tx.now().saturating_sub(retention.saturating_sub(margin));
+            scan(
+                tx,
+                limited(DELETION).bind(before).bind(retention.as_secs_f64()),
+            )
+            .await
         }
     }
 }
 
-async fn found(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
+async fn scan(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
     let rows: Vec<ViolationRow> = tx.rows(DOING, statement).await?;
     Ok(ViolationScan {
         read: rows.len(),
@@ -227,38 +241,36 @@ async fn found(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationSca
 }
 
 #[derive(FromRow)]
-struct Parked {
+struct ParkedViolationRow {
     #[sqlx(flatten)]
-    found: ViolationRow,
+    violation: ViolationRow,
     metadata: AnyDepth,
 }
 
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
-async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
+async fn blocked_indefinitely(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped = tx.capabilities().grouped_rows_block();
     let find = statement(BLOCKED_FOR_EVER).bind(MAX_ROWS).bind(grouped);
-    let parked: Vec<Parked> = tx.rows(DOING, find).await?;
+    let parked: Vec<ParkedViolationRow> = tx.rows(DOING, find).await?;
     let read = parked.len();
-    let once = parked
+    let violations = parked
         .into_iter()
-        .filter(|row| message::at_most_once(&row.metadata.0).is_some());
-
-    Ok(ViolationScan {
-        violations: once.map(|row| row.found.into()).collect(),
-        read,
-    })
+        .filter(|row| message::at_most_once(&row.metadata.0).is_some())
+        .map(|row| row.violation.into())
+        .collect();
+    Ok(ViolationScan { violations, read })
 }
 
 #[derive(FromRow)]
-struct Recovered {
+struct RecoveredViolationRow {
     #[sqlx(flatten)]
-    found: ViolationRow,
+    violation: ViolationRow,
     message_id: Uuid,
     recovered_at: Instant,
 }
 
 #[derive(FromRow)]
-struct Text {
+struct HandledTypeRow {
     text: String,
 }
 
@@ -269,17 +281,18 @@ struct Text {
 /// (facts §6.11).
 async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let capabilities = tx.capabilities();
-    let associations = capabilities.table("wh_message_associations");
-    let receptors = capabilities.column("wh_receptor_processing", "event_id");
+    let has_associations = capabilities.table("wh_message_associations");
+    let has_receptors = capabilities.column("wh_receptor_processing", "event_id");
+
     let mut lost = ViolationScan::default();
     if capabilities.table("wh_perspective_cursors") {
-        lost = found(tx, statement(RECOVERED_PROJECTION).bind(MAX_ROWS)).await?;
+        lost = scan(tx, statement(RECOVERED_PROJECTION).bind(MAX_ROWS)).await?;
     }
-    if !associations {
+    if !has_associations {
         return Ok(lost);
     }
 
-    let handled: Vec<Text> = tx.rows(DOING, statement(HANDLED)).await?;
+    let handled: Vec<HandledTypeRow> = tx.rows(DOING, statement(HANDLED)).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
 
     // An empty registry proves nothing about any type.
@@ -288,19 +301,20 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     }
 
     let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
-    let gone: Vec<Recovered> = tx.rows(DOING, find).await?;
+    let gone: Vec<RecoveredViolationRow> = tx.rows(DOING, find).await?;
     lost.read = lost.read.max(gone.len());
 
     let mut ran = BTreeSet::<Uuid>::new();
-    if let (true, Some(since)) = (receptors, gone.iter().map(|row| row.recovered_at).min()) {
+    if has_receptors && let Some(since) = gone.iter().map(|row| row.recovered_at).min() {
         let ids: Vec<Uuid> = gone.iter().map(|row| row.message_id).collect();
         let find = statement(RECEPTORS).bind(ids).bind(since);
         ran = tx.ids(DOING, find).await?;
     }
 
-    let gone = gone
-        .into_iter()
-        .filter(|row| !ran.contains(&row.message_id));
-    lost.violations.extend(gone.map(|row| row.found.into()));
+    for row in gone {
+        if !ran.contains(&row.message_id) {
+            lost.violations.push(row.violation.into());
+        }
+    }
     Ok(lost)
 }

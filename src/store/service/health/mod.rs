@@ -64,9 +64,11 @@ pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
     match topic {
         // It is read with the circumstances, because it also explains single rows.
         Topic::PartitionMap => None,
-        Topic::Roles => (tx.can_call(ROLE_IS_HELD)
-            && can_check(&["wh_role_assignments", "wh_instance_evictions"]))
-        .then(|| statement(ROLES)),
+        Topic::Roles => {
+            let is_available = tx.can_call(ROLE_IS_HELD)
+                && can_check(&["wh_role_assignments", "wh_instance_evictions"]);
+            is_available.then(|| statement(ROLES))
+        }
         Topic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
         Topic::EventBodies => {
             can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
@@ -92,21 +94,21 @@ pub async fn symptoms(
     tx: &mut ReadTx<'_>,
     topic: Topic,
     extent: Extent,
-    around: &Circumstances,
+    circumstances: &Circumstances,
 ) -> Result<Option<Symptoms>> {
     if topic == Topic::PartitionMap {
-        return Ok(around.partition_map_valid.map(|valid| Symptoms {
-            count: (!valid).into(),
+        return Ok(circumstances.partition_map_valid.map(|valid| Symptoms {
+            count: if valid { 0 } else { 1 },
             ..Symptoms::default()
         }));
     }
 
-    let Some(question) = ask(tx, topic, extent) else {
+    let Some(query) = ask(tx, topic, extent) else {
         return Ok(None);
     };
 
     let doing = format!("check {}", topic.name());
-    let [rows] = tx.batch(&doing, [question]).await?;
+    let [rows] = tx.batch(&doing, [query]).await?;
     Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
 }
 
@@ -115,24 +117,21 @@ pub async fn symptoms(
 pub async fn checkup(
     tx: &mut ReadTx<'_>,
     extent: Extent,
-    around: &Circumstances,
+    circumstances: &Circumstances,
 ) -> Result<Checkup> {
     let mut checkup = Checkup::default();
-    checkup.notes.extend(
-        around
-            .all_instances_idle()
-            .map(|problem| problem.to_string()),
-    );
+    if let Some(problem) = circumstances.all_instances_idle() {
+        checkup.notes.push(problem.to_string());
+    }
 
     for topic in Topic::ALL {
-        match symptoms(tx, topic, extent, around).await {
-            Ok(symptoms) => {
-                let Some(problem) = symptoms.and_then(|found| topic.diagnose(&found, around))
-                else {
-                    continue;
-                };
-                checkup.notes.push(problem.to_string());
-                checkup.affected.push(topic);
+        match symptoms(tx, topic, extent, circumstances).await {
+            Ok(None) => {}
+            Ok(Some(symptoms)) => {
+                if let Some(problem) = topic.diagnose(&symptoms, circumstances) {
+                    checkup.notes.push(problem.to_string());
+                    checkup.affected.push(topic);
+                }
             }
             Err(error) if tx.is_broken() => return Err(error),
             Err(error) => checkup.notes.push(error.with_causes()),

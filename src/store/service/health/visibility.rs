@@ -34,7 +34,11 @@ columns!(Standby {
 ///
 /// It is not part of each transaction's probe, because some managed servers refuse its functions.
 pub fn ask_standby(tx: &ReadTx<'_>) -> Vec<Statement> {
-    Vec::from_iter(tx.capabilities().standby.then(|| statement(STANDBY)))
+    if tx.capabilities().standby {
+        vec![statement(STANDBY)]
+    } else {
+        Vec::new()
+    }
 }
 
 /// Returns `None` on a primary.
@@ -48,19 +52,17 @@ pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<Standby>> {
 
 /// The tables in which row-level security applies to this role.
 pub async fn filtered_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
-    let ask = statement(FILTERED_TABLES)
+    let query = statement(FILTERED_TABLES)
         .bind(tx.service())
         .bind(tx.capabilities().dead_letters_in_public);
-    let tables: Vec<(String,)> = tx.rows("look for row-level security", ask).await?;
+    let tables: Vec<(String,)> = tx.rows("look for row-level security", query).await?;
     Ok(tables.into_iter().map(|(name,)| name).collect())
 }
 
 /// Whether the database accepts any bytes as text.
 pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
-    Ok(tx
-        .row::<(bool,)>("read the encoding", statement(SQL_ASCII))
-        .await?
-        .0)
+    let (is_sql_ascii,) = tx.row("read the encoding", statement(SQL_ASCII)).await?;
+    Ok(is_sql_ascii)
 }
 
 /// Names some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if they
@@ -70,28 +72,27 @@ pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option
         return Ok(None);
     }
 
-    let rows = tx.rows_within::<(String,)>(
-        Some(limit),
-        "look for invalid text",
-        statement(INVALID_TEXT),
-    );
-
-    Ok(rows
-        .await?
-        .map(|rows| rows.into_iter().map(|(name,)| name).collect()))
+    let rows: Option<Vec<(String,)>> = tx
+        .rows_within(
+            Some(limit),
+            "look for invalid text",
+            statement(INVALID_TEXT),
+        )
+        .await?;
+    Ok(rows.map(|rows| rows.into_iter().map(|(name,)| name).collect()))
 }
 
 impl Store {
     /// Names the rows at fault if `error` was caused by invalid text. The server's own error
     /// doesn't.
     pub async fn blame_invalid_text(&mut self, error: Error) -> Error {
-        const SEARCH_LIMIT: Duration = Duration::from_secs(5);
+        const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 
         if !is_invalid_text(&error) {
             return error;
         }
 
-        let search = async |tx: &mut ReadTx<'_>| invalid_text(tx, SEARCH_LIMIT).await;
+        let search = async |tx: &mut ReadTx<'_>| invalid_text(tx, SEARCH_TIMEOUT).await;
         let found = self.read_each(search).await.unwrap_or_default();
         let rows: Vec<String> = found.into_iter().flatten().flatten().collect();
         if rows.is_empty() {

@@ -12,7 +12,8 @@ queries! {
     // Reads the stored body of a waiting message.
     // $1 message
     WORK_BODIES = ["
-        SELECT w.message_id AS id, w.event_data::text AS body, w.metadata::text AS metadata, w.scope::text AS scope
+        SELECT w.message_id AS id, w.event_data::text AS body, w.metadata::text AS metadata,
+               w.scope::text AS scope
         FROM outbox_rows AS w WHERE w.message_id = $1
         UNION ALL
         SELECT w.message_id, w.event_data::text, w.metadata::text, w.scope::text
@@ -22,7 +23,8 @@ queries! {
     // The body of a stored event.
     // $1 event
     EVENT_BODY = ["
-        SELECT e.event_id AS id, e.event_data::text AS body, e.metadata::text AS metadata, e.scope::text AS scope
+        SELECT e.event_id AS id, e.event_data::text AS body, e.metadata::text AS metadata,
+               e.scope::text AS scope
         FROM events AS e
         WHERE e.event_id = $1"];
 }

@@ -26,7 +26,8 @@ queries! {
     // When each of these messages first arrived at the service.
     // $1 messages
     RECEIPTS = ["
-        SELECT d.message_id, d.first_seen_at FROM wh_message_deduplication AS d WHERE d.message_id = ANY ($1)"],
+        SELECT d.message_id, d.first_seen_at FROM wh_message_deduplication AS d
+        WHERE d.message_id = ANY ($1)"],
         needs: ["wh_message_deduplication"];
 
     // Finds the projection items of these events that became dead letters, using the stream index.
@@ -34,8 +35,10 @@ queries! {
     DEAD_PROJECTIONS = ["
         SELECT DISTINCT d.source_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e WHERE e.event_id = ANY ($1::uuid[])))
-          AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = ANY ($1::uuid[]::text[])"],
+        WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e
+                                       WHERE e.event_id = ANY ($1::uuid[])))
+          AND d.source_table = 'wh_perspective_events'
+          AND d.envelope ->> 'event_id' = ANY ($1::uuid[]::text[])"],
         needs: ["wh_dead_letters"];
 }
 
@@ -43,7 +46,7 @@ queries! {
 /// busy service still yields the nearest messages.
 pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
 /// A search stops at this many rows.
-const ENOUGH: usize = 200;
+const MAX_ROWS: usize = 200;
 
 /// A message id, and a JSON array of its metadata and hops.
 type Headers = (Uuid, AnyDepth);
@@ -62,7 +65,7 @@ pub struct Related {
     pub reach: u64,
 }
 
-fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
+fn headers_query(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
     let sql = match place {
         Place::Messages => MESSAGES,
         Place::DeadLetters => DEAD_LETTERS,
@@ -73,28 +76,30 @@ fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
         .bind(first)
         .bind(last)
         .bind(quoted[1..quoted.len() - 1].to_owned())
-        .bind(ENOUGH as i64)
+        .bind(MAX_ROWS as i64)
 }
 
 /// The correlations of a message. A projection item has those of its event.
 pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Correlation>> {
     let id = trace.event_id().unwrap_or(trace.message_id);
-    let dead = trace.dead.iter().find(|row| row.letter.source_id == id);
-    let dead = dead.map(|row| (Place::DeadLetters, row.letter.dead_letter_id));
+    let mut sources = vec![(Place::Messages, id)];
+    if let Some(dead) = trace.dead.iter().find(|row| row.letter.source_id == id) {
+        sources.push((Place::DeadLetters, dead.letter.dead_letter_id));
+    }
+
     let mut found = Vec::new();
-    for (place, id) in [(Place::Messages, id)].into_iter().chain(dead) {
-        let find = headers(place, [id, id], "");
-        let rows: Vec<Headers> = tx.rows("read the correlation", find).await?;
-        found.extend(
-            rows.iter()
-                .flat_map(|(_, headers)| Correlation::all_in(&headers.0)),
-        );
+    for (place, id) in sources {
+        let query = headers_query(place, [id, id], "");
+        let rows: Vec<Headers> = tx.rows("read the correlation", query).await?;
+        for (_, headers) in rows {
+            found.extend(Correlation::all_in(&headers.0));
+        }
     }
     Ok(found)
 }
 
-/// Searches around a time, in milliseconds since 1970, until `end`. Running out of time is not an
-/// error.
+/// Searches around a time, in milliseconds since 1970, until `deadline`. Running out of time is not
+/// an error.
 ///
 /// No index finds a correlation, but ids begin with their time, so a range of the primary key
 /// bounds the search.
@@ -103,53 +108,54 @@ pub async fn related(
     place: Place,
     correlation: &Correlation,
     around: i64,
-    end: Clock,
+    deadline: Clock,
 ) -> Result<Related> {
-    let first_id_at = |millis: i64| Uuid::from_u128((millis.clamp(0, (1 << 48) - 1) as u128) << 80);
     let mut related = Related::default();
     for reach in REACHES {
-        let left = end.saturating_duration_since(Clock::now());
+        let remaining = deadline.saturating_duration_since(Clock::now());
         // A shorter timeout could cancel the very statement that resets the limit.
-        if left < Duration::from_millis(20) {
+        if remaining < Duration::from_millis(20) {
             break;
         }
 
         let millis = reach as i64 * 1_000;
-        let find = headers(
-            place,
-            [around - millis, around + millis + 1].map(first_id_at),
-            &correlation.id,
-        );
-        let Some(rows) = tx
-            .rows_within::<Headers>(Some(left), "search for the correlation", find)
-            .await?
-        else {
+        let id_range = [around - millis, around + millis + 1].map(first_id_at);
+        let query = headers_query(place, id_range, &correlation.id);
+        let rows: Option<Vec<Headers>> = tx
+            .rows_within(Some(remaining), "search for the correlation", query)
+            .await?;
+        let Some(rows) = rows else {
             break;
         };
 
-        let sharing = rows
-            .iter()
-            .filter(|(_, headers)| Correlation::all_in(&headers.0).contains(correlation));
-        related.ids.extend(sharing.map(|(id, _)| *id));
-
-        if rows.len() == ENOUGH {
-            break;
+        for (id, headers) in &rows {
+            if Correlation::all_in(&headers.0).contains(correlation) {
+                related.ids.insert(*id);
+            }
         }
 
+        if rows.len() == MAX_ROWS {
+            break;
+        }
         related.reach = reach;
     }
 
     Ok(related)
 }
 
+/// The smallest UUIDv7 of a time, in milliseconds since 1970.
+fn first_id_at(millis: i64) -> Uuid {
+    Uuid::from_u128((millis.clamp(0, (1 << 48) - 1) as u128) << 80)
+}
+
 /// The rows of some messages and of their projections.
 pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence> {
     let doing = "follow the messages";
-    let of_messages = |sql: Query| statement(sql).bind(messages.to_vec());
-    let events: Vec<Event> = tx.rows(doing, of_messages(EVENTS)).await?;
+    let query = |sql: Query| statement(sql).bind(messages.to_vec());
+    let events: Vec<Event> = tx.rows(doing, query(EVENTS)).await?;
     let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
     if tx.capabilities().table("wh_message_deduplication") {
-        receipts = Some(tx.rows(doing, of_messages(RECEIPTS)).await?);
+        receipts = Some(tx.rows(doing, query(RECEIPTS)).await?);
     }
 
     let mut ids = messages.to_vec();
@@ -161,21 +167,15 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
 
     let mut dead = Vec::new();
     if tx.capabilities().dead_letters() {
-        ids.extend(
-            tx.ids::<Vec<Uuid>>(doing, of_messages(DEAD_PROJECTIONS))
-                .await?,
-        );
-        dead = incarnations::of_messages(tx, &ids, false).await?;
+        let projections: Vec<Uuid> = tx.ids(doing, query(DEAD_PROJECTIONS)).await?;
+        ids.extend(projections);
+        let whole_errors = false;
+        dead = incarnations::of_messages(tx, &ids, whole_errors).await?;
     }
 
-    let (dead, odd_dead) = Decoded::split(dead);
-    let (work, odd_work) = Decoded::split(
-        work_rows::by_id(tx, &ids)
-            .await?
-            .into_iter()
-            .map(|(_, row)| row)
-            .collect(),
-    );
+    let (dead, unreadable_dead) = Decoded::split(dead);
+    let work = work_rows::by_id(tx, &ids).await?;
+    let (work, unreadable_work) = Decoded::split(work.into_iter().map(|(_, row)| row).collect());
 
     Ok(Evidence {
         service: tx.capabilities().service.clone(),
@@ -185,9 +185,9 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
         receipts,
         work,
         dead,
-        unread: odd_work
+        unread: unreadable_work
             .iter()
-            .chain(&odd_dead)
+            .chain(&unreadable_dead)
             .map(ToString::to_string)
             .collect(),
     })

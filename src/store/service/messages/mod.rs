@@ -34,20 +34,24 @@ queries! {
     // Finds the projection work rows of an event.
     // $1 stream  $2 event
     PROJECTIONS = ["
-        SELECT w.event_work_id AS id FROM perspective_rows AS w WHERE w.stream_id = $1 AND w.event_id = $2"];
+        SELECT w.event_work_id AS id FROM perspective_rows AS w
+        WHERE w.stream_id = $1 AND w.event_id = $2"];
 
     // Finds the projection dead letters of an event, using the stream index.
     // $1 stream  $2 event
     PROJECTION_DEAD_LETTERS = ["
         SELECT DISTINCT d.source_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.stream_id = $1 AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = $2::uuid::text"],
+        WHERE d.stream_id = $1 AND d.source_table = 'wh_perspective_events'
+          AND d.envelope ->> 'event_id' = $2::uuid::text"],
         needs: ["wh_dead_letters"];
 
     // Reads the progress of a stream's projections. Status bit 32 means flagged to rewind
-    // (facts §1.5). $1 stream  $2 projections (null: all)
+    // (facts §1.5).
+    // $1 stream  $2 projections (null: all)
     CURSORS = ["
-        SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error, (c.status & 32) <> 0 AS rewinding
+        SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error,
+               (c.status & 32) <> 0 AS rewinding
         FROM wh_perspective_cursors AS c
         WHERE c.stream_id = $1 AND ($2::text[] IS NULL OR c.perspective_name = ANY ($2))
         ORDER BY c.perspective_name"];
@@ -55,13 +59,15 @@ queries! {
     // Reads a schedule by id.
     // $1 schedule
     SCHEDULE = ["
-        SELECT s.schedule_id, s.schedule_key::text, s.next_fire_at, s.delivery_guarantee::int, s.status::int
+        SELECT s.schedule_id, s.schedule_key::text, s.next_fire_at, s.delivery_guarantee::int,
+               s.status::int
         FROM wh_schedules AS s
         WHERE s.schedule_id = $1"],
         needs: ["wh_schedules"];
 
     // Finds messages in the audit log by operation or by dead letter, even if the dead letter has
-    // since been deleted. $1 operation or dead letter  $2 limit
+    // since been deleted.
+    // $1 operation or dead letter  $2 limit
     MESSAGES_OF = ["
         SELECT i.message_id AS id
         FROM whizbang_operator.items AS i
@@ -93,7 +99,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
 
     // The id is almost always a message id, in which case one batch fetches everything.
     let [event, deduplication, receptors, runs, unsearched] = other_tables::ask(tx, &[id, id]);
-    let questions = [
+    let queries = [
         incarnations::ask(tx, &[id]),
         work_rows::ask(&[id]),
         other_tables::ask_changed(tx, id),
@@ -103,41 +109,37 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         runs,
         unsearched,
     ];
-    let [dead, work_rows, changed, seen @ ..] = tx.batch("find the message", questions).await?;
-    let unreadable = add_dead_letters(
-        &mut trace,
-        read_each(incarnations::FIND, "dead_letter_id", &dead)?,
-    );
-    let message_id = message_of(tx, id, &trace, &unreadable).await?;
+    let [dead, work, changed, other_rows @ ..] = tx.batch("find the message", queries).await?;
+
+    let dead = read_each(incarnations::FIND, "dead_letter_id", &dead)?;
+    let unreadable = add_dead_letters(&mut trace, dead);
+    let message_id = resolve_message_id(tx, id, &trace, &unreadable).await?;
     trace.message_id = message_id;
 
     if message_id == id {
-        add_work(
-            &mut trace,
-            read_each(work_rows::FIND, "message_id", &work_rows)?,
-        );
+        add_work(&mut trace, read_each(work_rows::FIND, "message_id", &work)?);
     } else {
-        work(tx, &mut trace, &[message_id]).await?;
+        load_work_rows(tx, &mut trace, &[message_id]).await?;
     }
 
     // Operations on dead letters and the event of a projection have other ids, so they need another
     // query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
-        other_tables::answered(tx, &mut trace, &seen, &changed).await?;
+        other_tables::answered(tx, &mut trace, &other_rows, &changed).await?;
     } else {
         other_tables::search(tx, &mut trace, id).await?;
     }
 
     let projections = projections(tx, &trace).await?;
     if !projections.is_empty() {
-        work(tx, &mut trace, &projections).await?;
-        dead_letters(tx, &mut trace, &projections).await?;
-        let ids = [message_id].into_iter().chain(projections).collect();
+        load_work_rows(tx, &mut trace, &projections).await?;
+        load_dead_letters(tx, &mut trace, &projections).await?;
+        let ids = [vec![message_id], projections].concat();
         other_tables::of_messages(tx, &mut trace, ids).await?;
     }
 
-    cursors(tx, &mut trace).await?;
-    schedule(tx, &mut trace).await?;
+    load_cursors(tx, &mut trace).await?;
+    load_schedule(tx, &mut trace).await?;
     if trace.work.iter().any(|row| row.instance_id.is_some()) {
         trace.live = instances::live(tx).await?;
     }
@@ -146,7 +148,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
 }
 
 /// Resolves a dead letter id to its message id. Other ids are returned unchanged.
-async fn message_of(
+async fn resolve_message_id(
     tx: &mut ReadTx<'_>,
     id: Uuid,
     trace: &MessageTrace,
@@ -169,53 +171,46 @@ async fn message_of(
     Ok(message.first().copied().unwrap_or(id))
 }
 
-async fn work(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<()> {
-    add_work(
-        trace,
-        work_rows::by_id(tx, ids)
-            .await?
-            .into_iter()
-            .map(|(_, row)| row)
-            .collect(),
-    );
+async fn load_work_rows(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<()> {
+    let found = work_rows::by_id(tx, ids).await?;
+    add_work(trace, found.into_iter().map(|(_, row)| row).collect());
     Ok(())
 }
 
 fn add_work(trace: &mut MessageTrace, found: Vec<Decoded<WorkRow>>) {
-    let (rows, odd) = Decoded::split(found);
+    let (rows, unreadable) = Decoded::split(found);
     trace.work.extend(rows);
-    trace
-        .unread_work
-        .extend(odd.iter().map(|odd| format!("work {odd}")));
+    for row in unreadable {
+        trace.unread_work.push(format!("work {row}"));
+    }
 }
 
-/// Adds the dead letters and returns the ids of unreadable ones.
-async fn dead_letters(
+async fn load_dead_letters(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
     ids: &[Uuid],
-) -> Result<Vec<Uuid>> {
-    if !tx.capabilities().dead_letters() {
-        return Ok(Vec::new());
+) -> Result<()> {
+    if tx.capabilities().dead_letters() {
+        let whole_errors = false;
+        let found = incarnations::of_messages(tx, ids, whole_errors).await?;
+        add_dead_letters(trace, found);
     }
-    Ok(add_dead_letters(
-        trace,
-        incarnations::of_messages(tx, ids, false).await?,
-    ))
+    Ok(())
 }
 
+/// Adds the dead letters and returns the ids of unreadable ones.
 fn add_dead_letters(trace: &mut MessageTrace, found: Vec<Decoded<Incarnation>>) -> Vec<Uuid> {
-    let (rows, odd) = Decoded::split(found);
+    let (rows, unreadable) = Decoded::split(found);
     trace.dead.extend(rows);
     trace
         .dead
         .sort_by_key(|row| std::cmp::Reverse(row.letter.chronological_key()));
-    trace.unread_dead.extend(
-        odd.iter()
-            .map(|odd| format!("dead letter {} could not be read: {}", odd.id, odd.why)),
-    );
 
-    odd.iter().map(|odd| odd.id).collect()
+    for row in &unreadable {
+        let note = format!("dead letter {} could not be read: {}", row.id, row.why);
+        trace.unread_dead.push(note);
+    }
+    unreadable.iter().map(|row| row.id).collect()
 }
 
 /// If the message is an event, finds its projection work rows, including dead ones.
@@ -241,7 +236,7 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
     Ok(ids.into_iter().collect())
 }
 
-async fn cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
+async fn load_cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let (Some(stream), Some(_)) = (trace.stream_id(), trace.event_id()) else {
         return Ok(());
     };
@@ -261,38 +256,43 @@ async fn cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
         .dead
         .iter()
         .filter_map(|row| row.letter.perspective_name.clone());
-    let named: Vec<String> = work.chain(dead).collect();
-    let find = statement(CURSORS)
-        .bind(stream)
-        .bind((!is_event).then_some(named));
+    let perspectives: Option<Vec<String>> = if is_event {
+        None
+    } else {
+        Some(work.chain(dead).collect())
+    };
+
+    let find = statement(CURSORS).bind(stream).bind(perspectives);
     trace.cursors = tx.rows("find the projections' cursors", find).await?;
     Ok(())
 }
 
-async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
-    let guarded = trace
+async fn load_schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
+    if tx.capabilities().table("wh_schedules")
+        && let Some(id) = schedule_id(trace)
+    {
+        trace.schedule = tx
+            .optional("find the schedule", statement(SCHEDULE).bind(id))
+            .await?;
+    }
+    Ok(())
+}
+
+/// The schedule that fired the message, or else the one that its at-most-once guarantee names.
+fn schedule_id(trace: &MessageTrace) -> Option<Uuid> {
+    if let Some(run) = trace.runs.first() {
+        return Some(run.schedule_id);
+    }
+
+    let in_work = trace
         .work
         .iter()
         .find_map(|row| row.at_most_once.as_deref());
-    let guarded = guarded.or_else(|| {
-        trace
-            .dead
-            .iter()
-            .find_map(|row| row.at_most_once.as_deref())
-    });
-
-    let id = trace
-        .runs
-        .first()
-        .map(|run| run.schedule_id)
-        .or_else(|| parse_uuid(guarded?).ok());
-    let Some(id) = id.filter(|_| tx.capabilities().table("wh_schedules")) else {
-        return Ok(());
-    };
-
-    let find = statement(SCHEDULE).bind(id);
-    trace.schedule = tx.optional("find the schedule", find).await?;
-    Ok(())
+    let in_dead_letters = trace
+        .dead
+        .iter()
+        .find_map(|row| row.at_most_once.as_deref());
+    parse_uuid(in_work.or(in_dead_letters)?).ok()
 }
 
 /// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield
@@ -314,11 +314,8 @@ pub struct FoundBody {
 /// The body of a message from the first place that has it: its work row, the event store, its
 /// newest dead letter.
 pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
-    if let Some(stored) = bodies::of_work_rows(tx, trace.message_id)
-        .await?
-        .into_iter()
-        .next()
-    {
+    let in_work = bodies::of_work_rows(tx, trace.message_id).await?;
+    if let Some(stored) = in_work.into_iter().next() {
         return Ok(Some(FoundBody {
             place: "work row",
             stored,
@@ -336,8 +333,9 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
     let newest = trace
         .dead
         .iter()
-        .find(|row| row.letter.source_id == trace.message_id);
-    let Some(newest) = newest.map(|row| row.letter.dead_letter_id) else {
+        .find(|row| row.letter.source_id == trace.message_id)
+        .map(|row| row.letter.dead_letter_id);
+    let Some(newest) = newest else {
         return Ok(None);
     };
 

@@ -11,18 +11,20 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::health::instances;
 
 queries! {
     // Finds which ids are work rows, and in which table.
     // $1 ids
     MESSAGES = ["
-        SELECT o.message_id AS id, NULL::uuid AS related, 'wh_outbox' AS name FROM outbox_rows AS o WHERE o.message_id = ANY ($1)
+        SELECT o.message_id AS id, NULL::uuid AS related, 'wh_outbox' AS name
+        FROM outbox_rows AS o WHERE o.message_id = ANY ($1)
         UNION ALL
         SELECT i.message_id, NULL, 'wh_inbox' FROM inbox_rows AS i WHERE i.message_id = ANY ($1)
         UNION ALL
-        SELECT p.event_work_id, NULL, 'wh_perspective_events' FROM perspective_rows AS p WHERE p.event_work_id = ANY ($1)"];
+        SELECT p.event_work_id, NULL, 'wh_perspective_events' FROM perspective_rows AS p
+        WHERE p.event_work_id = ANY ($1)"];
 
     // Finds which ids are events, with the projection work rows of each.
     // $1 ids
@@ -53,14 +55,15 @@ queries! {
     // Finds which ids are schedules, with the stream of their occurrences.
     // $1 ids
     SCHEDULES = ["
-        SELECT s.schedule_id AS id, s.stream_id AS related, NULL::text AS name FROM wh_schedules AS s WHERE s.schedule_id = ANY ($1)"],
+        SELECT s.schedule_id AS id, s.stream_id AS related, NULL::text AS name
+        FROM wh_schedules AS s WHERE s.schedule_id = ANY ($1)"],
         needs: ["wh_schedules"];
 
     RECORDED = [include_str!("other_ids/recorded.sql")];
 }
 
 #[derive(FromRow)]
-struct IdRow {
+struct OtherIdRow {
     id: Uuid,
     related: Option<Uuid>,
     name: Option<String>,
@@ -73,27 +76,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         return Ok(BTreeMap::new());
     }
 
-    let there = tx.capabilities();
-    let among = |there: bool, sql| {
-        if there {
-            statement(sql).bind(ids)
-        } else {
-            statement(NOTHING)
-        }
-    };
-
     let doing = "identify the ids";
-    let questions = [
-        among(true, MESSAGES),
-        among(true, EVENTS),
-        among(true, STREAMS),
-        among(there.dead_letters(), DEAD_LETTER_STREAMS),
-        among(there.operations_readable, OPERATIONS),
-        among(there.table("wh_schedules"), SCHEDULES),
-        instances::ask(tx),
-        among(there.operations_readable, RECORDED).bind(tx.service()),
-    ];
-
     let [
         messages,
         events,
@@ -103,11 +86,11 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         schedules,
         instances,
         recorded,
-    ] = tx.batch(doing, questions).await?;
+    ] = tx.batch(doing, lookup_queries(tx, ids)).await?;
 
     // If an id has several meanings, the first wins.
     let mut found = BTreeMap::new();
-    for row in read::<IdRow>(doing, &messages)? {
+    for row in read::<OtherIdRow>(doing, &messages)? {
         let other = found
             .entry(row.id)
             .or_insert(OtherId::Message { tables: Vec::new() });
@@ -116,7 +99,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         }
     }
 
-    for row in read::<IdRow>(doing, &events)? {
+    for row in read::<OtherIdRow>(doing, &events)? {
         let other = found
             .entry(row.id)
             .or_insert(OtherId::Event { items: Vec::new() });
@@ -126,16 +109,16 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
     }
 
     for rows in [streams, dead_letter_streams] {
-        for row in read::<IdRow>(doing, &rows)? {
+        for row in read::<OtherIdRow>(doing, &rows)? {
             found.entry(row.id).or_insert(OtherId::Stream);
         }
     }
 
-    for row in read::<IdRow>(doing, &operations)? {
+    for row in read::<OtherIdRow>(doing, &operations)? {
         found.entry(row.id).or_insert(OtherId::Operation);
     }
 
-    for row in read::<IdRow>(doing, &schedules)? {
+    for row in read::<OtherIdRow>(doing, &schedules)? {
         found.entry(row.id).or_insert(OtherId::Schedule {
             stream: row.related,
         });
@@ -143,26 +126,40 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
 
     for row in read::<InstanceFacts>(doing, &instances)? {
         if ids.contains(&row.instance_id) {
-            let InstanceFacts {
-                instance_id,
-                host_name,
-                last_heartbeat_at,
-                live,
-                ..
-            } = row;
-
-            found.entry(instance_id).or_insert(OtherId::Instance {
-                host_name,
-                last_heartbeat_at,
-                live,
+            found.entry(row.instance_id).or_insert(OtherId::Instance {
+                host_name: row.host_name,
+                last_heartbeat_at: row.last_heartbeat_at,
+                live: row.live,
             });
         }
     }
 
-    for row in read::<IdRow>(doing, &recorded)? {
+    for row in read::<OtherIdRow>(doing, &recorded)? {
         let message = row.related.unwrap_or(row.id);
         found.entry(row.id).or_insert(OtherId::Recorded { message });
     }
 
     Ok(found)
+}
+
+fn lookup_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 8] {
+    let capabilities = tx.capabilities();
+    let query_if = |is_available: bool, sql| {
+        if is_available {
+            statement(sql).bind(ids)
+        } else {
+            statement(NOTHING)
+        }
+    };
+
+    [
+        statement(MESSAGES).bind(ids),
+        statement(EVENTS).bind(ids),
+        statement(STREAMS).bind(ids),
+        query_if(capabilities.dead_letters(), DEAD_LETTER_STREAMS),
+        query_if(capabilities.operations_readable, OPERATIONS),
+        query_if(capabilities.table("wh_schedules"), SCHEDULES),
+        instances::ask(tx),
+        query_if(capabilities.operations_readable, RECORDED).bind(tx.service()),
+    ]
 }

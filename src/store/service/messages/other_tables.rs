@@ -10,23 +10,26 @@ use crate::domain::trace::{
     Deduplication, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
 use crate::error::Result;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
     EVENT = [include_str!("other_tables/event.sql")];
-    DEDUPLICATION = [include_str!("other_tables/deduplication.sql")], needs: ["wh_message_deduplication"];
-    RECEPTORS = [include_str!("other_tables/receptors.sql")], needs: ["wh_receptor_processing.event_id"];
+    DEDUPLICATION = [include_str!("other_tables/deduplication.sql")],
+        needs: ["wh_message_deduplication"];
+    RECEPTORS = [include_str!("other_tables/receptors.sql")],
+        needs: ["wh_receptor_processing.event_id"];
     SCHEDULE_RUNS = [include_str!("other_tables/schedule_runs.sql")], needs: ["wh_schedule_runs"];
     UNSEARCHED = [include_str!("other_tables/unsearched.sql")];
 
-    // Returns a row if operations.sql has anything to find for a message without dead letters.
+    // Returns a row if OPERATIONS has anything to find for a message without dead letters.
     // $1 message
     CHANGED = ["
-        SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = $1 OR (i.named = ($1)::text AND i.message_id IS NULL)
+        SELECT true FROM whizbang_operator.items AS i
+        WHERE i.message_id = $1 OR (i.named = ($1)::text AND i.message_id IS NULL)
         UNION ALL
-        SELECT true FROM whizbang_operator.operations AS o WHERE o.action = 'edit' AND o.parameters ->> 'message_id' = ($1)::text
+        SELECT true FROM whizbang_operator.operations AS o
+        WHERE o.action = 'edit' AND o.parameters ->> 'message_id' = ($1)::text
         LIMIT 1"];
 
     OPERATIONS = [include_str!("other_tables/operations.sql")];
@@ -58,20 +61,16 @@ struct TraceRow {
 /// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any
 /// others.
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
-    let of = |table, sql| {
-        statement(if tx.capabilities().table(table) {
-            sql
-        } else {
-            NOTHING
-        })
-        .bind(ids)
+    let query_on = |table, sql| {
+        let has_table = tx.capabilities().table(table);
+        statement_if(has_table, sql).bind(ids)
     };
 
     [
-        of("wh_event_store", EVENT),
-        of("wh_message_deduplication", DEDUPLICATION),
-        of("wh_receptor_processing", RECEPTORS),
-        of("wh_schedule_runs", SCHEDULE_RUNS),
+        query_on("wh_event_store", EVENT),
+        query_on("wh_message_deduplication", DEDUPLICATION),
+        query_on("wh_receptor_processing", RECEPTORS),
+        query_on("wh_schedule_runs", SCHEDULE_RUNS),
         statement(UNSEARCHED),
     ]
 }
@@ -79,17 +78,17 @@ pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
 /// A query that returns a row if any of our operations involved the message.
 pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Statement {
     let readable = tx.capabilities().operations_readable;
-    statement(if readable { CHANGED } else { NOTHING }).bind(id)
+    statement_if(readable, CHANGED).bind(id)
 }
 
 /// Adds the results of [`ask`] and [`ask_changed`] for a message without dead letters.
 pub(super) async fn answered(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
-    seen: &[Vec<PgRow>],
+    results: &[Vec<PgRow>],
     changed: &[PgRow],
 ) -> Result<()> {
-    add_all(trace, seen)?;
+    add_all(trace, results)?;
     if !changed.is_empty() {
         let ids = vec![trace.message_id; 2];
         of_messages(tx, trace, ids).await?;
@@ -106,18 +105,18 @@ pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uu
         trace.message_id,
         id,
     ];
-    let seen = tx.batch(DOING, ask(tx, &ids)).await?;
-    add_all(trace, &seen)?;
+    let results = tx.batch(DOING, ask(tx, &ids)).await?;
+    add_all(trace, &results)?;
     of_messages(tx, trace, ids).await?;
     finish(tx, trace);
     Ok(())
 }
 
-fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
-    for rows in seen {
-        read(DOING, rows)?
-            .into_iter()
-            .for_each(|row| add(trace, row));
+fn add_all(trace: &mut MessageTrace, results: &[Vec<PgRow>]) -> Result<()> {
+    for rows in results {
+        for row in read(DOING, rows)? {
+            add(trace, row);
+        }
     }
     Ok(())
 }
@@ -156,10 +155,9 @@ pub(super) async fn of_messages(
         .bind(ids)
         .bind(dead)
         .bind(tx.service());
-    tx.rows(DOING, find)
-        .await?
-        .into_iter()
-        .for_each(|row| add(trace, row));
+    for row in tx.rows(DOING, find).await? {
+        add(trace, row);
+    }
 
     // Two searches may find the same operation.
     trace

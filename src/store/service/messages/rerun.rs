@@ -15,31 +15,36 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    // The messages for evidence.sql: dead letters.
+    // The messages for EVIDENCE: dead letters.
     // $1 their ids
     OF_DEAD_LETTERS = ["
         WITH message AS (
-            SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id, d.sent_type AS message_type,
-                   d.perspective_name, d.metadata, d.envelope, d.failure_reason, d.last_recovery_at
+            SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id,
+                   d.sent_type AS message_type, d.perspective_name, d.metadata, d.envelope,
+                   d.failure_reason, d.last_recovery_at
             FROM unnest($1::uuid[]) AS asked (id)
-            CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
+            CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d
+                                WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
 
-    // The messages for evidence.sql: dead letters that are about to be imported.
+    // The messages for EVIDENCE: dead letters that are about to be imported.
     // $1 lines
     OF_EXPORTED = ["
         WITH message AS (
-            SELECT d.* FROM unnest($1::text[]) AS l (line) CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
+            SELECT d.* FROM unnest($1::text[]) AS l (line)
+            CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
 
     OF_WORK_ROWS = [include_str!("rerun/of_work_rows.sql"), EVIDENCE];
 
-    // When these streams were purged. A marker for one projection is no purge of the stream
-    // (facts §1.17). $1 streams
+    // When these streams were purged. A marker for one projection is not a purge of the stream
+    // (facts §1.17).
+    // $1 streams
     PURGED = ["
-        SELECT p.stream_id, p.purged_at FROM purge_markers AS p WHERE p.stream_id = ANY ($1) AND p.perspective_name = '*'"];
+        SELECT p.stream_id, p.purged_at FROM purge_markers AS p
+        WHERE p.stream_id = ANY ($1) AND p.perspective_name = '*'"];
 }
 
 /// The evidence for each message, by the id of its dead letter or work row.
@@ -52,7 +57,7 @@ pub async fn of_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<Evid
     if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
-    read(tx, ask_of_dead_letters(&ids)).await
+    read_evidence(tx, ask_of_dead_letters(&ids)).await
 }
 
 /// The query behind [`of_dead_letters`], for prefetching.
@@ -62,7 +67,7 @@ pub fn ask_of_dead_letters(ids: &[Uuid]) -> Statement {
 
 /// `lines` are dead letters as JSON that fits the table.
 pub async fn of_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
-    read(tx, statement(OF_EXPORTED).bind(lines)).await
+    read_evidence(tx, statement(OF_EXPORTED).bind(lines)).await
 }
 
 pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Result<EvidenceById> {
@@ -74,7 +79,7 @@ pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Re
         .iter()
         .map(|(table, id)| (table.wh_name(), *id))
         .unzip();
-    read(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
+    read_evidence(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
 }
 
 /// When each of these streams was purged. Streams that were not are left out.
@@ -83,44 +88,40 @@ pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<
         return Ok(BTreeMap::new());
     }
 
-    let ask = statement(PURGED).bind(streams);
-    Ok(tx
-        .rows::<(Uuid, Instant)>("look for purged streams", ask)
-        .await?
-        .into_iter()
-        .collect())
+    let query = statement(PURGED).bind(streams);
+    let rows: Vec<(Uuid, Instant)> = tx.rows("look for purged streams", query).await?;
+    Ok(rows.into_iter().collect())
 }
 
 pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
 
-async fn read(tx: &mut ReadTx<'_>, ask: Statement) -> Result<EvidenceById> {
-    // The statement reads these tables through shapes, which are empty without a grant. Asking
-    // notes that.
+async fn read_evidence(tx: &mut ReadTx<'_>, query: Statement) -> Result<EvidenceById> {
+    // The statement reads these tables through shapes, which are empty without a grant. `can_check`
+    // records a missing grant, so that it gets reported.
     let tables = [
         PURGE_MARKERS,
         "wh_receptor_handled",
         "wh_receptor_handled_coverage",
         "wh_perspective_applied",
     ];
-
     for table in tables {
         tx.can_check(table);
     }
 
     let knows_archive =
         tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
-    let rows: Vec<EvidenceRow> = tx
-        .rows("check whether the messages may run again", ask)
+    let rows: Vec<RerunEvidenceRow> = tx
+        .rows("check whether the messages may run again", query)
         .await?;
 
     Ok(rows
         .into_iter()
-        .map(|row| (row.id, row.evidence(knows_archive)))
+        .map(|row| (row.id, row.into_evidence(knows_archive)))
         .collect())
 }
 
 #[derive(FromRow)]
-struct EvidenceRow {
+struct RerunEvidenceRow {
     id: Uuid,
     source_table: String,
     failure_reason: Option<i32>,
@@ -138,8 +139,8 @@ struct EvidenceRow {
     successor_waits: Option<bool>,
 }
 
-impl EvidenceRow {
-    fn evidence(self, knows_archive: bool) -> Evidence {
+impl RerunEvidenceRow {
+    fn into_evidence(self, knows_archive: bool) -> Evidence {
         let restore = match self.restore_state.as_deref() {
             Some("Pending" | "Restoring") => Some(Restore::Running),
             Some("Failed") => Some(Restore::Failed {

@@ -18,7 +18,8 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::filters::contains;
 
 queries! {
-    NEXT_DEAD_LETTERS = [include_str!("search/next_dead_letters.sql"), HAVING], needs: ["wh_dead_letters"];
+    NEXT_DEAD_LETTERS = [include_str!("search/next_dead_letters.sql"), HAVING],
+        needs: ["wh_dead_letters"];
     NEXT_OUTBOX = [include_str!("search/next_outbox.sql"), HAVING];
     NEXT_INBOX = [include_str!("search/next_inbox.sql"), HAVING];
     NEXT_PROJECTIONS = [include_str!("search/next_projections.sql"), HAVING];
@@ -35,7 +36,7 @@ const FIRST_BATCH: i64 = 400;
 /// The maximum batch size. It is limited because every row could match and return its documents.
 const MAX_BATCH: i64 = 4_000;
 /// The target duration of a batch, whatever the size of the documents.
-const PACE: Duration = Duration::from_millis(200);
+const TARGET_BATCH_TIME: Duration = Duration::from_millis(200);
 /// The search of a place stops after this many hits.
 pub const ENOUGH: usize = 1_000;
 
@@ -123,11 +124,10 @@ impl Hit {
         message_type: Option<&str>,
         at: Instant,
     ) -> Self {
-        let message_type = message_type.map(str::to_owned);
         Self {
             id,
             stream_id,
-            message_type,
+            message_type: message_type.map(str::to_owned),
             tenant: None,
             at,
             by_id: true,
@@ -150,7 +150,7 @@ pub struct SearchOutcome {
 }
 
 #[derive(FromRow)]
-struct Row {
+struct SearchRow {
     seen: i64,
     last: Option<Uuid>,
     id: Option<Uuid>,
@@ -165,8 +165,8 @@ struct Row {
     scope: Option<AnyDepth>,
 }
 
-impl Row {
-    fn hit(self, search: &Search, place: Place) -> Option<Hit> {
+impl SearchRow {
+    fn into_hit(self, search: &Search, place: Place) -> Option<Hit> {
         let [body, scope, metadata] =
             [self.body, self.scope, self.metadata].map(|value| value.map(|value| value.0));
         let tenant = text_search::tenant(scope.as_ref(), body.as_ref());
@@ -185,30 +185,31 @@ impl Row {
         let locate = |text: &SearchText| {
             let inside = documents
                 .iter()
-                .filter_map(|(document, value)| text.place(*document, value.as_ref()?));
-            let inside = inside.min_by_key(|found| found.value.is_none());
+                .filter_map(|(document, value)| text.place(*document, value.as_ref()?))
+                .min_by_key(|found| found.value.is_none());
             let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
 
-            // A field that equals the text is a better hit than an error that mentions it.
-            (in_error || inside.is_some())
-                .then(|| inside.filter(|found| found.value.is_some() || !in_error))
+            match inside {
+                // A field that equals the text is a better hit than an error that mentions it.
+                Some(found) if found.value.is_some() || !in_error => Some(Some(found)),
+                _ if in_error => Some(None),
+                _ => None,
+            }
         };
 
         let (inside, scattered) = match locate(&search.phrase) {
             Some(inside) => (inside, false),
-            None => (
-                search
-                    .words
-                    .iter()
-                    .map(locate)
-                    .collect::<Option<Vec<_>>>()?
-                    .into_iter()
-                    .next()?,
-                true,
-            ),
+            None => {
+                let word_matches: Vec<_> =
+                    search.words.iter().map(locate).collect::<Option<_>>()?;
+                (word_matches.into_iter().next()?, true)
+            }
         };
+        if !search.admits_tenant(tenant.as_deref()) {
+            return None;
+        }
 
-        search.admits_tenant(tenant.as_deref()).then_some(Hit {
+        Some(Hit {
             id: self.id?,
             stream_id: self.stream_id,
             message_type: self.message_type,
@@ -222,13 +223,13 @@ impl Row {
     }
 }
 
-/// Searches one place until `end`. Running out of time is not an error. A place that the schema
-/// lacks counts as fully searched.
+/// Searches one place until `deadline`. Running out of time is not an error. A place that the
+/// schema lacks counts as fully searched.
 pub async fn search(
     tx: &mut ReadTx<'_>,
     place: Place,
-    sought: &Search,
-    end: Clock,
+    search: &Search,
+    deadline: Clock,
 ) -> Result<SearchOutcome> {
     let (sql, scheduled) = match place {
         Place::DeadLetters if !tx.capabilities().dead_letters() => {
@@ -246,61 +247,67 @@ pub async fn search(
         Place::Events => (NEXT_EVENTS, None),
     };
 
-    let first = sought.words.first().unwrap_or(&sought.phrase);
-    let tenant = sought.tenant.as_deref().and_then(SearchText::new);
-    let parts: Vec<String> = sought
+    let first = search.words.first().unwrap_or(&search.phrase);
+    let tenant = search.tenant.as_deref().and_then(SearchText::new);
+    let parts: Vec<String> = search
         .words
         .iter()
         .chain(&tenant)
         .map(|word| contains(&word.plain_part()))
         .collect();
 
-    let mut searched = SearchOutcome::default();
+    let mut outcome = SearchOutcome::default();
     let mut before = Uuid::max();
-    let mut portion = FIRST_BATCH;
-    while searched.hits.len() < ENOUGH {
-        let begun = Clock::now();
-        let left = end.saturating_duration_since(begun);
-        if left.is_zero() {
-            return Ok(searched);
+    let mut batch_size = FIRST_BATCH;
+    while outcome.hits.len() < ENOUGH {
+        let started = Clock::now();
+        let remaining = deadline.saturating_duration_since(started);
+        if remaining.is_zero() {
+            return Ok(outcome);
         }
 
-        let next = statement(sql)
+        let mut query = statement(sql)
             .bind(before)
-            .bind(portion)
+            .bind(batch_size)
             .bind(first.pattern())
             .bind(first.pattern_in_json())
             .bind(parts.clone());
-
-        let next = match scheduled {
-            Some(scheduled) => next.bind(scheduled),
-            None => next,
-        };
-        let Some(rows) = tx
-            .rows_within::<Row>(Some(left), "search for the text", next)
-            .await?
-        else {
-            return Ok(searched);
+        if let Some(scheduled) = scheduled {
+            query = query.bind(scheduled);
+        }
+        let rows: Option<Vec<SearchRow>> = tx
+            .rows_within(Some(remaining), "search for the text", query)
+            .await?;
+        let Some(rows) = rows else {
+            return Ok(outcome);
         };
 
         let (seen, last) = rows.first().map_or((0, None), |row| (row.seen, row.last));
-        searched.rows += seen;
-        searched
-            .hits
-            .extend(rows.into_iter().filter_map(|row| row.hit(sought, place)));
+        outcome.rows += seen;
+        outcome.hits.extend(
+            rows.into_iter()
+                .filter_map(|row| row.into_hit(search, place)),
+        );
 
-        match last.filter(|_| seen == portion) {
-            Some(last) => before = last,
-            None => {
-                searched.complete = true;
-                return Ok(searched);
+        match last {
+            Some(last) if seen == batch_size => before = last,
+            _ => {
+                outcome.complete = true;
+                return Ok(outcome);
             }
         }
-
-        let faster = begun.elapsed() < PACE;
-        portion = if faster { portion * 2 } else { portion / 2 }.clamp(MIN_BATCH, MAX_BATCH);
+        batch_size = next_batch_size(batch_size, started.elapsed());
     }
 
-    searched.enough = true;
-    Ok(searched)
+    outcome.enough = true;
+    Ok(outcome)
+}
+
+fn next_batch_size(size: i64, elapsed: Duration) -> i64 {
+    let next = if elapsed < TARGET_BATCH_TIME {
+        size * 2
+    } else {
+        size / 2
+    };
+    next.clamp(MIN_BATCH, MAX_BATCH)
 }

@@ -17,10 +17,12 @@ use crate::store::service::partial_reads;
 
 queries! {
     // Counts dead letters by tenant, or returns the tenant of each given one. A message without a
-    // scope has no tenant. $20 ids to return individually (null: count all)
+    // scope has no tenant.
+    // $20 ids to return individually (null: count all)
     TENANTS = [PASSING, SCOPED, "
-        SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, d.scope ->> 't' AS tenant,
-               count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
+        SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id,
+               d.scope ->> 't' AS tenant, count(*) AS count,
+               min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
         FROM scoped AS d
         WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)
         GROUP BY 1, 2"],
@@ -32,11 +34,13 @@ queries! {
         UNION ALL
         SELECT w.scope ->> 't' FROM inbox_rows AS w WHERE w.message_id = $1
         UNION ALL
-        SELECT e.scope ->> 't' FROM perspective_rows AS w JOIN event_rows AS e ON e.event_id = w.event_id WHERE w.event_work_id = $1"];
+        SELECT e.scope ->> 't'
+        FROM perspective_rows AS w JOIN event_rows AS e ON e.event_id = w.event_id
+        WHERE w.event_work_id = $1"];
 }
 
 #[derive(FromRow)]
-struct Row {
+struct TenantRow {
     id: Option<Uuid>,
     tenant: Option<String>,
     count: i64,
@@ -52,27 +56,23 @@ pub async fn count(
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
-    let (admitted, _) = verdict_filter::dead_letters(tx, filter, false).await?;
+    let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
     let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx))
         .bind(None::<Vec<Uuid>>);
 
-    tx.each("count the dead letters by tenant", count, |row: Row| {
-        let Row {
-            tenant: key,
-            count,
-            oldest,
-            newest,
-            ..
-        } = row;
-
-        take(Group {
-            key,
-            count,
-            oldest,
-            newest,
-            ..Group::default()
-        });
-    })
+    tx.each(
+        "count the dead letters by tenant",
+        count,
+        |row: TenantRow| {
+            take(Group {
+                key: row.tenant,
+                count: row.count,
+                oldest: row.oldest,
+                newest: row.newest,
+                ..Group::default()
+            });
+        },
+    )
     .await
 }
 
@@ -82,9 +82,8 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
         return Ok(BTreeMap::new());
     }
 
-    let doing = "look for the tenants";
-    let look = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
-    let rows: Vec<Row> = tx.rows(doing, look).await?;
+    let query = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
+    let rows: Vec<TenantRow> = tx.rows("look for the tenants", query).await?;
     Ok(rows
         .into_iter()
         .filter_map(|row| row.id.zip(row.tenant))

@@ -29,13 +29,15 @@ queries! {
     OWNERS = [ROWS, include_str!("library/owners.sql")];
     NAMES = [ROWS, "SELECT DISTINCT s.name FROM saga AS s WHERE s.name IS NOT NULL ORDER BY 1"];
 
-    // Tells by its first row what a table holds. The table replaces the placeholder subquery.
+    // Determines from its first row what a table holds. The table replaces the placeholder
+    // subquery.
     SAMPLE = ["
-        (SELECT 'table' AS name, q.data ?& '{SagaName,Status,TotalItems}' AS sagas, q.data ?& '{SagaId,ItemIdentifier,State}' AS items
+        (SELECT 'table' AS name, q.data ?& '{SagaName,Status,TotalItems}' AS sagas,
+                q.data ?& '{SagaId,ItemIdentifier,State}' AS items
          FROM (SELECT NULL::jsonb AS data) AS q LIMIT 1)"];
 }
 
-/// The timeout for each query where the sagas are only a part of the answer.
+/// The timeout for each query when the sagas are only a part of the report.
 pub const QUICK: Duration = Duration::from_secs(2);
 
 #[derive(FromRow)]
@@ -83,14 +85,14 @@ pub struct Owner {
     pub state: Option<String>,
 }
 
-/// The query of [`read_models`], for prefetching.
+/// The query behind [`read_models`], for prefetching.
 pub fn ask_read_models(tx: &ReadTx<'_>) -> Statement {
     statement(TABLES).bind(tx.service())
 }
 
 pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
-    let ask = ask_read_models(tx);
-    tx.rows("list the read models", ask).await
+    let query = ask_read_models(tx);
+    tx.rows("list the read models", query).await
 }
 
 /// Finds the tables and passes them to `work`, unless none holds sagas or is unreadable.
@@ -111,42 +113,44 @@ pub async fn with_tables<T: Default>(
         if let Some(timeout) = timeout {
             tx.limit(timeout).await?;
         }
-        match Tables::among(tx, models).await? {
-            tables if tables.sagas.is_empty() && tables.unreadable.is_empty() => Ok(T::default()),
-            tables => work(tx, tables).await,
+
+        let tables = Tables::from_read_models(tx, models).await?;
+        if tables.sagas.is_empty() && tables.unreadable.is_empty() {
+            return Ok(T::default());
         }
+        work(tx, tables).await
     })
     .await
 }
 
-/// Returns a definition for each name of saga, except those that are `configured`. Unreadable
-/// tables are noted.
+/// Returns a definition for each saga name, except those that are `configured`. Unreadable tables
+/// are noted.
 pub async fn definitions(
     tx: &mut ReadTx<'_>,
     configured: &[Definition],
     timeout: Option<Duration>,
 ) -> Result<Result<Found>> {
     with_tables(tx, timeout, async |tx, tables| {
-        tables
-            .unreadable
-            .iter()
-            .for_each(|table| tx.denied.insert(table.clone()));
+        for table in &tables.unreadable {
+            tx.denied.insert(table.clone());
+        }
 
         let names: Vec<(String,)> = tx
             .rows("list the library's sagas", tables.statement(tx, NAMES))
             .await?;
-        let names = names
+        let definitions = names
             .into_iter()
             .map(|(name,)| name)
-            .filter(|name| configured.iter().all(|own| own.name != *name));
-        let definitions = names.map(|name| Definition {
-            query: tables.query(tx, &name),
-            timeout,
-            ..Definition::of_library(name)
-        });
+            .filter(|name| configured.iter().all(|own| own.name != *name))
+            .map(|name| Definition {
+                query: tables.query(tx, &name),
+                timeout,
+                ..Definition::of_library(name)
+            })
+            .collect();
 
         Ok(Found {
-            definitions: definitions.collect(),
+            definitions,
             unreadable: tables.unreadable,
         })
     })
@@ -158,25 +162,20 @@ impl Tables {
     /// unreadable.
     pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
         let models = read_models(tx).await?;
-        match Self::among(tx, models).await? {
-            Self {
-                sagas, unreadable, ..
-            } if sagas.is_empty() && !unreadable.is_empty() => Err(Error::new(
-                ExitStatus::Forbidden,
-                format!(
-                    "this role can't read {}, which may hold the sagas",
-                    unreadable[0]
-                ),
-            )
-            .hint(format!(
-                "request the privileges listed by {}",
-                command!("migrate grants --role NAME")
-            ))),
-            tables => Ok(tables),
+        let tables = Self::from_read_models(tx, models).await?;
+
+        if tables.sagas.is_empty()
+            && let Some(table) = tables.unreadable.first()
+        {
+            let message = format!("this role can't read {table}, which may hold the sagas");
+            let grants = command!("migrate grants --role NAME");
+            return Err(Error::new(ExitStatus::Forbidden, message)
+                .hint(format!("request the privileges listed by {grants}")));
         }
+        Ok(tables)
     }
 
-    async fn among(tx: &mut ReadTx<'_>, models: Vec<ReadModel>) -> Result<Self> {
+    async fn from_read_models(tx: &mut ReadTx<'_>, models: Vec<ReadModel>) -> Result<Self> {
         let partial_view = tx.capabilities().partial_view;
         let (readable, unreadable): (Vec<_>, Vec<_>) = models
             .into_iter()
@@ -189,40 +188,28 @@ impl Tables {
             return Ok(tables);
         }
 
-        let sample = |model: &ReadModel| {
-            SAMPLE
-                .text()
-                .replace("'table'", &literal(&model.name))
-                .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
-        };
-
-        let samples = Statement::configured(
-            readable
-                .iter()
-                .map(sample)
-                .collect::<Vec<_>>()
-                .join(" UNION ALL "),
-        );
-
+        let samples: Vec<String> = readable.iter().map(sample_sql).collect();
+        let query = Statement::configured(samples.join(" UNION ALL "));
         let found: Vec<(String, Option<bool>, Option<bool>)> =
-            tx.rows("look for the library's sagas", samples).await?;
-        for (name, sagas, items) in found {
-            tables
-                .sagas
-                .extend((sagas == Some(true)).then(|| name.clone()));
-            tables.items.extend((items == Some(true)).then_some(name));
+            tx.rows("look for the library's sagas", query).await?;
+        for (name, holds_sagas, holds_items) in found {
+            if holds_sagas == Some(true) {
+                tables.sagas.push(name.clone());
+            }
+            if holds_items == Some(true) {
+                tables.items.push(name);
+            }
         }
 
         // Without the claims, an abandoned saga would seem to run. Without the items, a busy one
         // would seem stuck.
         let lacks_claims = tx.capabilities().table(CLAIMS) && !tx.capabilities().reads(CLAIMS);
-        if !tables.sagas.is_empty()
-            && (lacks_claims || tables.items.is_empty() && !tables.unreadable.is_empty())
-        {
+        let lacks_items = tables.items.is_empty() && !tables.unreadable.is_empty();
+        if !tables.sagas.is_empty() && (lacks_claims || lacks_items) {
             tables.sagas.clear();
-            tables
-                .unreadable
-                .extend(lacks_claims.then(|| CLAIMS.to_owned()));
+            if lacks_claims {
+                tables.unreadable.push(CLAIMS.to_owned());
+            }
         }
 
         Ok(tables)
@@ -235,7 +222,7 @@ impl Tables {
 
     fn sql(&self, tx: &ReadTx<'_>, query: Query) -> String {
         let mut sql = query.sql_for(tx.capabilities(), None);
-        for (empty, tables) in [
+        for (placeholder, tables) in [
             ("'saga tables' IS NULL", &self.sagas),
             ("'item tables' IS NULL", &self.items),
         ] {
@@ -245,7 +232,11 @@ impl Tables {
                     quoted(table)
                 )
             });
-            sql = sql.replacen(empty, &format!("false{}", selects.collect::<String>()), 1);
+            sql = sql.replacen(
+                placeholder,
+                &format!("false{}", selects.collect::<String>()),
+                1,
+            );
         }
         sql
     }
@@ -256,13 +247,11 @@ impl Tables {
 
     /// Up to `limit` items in each state.
     pub async fn items(&self, tx: &mut ReadTx<'_>, saga_id: &str, limit: i64) -> Result<Vec<Item>> {
-        tx.rows(
-            "read the saga's items",
-            self.statement(tx, ITEMS)
-                .bind(saga_id.to_owned())
-                .bind(limit),
-        )
-        .await
+        let query = self
+            .statement(tx, ITEMS)
+            .bind(saga_id.to_owned())
+            .bind(limit);
+        tx.rows("read the saga's items", query).await
     }
 
     /// The streams of a saga's items that still have messages, or only those whose messages are in
@@ -283,15 +272,19 @@ impl Tables {
     }
 
     pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<Owner>> {
-        tx.rows(
-            "find the messages' sagas",
-            self.statement(tx, OWNERS).bind(streams),
-        )
-        .await
+        let query = self.statement(tx, OWNERS).bind(streams);
+        tx.rows("find the messages' sagas", query).await
     }
 }
 
 const CLAIMS: &str = "wh_unique_emission_claims";
+
+fn sample_sql(model: &ReadModel) -> String {
+    SAMPLE
+        .text()
+        .replace("'table'", &literal(&model.name))
+        .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
+}
 
 /// A string constant. Every transaction turns `standard_conforming_strings` on.
 fn literal(text: &str) -> String {

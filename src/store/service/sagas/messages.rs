@@ -9,16 +9,16 @@ use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::domain::saga::{Messages, Saga};
 use crate::error::Result;
-use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::streams::{self, Entry};
 
 queries! {
     // The newest events of streams.
     // $1 streams  $2 limit
     EVENTS = ["
-        SELECT e.event_id, e.stream_id, e.event_type::text AS event_type, e.version::bigint AS version, e.created_at
+        SELECT e.event_id, e.stream_id, e.event_type::text AS event_type,
+               e.version::bigint AS version, e.created_at
           FROM wh_event_store AS e
          WHERE e.stream_id = ANY ($1)
          ORDER BY e.created_at DESC, e.event_id DESC
@@ -27,7 +27,8 @@ queries! {
     // The newest events of these streams that have a given value at a metadata path.
     // $1 streams  $2 limit  $3 path, outermost key first  $4 value
     EVENTS_WITH = ["
-        SELECT e.event_id, e.stream_id, e.event_type::text AS event_type, e.version::bigint AS version, e.created_at
+        SELECT e.event_id, e.stream_id, e.event_type::text AS event_type,
+               e.version::bigint AS version, e.created_at
           FROM events AS e
          WHERE e.stream_id = ANY ($1) AND e.metadata #>> $3 = $4
          ORDER BY e.created_at DESC, e.event_id DESC
@@ -35,7 +36,7 @@ queries! {
 }
 
 /// The maximum number of messages, and of events, shown per saga.
-const MOST: i64 = 500;
+const MAX_ROWS: i64 = 500;
 
 #[derive(Debug, Default)]
 pub struct SagaMessages {
@@ -46,6 +47,14 @@ pub struct SagaMessages {
     pub whole: bool,
     /// One sentence for each thing that was not searched.
     pub left_out: Vec<String>,
+}
+
+impl SagaMessages {
+    /// Notes that `entries` lacks something.
+    fn mark_incomplete(&mut self, left_out: String) {
+        self.whole = false;
+        self.left_out.push(left_out);
+    }
 }
 
 #[derive(Clone, Debug, FromRow)]
@@ -77,35 +86,76 @@ pub async fn of(
         whole: true,
         ..SagaMessages::default()
     };
-    let (streams, ids, path) = match messages {
+
+    let scope = search_scope(tx, messages, saga, &mut found).await?;
+    if scope.streams.is_empty() {
+        return Ok(found);
+    }
+
+    let mut with_items = scope.streams.clone();
+    if *messages == Messages::Items {
+        with_items.extend(item_streams(tx, saga, items, &mut found).await?);
+    }
+
+    let ids = scope.message_ids.as_deref();
+    found.entries = streams::timeline(tx, &with_items, ids, None, MAX_ROWS + 1).await?;
+    if found.entries.len() as i64 > MAX_ROWS {
+        found.entries.truncate(MAX_ROWS as usize);
+        found.mark_incomplete(format!(
+            "work rows and dead letters beyond the first {MAX_ROWS}"
+        ));
+    }
+
+    if tx.capabilities().table("wh_event_store") {
+        let query = events_query(scope.streams, messages, saga);
+        found.events = tx.rows("read the saga's events", query).await?;
+        if found.events.len() as i64 > MAX_ROWS {
+            found.events.truncate(MAX_ROWS as usize);
+            found
+                .left_out
+                .push(format!("events older than the newest {MAX_ROWS}"));
+        }
+    }
+
+    Ok(found)
+}
+
+/// Where a saga's messages are.
+#[derive(Default)]
+struct SagaSearchScope {
+    streams: Vec<Uuid>,
+    /// `None` if all messages of the streams belong to the saga.
+    message_ids: Option<Vec<Uuid>>,
+}
+
+async fn search_scope(
+    tx: &mut ReadTx<'_>,
+    messages: &Messages,
+    saga: &Saga,
+    found: &mut SagaMessages,
+) -> Result<SagaSearchScope> {
+    match messages {
         Messages::Stream | Messages::Items => {
             let Ok(stream) = parse_uuid(&saga.saga_id) else {
-                found.whole = false;
-                found
-                    .left_out
-                    .push("its messages, because its id is not a stream id".to_owned());
-                return Ok(found);
+                found.mark_incomplete("its messages, because its id is not a stream id".to_owned());
+                return Ok(SagaSearchScope::default());
             };
-
-            (vec![stream], None, None)
+            Ok(SagaSearchScope {
+                streams: vec![stream],
+                message_ids: None,
+            })
         }
         Messages::Metadata(path) => {
-            let keys = std::iter::once("metadata".to_owned())
-                .chain(path.iter().cloned())
-                .collect();
             let clause = WhereClause {
-                path: keys,
+                path: std::iter::once("metadata".to_owned())
+                    .chain(path.iter().cloned())
+                    .collect(),
                 value: saga.saga_id.clone(),
             };
-            let matches = streams::matching(tx, &[clause], None, MOST).await?;
-
+            let matches = streams::matching(tx, &[clause], None, MAX_ROWS).await?;
             if matches.more {
-                found.whole = false;
-                found
-                    .left_out
-                    .push(format!("messages beyond the first {MOST}"));
+                found.mark_incomplete(format!("messages beyond the first {MAX_ROWS}"));
             }
-
             found
                 .left_out
                 .push("events in streams that no longer have a matching message".to_owned());
@@ -113,59 +163,46 @@ pub async fn of(
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
             streams.sort_unstable();
             streams.dedup();
-            (streams, Some(ids), Some(path.clone()))
+            Ok(SagaSearchScope {
+                streams,
+                message_ids: Some(ids),
+            })
         }
+    }
+}
+
+/// The streams of the items of one of the library's sagas.
+async fn item_streams(
+    tx: &mut ReadTx<'_>,
+    saga: &Saga,
+    items: Items,
+    found: &mut SagaMessages,
+) -> Result<Vec<Uuid>> {
+    let only_in_trouble = items == Items::FirstInTrouble;
+    let limit = if only_in_trouble {
+        FIRST_STREAMS
+    } else {
+        MAX_ROWS
     };
-    if streams.is_empty() {
-        return Ok(found);
+
+    let tables = Tables::required(tx).await?;
+    let mut streams = tables
+        .streams(tx, &saga.saga_id, limit + 1, only_in_trouble)
+        .await?;
+    if streams.len() as i64 > limit {
+        streams.truncate(limit as usize);
+        found.mark_incomplete(format!("messages for items beyond the first {limit}"));
     }
+    Ok(streams)
+}
 
-    let mut with_items = streams.clone();
-    if *messages == Messages::Items {
-        let limit = if items == Items::All {
-            MOST
-        } else {
-            FIRST_STREAMS
-        };
-        let tables = Tables::required(tx).await?;
-        let more = tables
-            .streams(tx, &saga.saga_id, limit + 1, items == Items::FirstInTrouble)
-            .await?;
-
-        if more.len() as i64 > limit {
-            found.whole = false;
-            found
-                .left_out
-                .push(format!("messages for items beyond the first {limit}"));
-        }
-
-        with_items.extend(more.into_iter().take(limit as usize));
+fn events_query(streams: Vec<Uuid>, messages: &Messages, saga: &Saga) -> Statement {
+    match messages {
+        Messages::Stream | Messages::Items => statement(EVENTS).bind(streams).bind(MAX_ROWS + 1),
+        Messages::Metadata(path) => statement(EVENTS_WITH)
+            .bind(streams)
+            .bind(MAX_ROWS + 1)
+            .bind(path.clone())
+            .bind(saga.saga_id.clone()),
     }
-
-    found.entries = streams::timeline(tx, &with_items, ids.as_deref(), None, MOST + 1).await?;
-    if found.entries.len() as i64 > MOST {
-        found.entries.truncate(MOST as usize);
-        found.whole = false;
-        found.left_out.push(format!(
-            "work rows and dead letters beyond the first {MOST}"
-        ));
-    }
-
-    if tx.capabilities().table("wh_event_store") {
-        let of = |sql: Query| statement(sql).bind(streams).bind(MOST + 1);
-        let events = match path {
-            None => of(EVENTS),
-            Some(path) => of(EVENTS_WITH).bind(path).bind(saga.saga_id.clone()),
-        };
-        found.events = tx.rows("read the saga's events", events).await?;
-
-        if found.events.len() as i64 > MOST {
-            found.events.truncate(MOST as usize);
-            found
-                .left_out
-                .push(format!("events older than the newest {MOST}"));
-        }
-    }
-
-    Ok(found)
 }

@@ -1,5 +1,5 @@
 //! Reads sagas with the configured queries. A failing query aborts the transaction, so give each
-//! call its own or use the `_apart` functions.
+//! call its own or use the `_in_savepoint` functions.
 
 pub mod library;
 pub mod messages;
@@ -7,7 +7,6 @@ pub mod messages;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use sqlx::FromRow;
 
 use super::configured::{self, ConfiguredQuery, within};
 use crate::base::ids::parse_uuid;
@@ -26,7 +25,8 @@ queries! {
     // Finds the type of saga_id without reading any rows. The configured query replaces the
     // placeholder subquery.
     ID_TYPE = ["
-        SELECT pg_typeof((SELECT q.saga_id FROM (SELECT NULL AS saga_id) AS q LIMIT 0))::text AS name"];
+        SELECT pg_typeof((SELECT q.saga_id
+                          FROM (SELECT NULL AS saga_id) AS q LIMIT 0))::text AS name"];
 
     // Selects the rows whose UUID saga_id is in the JSON array $1. The configured query replaces
     // the placeholder subquery.
@@ -54,7 +54,8 @@ queries! {
     AMONG_OTHERS = ["
         SELECT q.*
           FROM (SELECT NULL AS saga_id) AS q
-         WHERE to_jsonb(q) ->> 'saga_id' = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
+         WHERE to_jsonb(q) ->> 'saga_id' =
+               ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
 }
 
 /// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a
@@ -64,23 +65,25 @@ pub async fn each(
     definition: &Definition,
     mut take: impl FnMut(Saga),
 ) -> Result<()> {
-    let mut nameless = None;
+    let mut first_error = None;
     let query = ConfiguredQuery {
-        sql: &query_of(tx, definition).await?,
+        sql: &definition_sql(tx, definition).await?,
         arguments: &[],
         limit: i64::MAX,
         timeout: definition.timeout,
     };
 
     configured::each(tx, &doing(definition), query, |row| {
-        match read(definition, row) {
+        match read_saga(definition, row) {
             Ok(saga) => take(saga),
-            Err(error) => nameless = nameless.take().or(Some(error)),
+            Err(error) => {
+                first_error.get_or_insert(error);
+            }
         }
     })
     .await?;
 
-    nameless.map_or(Ok(()), Err)
+    first_error.map_or(Ok(()), Err)
 }
 
 /// Finds sagas by id, in no particular order. It can use an index on the column behind `saga_id`.
@@ -90,9 +93,9 @@ pub async fn find(
     ids: &[String],
 ) -> Result<Vec<Saga>> {
     let doing = doing(definition);
-    let sql = query_of(tx, definition).await?;
-    let (wrapper, fits) = among(&id_type(tx, &doing, &sql).await?);
-    let ids: Vec<&String> = ids.iter().filter(|id| fits(id)).collect();
+    let sql = definition_sql(tx, definition).await?;
+    let (wrapper, is_valid) = id_filter(&id_type(tx, &doing, &sql).await?);
+    let ids: Vec<&String> = ids.iter().filter(|id| is_valid(id)).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
     }
@@ -105,17 +108,18 @@ pub async fn find(
     };
     let rows = configured::rows(tx, &doing, query).await?;
 
-    rows.into_iter().map(|row| read(definition, row)).collect()
+    rows.into_iter()
+        .map(|row| read_saga(definition, row))
+        .collect()
 }
 
 /// The query of a definition. A section without one extends the library's sagas of that name.
-async fn query_of(tx: &mut ReadTx<'_>, definition: &Definition) -> Result<String> {
+async fn definition_sql(tx: &mut ReadTx<'_>, definition: &Definition) -> Result<String> {
     if !definition.query.is_empty() {
         return Ok(definition.query.clone());
     }
-    Ok(library::Tables::required(tx)
-        .await?
-        .query(tx, &definition.name))
+    let tables = library::Tables::required(tx).await?;
+    Ok(tables.query(tx, &definition.name))
 }
 
 /// Like [`find`], but in a read-only savepoint so that the transaction can continue.
@@ -145,18 +149,14 @@ async fn apart<T>(
     let doing = "read the sagas";
     // The savepoint is always rolled back, so the query can neither change anything nor abort our
     // transaction.
-    tx.control(
-        doing,
-        "SAVEPOINT within; SET LOCAL transaction_read_only = on",
-    )
-    .await?;
+    let begin = "SAVEPOINT within; SET LOCAL transaction_read_only = on";
+    tx.control(doing, begin).await?;
 
-    let found = query(tx).await;
-    match found {
+    match query(tx).await {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
-        found => {
+        result => {
             tx.control(doing, LEAVE_SAVEPOINT).await?;
-            Ok(found)
+            Ok(result)
         }
     }
 }
@@ -172,17 +172,16 @@ pub async fn steps(
         return Ok(None);
     };
 
-    let arguments = &[saga_id];
     let query = ConfiguredQuery {
         sql,
-        arguments,
-        limit: MOST_STEPS,
+        arguments: &[saga_id],
+        limit: MAX_STEPS,
         timeout: definition.timeout,
     };
+    let doing = format!("read the steps of {}", definition.name);
+    let rows = configured::rows(tx, &doing, query).await?;
 
-    let rows =
-        configured::rows(tx, &format!("read the steps of {}", definition.name), query).await?;
-    let nameless = || {
+    let missing_step = || {
         Error::config(format!(
             "the steps query for saga.{} returned a row with no step",
             definition.name
@@ -191,13 +190,13 @@ pub async fn steps(
     };
 
     rows.into_iter()
-        .map(|row| Step::read(row).ok_or_else(nameless))
+        .map(|row| Step::read(row).ok_or_else(missing_step))
         .collect::<Result<_>>()
         .map(Some)
 }
 
 /// A limit that no real saga reaches.
-const MOST_STEPS: i64 = 10_000;
+const MAX_STEPS: i64 = 10_000;
 
 /// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable`
 /// column and optionally `unique`. If the answer can be read, the whole row is also returned as
@@ -216,46 +215,39 @@ pub async fn ask(
         timeout: Some(timeout),
     };
     let mut rows = configured::rows(tx, &format!("run the probe {probe}"), query).await?;
+
     let unknown = |why: String| Ok((Answer::Unknown(why), None));
     let row = match rows.len() {
         0 => return unknown("it returned no rows".to_owned()),
         1 => rows.swap_remove(0),
         _ => return unknown("it returned more than one row".to_owned()),
     };
+    if !row.contains_key("durable") {
+        return unknown("its row has no durable column".to_owned());
+    }
+
     let flag = |name: &str| {
         row.get(name)
             .and_then(Option::as_deref)
             .map(parse_flag)
             .transpose()
     };
-
-    if !row.contains_key("durable") {
-        return unknown("its row has no durable column".to_owned());
-    }
-
     match (flag("durable"), flag("unique")) {
         (Ok(durable), Ok(unique)) => Ok((Answer::of(durable, unique), Some(json!(row)))),
-        (Err(wrong), _) | (_, Err(wrong)) => unknown(wrong),
+        (Err(problem), _) | (_, Err(problem)) => unknown(problem),
     }
 }
 
 /// Finds the type of `saga_id`, so that ids can be compared without bypassing its index.
 async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String> {
-    #[derive(FromRow)]
-    struct Type {
-        name: String,
-    }
-
     let sql = within(ID_TYPE, query);
-    Ok(tx
-        .row::<Type>(doing, Statement::configured(sql))
-        .await?
-        .name)
+    let (name,) = tx.row(doing, Statement::configured(sql)).await?;
+    Ok(name)
 }
 
 /// Returns the SQL that matches ids against a column of this type, and a test for ids that are
 /// valid for the type.
-fn among(id_type: &str) -> (Query, fn(&str) -> bool) {
+fn id_filter(id_type: &str) -> (Query, fn(&str) -> bool) {
     match id_type {
         "uuid" => (AMONG_UUIDS, |id| parse_uuid(id).is_ok()),
         "smallint" | "integer" | "bigint" => (AMONG_NUMBERS, |id| id.parse::<i64>().is_ok()),
@@ -264,7 +256,7 @@ fn among(id_type: &str) -> (Query, fn(&str) -> bool) {
     }
 }
 
-fn read(definition: &Definition, row: Row) -> Result<Saga> {
+fn read_saga(definition: &Definition, row: Row) -> Result<Saga> {
     let progress = definition
         .is_of_library()
         .then(|| Progress::of(&row).sentence(None));

@@ -6,9 +6,10 @@ use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
 pub use crate::store::postgres::catalog::Capabilities;
 use crate::store::postgres::read::ReadTx;
+use crate::store::service::read::PROBE;
 
-/// The columns needed to put a row back. Every era has them.
-const MAPPED: [(&str, &[&str]); 3] = [
+/// The columns needed to requeue a row. Every era has them.
+const REQUEUE_COLUMNS: [(&str, &[&str]); 3] = [
     (
         "wh_outbox",
         &[
@@ -60,7 +61,7 @@ impl Capabilities {
 
     pub fn column(&self, table: &str, column: &str) -> bool {
         debug_assert!(
-            columns_asked_for(table),
+            has_probed_columns(table),
             "the probe does not ask for the columns of {table}"
         );
         self.tables
@@ -196,10 +197,10 @@ impl Capabilities {
         )))
     }
 
-    /// Fails unless the work tables have the columns needed to put a row back. Values are mapped by
+    /// Fails unless the work tables have the columns needed to requeue a row. Values are mapped by
     /// column name, so a renamed column would silently lose data.
     pub fn require_work_columns(&self) -> Result<()> {
-        for (table, columns) in MAPPED {
+        for (table, columns) in REQUEUE_COLUMNS {
             if let Some(column) = columns.iter().find(|column| !self.column(table, column)) {
                 return Err(Error::schema(format!(
                     "{table} in service '{}' has no column {column}",
@@ -247,10 +248,9 @@ impl Capabilities {
     pub fn require_erasure(&self) -> Result<()> {
         self.require_operator_schema()?;
         if self.operator_erasure {
-            Ok(())
-        } else {
-            Err(older_schema())
+            return Ok(());
         }
+        Err(older_schema())
     }
 
     pub fn require_operator_schema(&self) -> Result<()> {
@@ -302,16 +302,13 @@ pub(in crate::store) fn older_schema() -> Error {
 /// Catches names that the probe does not list, because they would always appear to be missing.
 fn assert_probed(table: &str) {
     debug_assert!(
-        crate::store::service::read::PROBE
-            .question
-            .text()
-            .contains(table),
+        PROBE.question.text().contains(table),
         "the probe does not ask for {table}"
     );
 }
 
-fn columns_asked_for(table: &str) -> bool {
-    let question = crate::store::service::read::PROBE.question.text();
-    let (columns, _) = question.split_once("AS columns").unwrap_or_default();
+fn has_probed_columns(table: &str) -> bool {
+    let sql = PROBE.question.text();
+    let (columns, _) = sql.split_once("AS columns").unwrap_or_default();
     columns.contains(table)
 }

@@ -179,7 +179,7 @@ pub(in crate::store) fn is_known(table: &str, column: &str) -> bool {
         .is_none_or(|(_, columns)| columns.contains(&column))
 }
 
-fn key(table: &str) -> &'static str {
+fn key_column(table: &str) -> &'static str {
     match table {
         "wh_perspective_events" => "event_work_id",
         "wh_dead_letters" => "dead_letter_id",
@@ -188,7 +188,7 @@ fn key(table: &str) -> &'static str {
 }
 
 /// The lock order that all writers follow (facts §5).
-fn order(table: &str) -> &'static str {
+fn lock_order(table: &str) -> &'static str {
     match table {
         "wh_outbox" => "w.stream_id, w.created_at, w.message_id",
         "wh_perspective_events" => "w.stream_id, w.perspective_name, w.event_id",
@@ -206,8 +206,8 @@ impl Statement {
             "the query is not declared for {table}"
         );
         self.fill("{table}", table)
-            .fill("{key}", key(table))
-            .fill("{order}", order(table))
+            .fill("{key}", key_column(table))
+            .fill("{order}", lock_order(table))
     }
 
     /// Chooses whether to wait for locked rows or skip them.
@@ -215,10 +215,10 @@ impl Statement {
         self.fill("{held}", if wait { "" } else { "SKIP LOCKED" })
     }
 
-    /// Fills in the column placeholders whose names start with `of`.
+    /// Fills in the column placeholders whose names start with `prefix`.
     pub(in crate::store) fn columns<'c>(
         self,
-        of: &str,
+        prefix: &str,
         columns: impl Iterator<Item = &'c str>,
     ) -> Self {
         let columns: Vec<&str> = columns.collect();
@@ -231,9 +231,9 @@ impl Statement {
                 .join(", ")
         };
 
-        self.fill(&format!("{{{of}columns}}"), &list(quoted))
-            .fill(&format!("{{{of}values}}"), &list(value))
-            .fill(&format!("{{{of}changes}}"), &list(change))
+        self.fill(&format!("{{{prefix}columns}}"), &list(quoted))
+            .fill(&format!("{{{prefix}values}}"), &list(value))
+            .fill(&format!("{{{prefix}changes}}"), &list(assignment))
     }
 }
 
@@ -254,10 +254,10 @@ fn value(column: &str) -> String {
 
 /// The SQL assignment for a column. It keeps the current value if the image lacks the column, and
 /// does not rewrite an unchanged body.
-fn change(column: &str) -> String {
+fn assignment(column: &str) -> String {
     let name = quoted(column);
     let value = value(column);
-    let has = format!("given.image ? '{}'", column.replace('\'', "''"));
+    let in_image = format!("given.image ? '{}'", column.replace('\'', "''"));
     let differs = match column {
         "event_data" | "metadata" | "envelope" | "scope" => {
             format!(" AND w.{name} IS DISTINCT FROM {value}")
@@ -265,11 +265,11 @@ fn change(column: &str) -> String {
         _ => String::new(),
     };
 
-    format!("{name} = CASE WHEN {has}{differs} THEN {value} ELSE w.{name} END")
+    format!("{name} = CASE WHEN {in_image}{differs} THEN {value} ELSE w.{name} END")
 }
 
 #[derive(FromRow)]
-struct Key {
+struct ImageKeyRow {
     key: String,
 }
 
@@ -279,7 +279,7 @@ pub(in crate::store) async fn of_images(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
-    let keys: Vec<Key> = tx
+    let keys: Vec<ImageKeyRow> = tx
         .rows("read the saved rows", ask_of_images(operation, ordinals))
         .await?;
     Ok(keys.into_iter().map(|row| row.key).collect())

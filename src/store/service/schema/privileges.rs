@@ -1,10 +1,10 @@
 //! The privileges that each verb needs, and the GRANTs that give them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
 
 use sqlx::FromRow;
 
+use super::capabilities::Capabilities;
 use crate::domain::invariant::{Invariant, Query};
 use crate::domain::saga::Definition;
 use crate::domain::saga::call::{Call, Callee};
@@ -14,6 +14,7 @@ use crate::store::postgres::quoting::quoted;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters::campaigns::RELEASE;
+use crate::store::service::health;
 use crate::store::service::sagas::library;
 
 queries! {
@@ -27,7 +28,7 @@ queries! {
 /// A privilege that a verb needs on an existing object.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct Privilege {
-    /// `read`, `audit` (reading the record), or the verb of a change.
+    /// `read`, `audit` (reading the audit log), or the verb of a change.
     pub verb: String,
     /// `schema`, `table`, `sequence` or `function`.
     pub kind: String,
@@ -40,14 +41,14 @@ pub struct Privilege {
     pub held: bool,
 }
 
-const WORK: [&str; 4] = [
+const WORK_TABLES: [&str; 4] = [
     "wh_outbox",
     "wh_inbox",
     "wh_inbox_state",
     "wh_perspective_events",
 ];
 /// The functions that decide which instances are alive (facts §1.7).
-const ALIVE: [&str; 2] = [RULE, "wh_live_instance_ids"];
+const LIVENESS_FUNCTIONS: [&str; 2] = [RULE, "wh_live_instance_ids"];
 /// Verbs that update work rows in place.
 const WORK_VERBS: [&str; 4] = ["park", "unpark", "retry", "release"];
 /// Verbs that change dead letters without moving them to a work table.
@@ -67,6 +68,17 @@ const DEAD_LETTER_VERBS: [&str; 9] = [
 const REPAIR_VERBS: [&str; 3] = ["compensate", "complete", "reconcile"];
 /// Verbs that write findings.
 const FINDING_VERBS: [&str; 2] = ["invariant check", "finding resolve"];
+/// The remaining verbs that record an operation.
+const OTHER_CHANGE_VERBS: [&str; 8] = [
+    "promote",
+    "replay",
+    "undo",
+    "import",
+    "edit",
+    "erase",
+    "acknowledge",
+    "finding resolve",
+];
 
 /// The verb for reading the service's tables, which all other verbs need too.
 pub const READ: &str = "read";
@@ -102,27 +114,25 @@ impl Purpose {
     /// The purposes that the session's role was set up for, judging by one privilege that only each
     /// of them has.
     pub fn of_role(privileges: &[Privilege]) -> Vec<Self> {
-        let holds = |verb: &str, privilege: &str| {
-            privileges
-                .iter()
-                .any(|one| one.held && one.verb == verb && one.privilege == privilege)
-        };
+        let held = || privileges.iter().filter(|privilege| privilege.held);
+        let holds =
+            |verb: &str, name: &str| held().any(|held| held.verb == verb && held.privilege == name);
 
+        let mut purposes = vec![Self::Looking];
+        if holds("park", "UPDATE") {
+            purposes.push(Self::Acting);
+        }
+        if holds(APPROVE, "EXECUTE") {
+            purposes.push(Self::Approving);
+        }
         // Operators share the requester's other privileges.
-        let submits = privileges
-            .iter()
-            .any(|one| one.held && one.object.contains(".submit_request("));
-        let further = [
-            (Self::Acting, holds("park", "UPDATE")),
-            (Self::Approving, holds(APPROVE, "EXECUTE")),
-            (Self::Requesting, submits),
-            (Self::Running, holds(RUN, "INSERT")),
-        ];
-
-        let further = further
-            .into_iter()
-            .filter_map(|(purpose, holds)| holds.then_some(purpose));
-        [Self::Looking].into_iter().chain(further).collect()
+        if held().any(|held| held.object.contains(".submit_request(")) {
+            purposes.push(Self::Requesting);
+        }
+        if holds(RUN, "INSERT") {
+            purposes.push(Self::Running);
+        }
+        purposes
     }
 
     pub fn covers(self, verb: &str) -> bool {
@@ -136,206 +146,232 @@ impl Purpose {
     }
 }
 
-/// Lists the privileges needed beyond reading, as (verb, kind, name, privilege).
-///
-/// It excludes what called functions need in turn. No verb needs direct write access to the audit.
-/// Dead letter verbs are omitted unless `dead_letters` is set.
-fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static str, &'static str)> {
-    let mut needs = BTreeSet::new();
-    let mut table = |verb: &'static str, name: &'static str, privileges: &[&'static str]| {
-        needs.extend(
-            privileges
-                .iter()
-                .map(|privilege| (verb, "table", name, *privilege)),
-        );
-    };
+/// A privilege that a verb needs on an object, if the schema has that object.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RequiredPrivilege {
+    verb: &'static str,
+    kind: &'static str,
+    name: &'static str,
+    privilege: &'static str,
+}
 
-    for verb in WORK_VERBS {
-        WORK.iter().for_each(|name| table(verb, name, &["UPDATE"]));
+#[derive(Default)]
+struct RequiredPrivileges(BTreeSet<RequiredPrivilege>);
+
+impl RequiredPrivileges {
+    /// Lists the privileges needed beyond reading.
+    ///
+    /// It excludes what called functions need in turn. No verb needs direct write access to the
+    /// audit log. Dead letter verbs are omitted if the schema has no dead letters.
+    fn for_schema(capabilities: &Capabilities) -> Self {
+        let mut required = Self::default();
+        required.add_service_tables();
+        required.add_service_functions();
+        required.add_operator_tables();
+        required.add_operator_functions();
+
+        if !capabilities.dead_letters() {
+            required
+                .0
+                .retain(|required| works_without_dead_letters(required.verb));
+        }
+        required
     }
 
-    table("retry", "wh_inbox_state", &["INSERT"]);
-    for verb in REPAIR_VERBS {
-        table(verb, "repairs", &["INSERT", "UPDATE"]);
-        table(verb, "findings", &["INSERT", "UPDATE"]);
-        table(verb, "finding_changes", &["INSERT"]);
-        table(verb, "invariant_checks", &["INSERT", "UPDATE"]);
-    }
+    fn add_service_tables(&mut self) {
+        for verb in WORK_VERBS {
+            for name in WORK_TABLES {
+                self.table(verb, name, &["UPDATE"]);
+            }
+        }
+        self.table("retry", "wh_inbox_state", &["INSERT"]);
 
-    for verb in ["promote", "replay", "edit", "compensate", "reconcile"] {
-        WORK.iter()
-            .for_each(|name| table(verb, name, &["INSERT", "UPDATE", "DELETE"]));
-        table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
-    }
-
-    table("replay", "wh_message_deduplication", &["UPDATE"]);
-    table("undo", "wh_perspective_cursors", &["UPDATE"]);
-    for verb in ["undo", "restore", "import"] {
-        table(
-            verb,
-            "wh_collective_apply_progress",
-            &["INSERT", "UPDATE", "DELETE"],
-        );
-    }
-
-    WORK.iter()
-        .for_each(|name| table("undo", name, &["INSERT", "UPDATE", "DELETE"]));
-    table("undo", "wh_dead_letters", &["INSERT", "UPDATE", "DELETE"]);
-    table("undo", "wh_message_deduplication", &["UPDATE"]);
-
-    // A purge needs UPDATE too, because it locks the rows before it deletes them.
-    for verb in DEAD_LETTER_VERBS {
-        table(verb, "wh_dead_letters", &["UPDATE"]);
-    }
-
-    table("edit", "wh_dead_letters", &["DELETE"]);
-    table("import", "wh_dead_letters", &["INSERT"]);
-    table("purge", "wh_dead_letters", &["DELETE"]);
-    table("restore", "wh_dead_letters", &["INSERT"]);
-    table("erase", "wh_dead_letters", &["DELETE"]);
-
-    for verb in FINDING_VERBS {
-        table(verb, "findings", &["INSERT", "UPDATE"]);
-        table(verb, "finding_changes", &["INSERT"]);
-    }
-
-    table("invariant check", "invariant_checks", &["INSERT", "UPDATE"]);
-    table(RUN, "runners", &["INSERT", "UPDATE", "DELETE"]);
-    table(RUN, "requests", &["UPDATE", "DELETE"]);
-    table("prune", "operations", &["INSERT", "UPDATE"]);
-    table("prune", "items", &["INSERT", "UPDATE"]);
-
-    let changes = WORK_VERBS
-        .iter()
-        .chain(&[
+        for verb in [
             "promote",
             "replay",
-            "undo",
-            "import",
             "edit",
-            "erase",
-            "acknowledge",
-            "finding resolve",
-        ])
-        .chain(&REPAIR_VERBS)
-        .chain(&DEAD_LETTER_VERBS);
+            "compensate",
+            "reconcile",
+            "undo",
+        ] {
+            for name in WORK_TABLES {
+                self.table(verb, name, &["INSERT", "UPDATE", "DELETE"]);
+            }
+            self.table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
+        }
 
-    for &verb in changes.clone() {
-        table(verb, "operations", &["INSERT", "UPDATE"]);
-        table(verb, "items", &["INSERT", "UPDATE"]);
-        // A claim is a row lock, and locking requires UPDATE.
-        table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
+        self.table("replay", "wh_message_deduplication", &["UPDATE"]);
+        self.table("undo", "wh_message_deduplication", &["UPDATE"]);
+        self.table("undo", "wh_perspective_cursors", &["UPDATE"]);
+        for verb in ["undo", "restore", "import"] {
+            self.table(
+                verb,
+                "wh_collective_apply_progress",
+                &["INSERT", "UPDATE", "DELETE"],
+            );
+        }
+
+        // A purge needs UPDATE too, because it locks the rows before it deletes them.
+        for verb in DEAD_LETTER_VERBS {
+            self.table(verb, "wh_dead_letters", &["UPDATE"]);
+        }
+        for verb in ["import", "restore"] {
+            self.table(verb, "wh_dead_letters", &["INSERT"]);
+        }
+        for verb in ["undo", "edit", "purge", "erase"] {
+            self.table(verb, "wh_dead_letters", &["DELETE"]);
+        }
     }
 
-    let mut call = |verb: &'static str, names: &[&'static str]| {
-        needs.extend(
-            names
-                .iter()
-                .map(|name| (verb, "function", *name, "EXECUTE")),
-        );
-    };
+    fn add_service_functions(&mut self) {
+        const GIVE_UP: &str = "mark_dead_letter_permanently_failed";
+        const HOLD: &str = "mark_dead_letter_holding";
+        const SCHEDULE: &str = "schedule_next_dead_letter_attempt";
 
-    for &verb in changes {
-        call(
-            verb,
-            &["append_audit", "append_audit_of_chunk", "leave_undone"],
-        );
-    }
+        self.functions(READ, &LIVENESS_FUNCTIONS);
+        self.functions(READ, &health::FUNCTIONS);
+        self.functions(RING, &["ring_doorbells"]);
 
-    call("read", &ALIVE);
-    call("read", &crate::store::service::health::FUNCTIONS);
-    call(RING, &["ring_doorbells"]);
-    call("erase", &["erase_items"]);
-    call("prune", &["append_audit", "prune_items"]);
+        for verb in ["promote", "compensate", "reconcile"] {
+            self.functions(
+                verb,
+                &[
+                    "move_to_dead_letters",
+                    "compute_dead_letter_fingerprint",
+                    "current_dead_letter_fingerprint_version",
+                    HOLD,
+                ],
+            );
+        }
+        self.functions("promote", &[GIVE_UP, SCHEDULE]);
 
-    for verb in ["promote", "compensate", "reconcile"] {
-        call(
-            verb,
-            &["move_to_dead_letters", "compute_dead_letter_fingerprint"],
-        );
-
-        call(
-            verb,
+        self.functions("retry", &["compute_partition"]);
+        self.functions(
+            "replay",
             &[
-                "current_dead_letter_fingerprint_version",
-                "mark_dead_letter_holding",
+                "compute_partition",
+                GIVE_UP,
+                SCHEDULE,
+                "recover_dead_letter",
+                "wh_recover_dead_letter",
+                "store_inbox_messages",
             ],
         );
+        self.functions("edit", &["compute_partition", GIVE_UP]);
+        self.functions("hold", &[HOLD]);
+        self.functions("give-up", &[GIVE_UP]);
+        self.functions("unhold", &[SCHEDULE]);
+        self.functions("retry-by-service", &[SCHEDULE]);
+        self.functions("release-cohort", &[RELEASE]);
     }
 
-    for verb in REPAIR_VERBS {
-        call(verb, &["needs_approval", "use_approval"]);
+    fn add_operator_tables(&mut self) {
+        for verb in change_verbs() {
+            self.table(verb, "operations", &["INSERT", "UPDATE"]);
+            self.table(verb, "items", &["INSERT", "UPDATE"]);
+            // A claim is a row lock, and locking requires UPDATE.
+            self.table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
+        }
+
+        for verb in REPAIR_VERBS {
+            self.table(verb, "repairs", &["INSERT", "UPDATE"]);
+            self.table(verb, "findings", &["INSERT", "UPDATE"]);
+            self.table(verb, "finding_changes", &["INSERT"]);
+            self.table(verb, "invariant_checks", &["INSERT", "UPDATE"]);
+        }
+
+        for verb in FINDING_VERBS {
+            self.table(verb, "findings", &["INSERT", "UPDATE"]);
+            self.table(verb, "finding_changes", &["INSERT"]);
+        }
+
+        self.table("invariant check", "invariant_checks", &["INSERT", "UPDATE"]);
+        self.table(RUN, "runners", &["INSERT", "UPDATE", "DELETE"]);
+        self.table(RUN, "requests", &["UPDATE", "DELETE"]);
+        self.table("prune", "operations", &["INSERT", "UPDATE"]);
+        self.table("prune", "items", &["INSERT", "UPDATE"]);
     }
 
-    call(
-        "audit",
-        &[
-            "is_approved",
-            "money_at_risk",
-            "record_look",
-            "items_digest",
-            "prunes_of",
-        ],
-    );
+    fn add_operator_functions(&mut self) {
+        for verb in change_verbs() {
+            self.functions(
+                verb,
+                &["append_audit", "append_audit_of_chunk", "leave_undone"],
+            );
+        }
+        for verb in REPAIR_VERBS {
+            self.functions(verb, &["needs_approval", "use_approval"]);
+        }
 
-    call("audit", &["notification_state"]);
-    call(
-        REQUEST,
-        &[
-            "submit_request",
-            "cancel_request",
-            "abandon_request",
-            "needs_approval",
-        ],
-    );
+        self.functions("erase", &["erase_items"]);
+        self.functions("prune", &["append_audit", "prune_items"]);
+        self.functions(
+            "audit",
+            &[
+                "is_approved",
+                "money_at_risk",
+                "record_look",
+                "items_digest",
+                "prunes_of",
+                "notification_state",
+            ],
+        );
+        self.functions(
+            REQUEST,
+            &[
+                "submit_request",
+                "cancel_request",
+                "abandon_request",
+                "needs_approval",
+            ],
+        );
+        self.functions(APPROVE, &["decide_operation"]);
+    }
 
-    call(APPROVE, &["decide_operation"]);
-    call(
-        "promote",
-        &[
-            "mark_dead_letter_permanently_failed",
-            "schedule_next_dead_letter_attempt",
-        ],
-    );
+    fn table(&mut self, verb: &'static str, name: &'static str, privileges: &[&'static str]) {
+        for &privilege in privileges {
+            self.0.insert(RequiredPrivilege {
+                verb,
+                kind: "table",
+                name,
+                privilege,
+            });
+        }
+    }
 
-    call("retry", &["compute_partition"]);
-    call(
-        "replay",
-        &["compute_partition", "mark_dead_letter_permanently_failed"],
-    );
+    fn functions(&mut self, verb: &'static str, names: &[&'static str]) {
+        for &name in names {
+            self.0.insert(RequiredPrivilege {
+                verb,
+                kind: "function",
+                name,
+                privilege: "EXECUTE",
+            });
+        }
+    }
 
-    call(
-        "replay",
-        &[
-            "schedule_next_dead_letter_attempt",
-            "recover_dead_letter",
-            "wh_recover_dead_letter",
-        ],
-    );
+    /// One field of every privilege, as an array argument.
+    fn column(&self, field: fn(&RequiredPrivilege) -> &'static str) -> Vec<&'static str> {
+        self.0.iter().map(field).collect()
+    }
+}
 
-    call("replay", &["store_inbox_messages"]);
-    call(
-        "edit",
-        &["compute_partition", "mark_dead_letter_permanently_failed"],
-    );
-    call("hold", &["mark_dead_letter_holding"]);
-    call("give-up", &["mark_dead_letter_permanently_failed"]);
-    call("unhold", &["schedule_next_dead_letter_attempt"]);
-    call("retry-by-service", &["schedule_next_dead_letter_attempt"]);
-    call("release-cohort", &[RELEASE]);
+/// The verbs that record an operation.
+fn change_verbs() -> impl Iterator<Item = &'static str> {
+    WORK_VERBS
+        .into_iter()
+        .chain(OTHER_CHANGE_VERBS)
+        .chain(REPAIR_VERBS)
+        .chain(DEAD_LETTER_VERBS)
+}
 
-    needs.retain(|(verb, ..)| {
-        dead_letters
-            || matches!(
-                *verb,
-                "read" | "undo" | "prune" | "acknowledge" | "audit" | APPROVE | REQUEST | RUN
-            )
-            || WORK_VERBS.contains(verb)
-            || FINDING_VERBS.contains(verb)
-            || REPAIR_VERBS.contains(verb)
-    });
-
-    needs
+fn works_without_dead_letters(verb: &str) -> bool {
+    matches!(
+        verb,
+        READ | "undo" | "prune" | "acknowledge" | "audit" | APPROVE | REQUEST | RUN
+    ) || WORK_VERBS.contains(&verb)
+        || FINDING_VERBS.contains(&verb)
+        || REPAIR_VERBS.contains(&verb)
 }
 
 /// SQL from the configuration file, with the verb that runs it.
@@ -350,20 +386,22 @@ pub fn configured_sql<'a>(
         Callee::Sql(sql) => Some(sql.as_str()),
         Callee::Command(_) => None,
     };
+
     let mut found = Vec::new();
     for saga in sagas {
-        let probes = saga.probes.iter().filter_map(|probe| sql_of(&probe.call));
-        let queries = [saga.query.as_str()]
-            .into_iter()
-            .chain(saga.steps.as_deref())
-            .chain(probes);
-        found.extend(queries.map(|sql| (READ, sql)));
+        found.push((READ, saga.query.as_str()));
+        if let Some(sql) = saga.steps.as_deref() {
+            found.push((READ, sql));
+        }
+        for sql in saga.probes.iter().filter_map(|probe| sql_of(&probe.call)) {
+            found.push((READ, sql));
+        }
 
-        for (verb, repair) in [
-            ("compensate", &saga.compensate),
-            ("complete", &saga.complete),
-        ] {
-            found.extend(repair.as_ref().and_then(sql_of).map(|sql| (verb, sql)));
+        if let Some(sql) = saga.compensate.as_ref().and_then(sql_of) {
+            found.push(("compensate", sql));
+        }
+        if let Some(sql) = saga.complete.as_ref().and_then(sql_of) {
+            found.push(("complete", sql));
         }
     }
 
@@ -385,39 +423,35 @@ pub async fn needed(
     configured: &[ConfiguredSql<'_>],
 ) -> Result<Vec<Privilege>> {
     let doing = "read the privileges";
-    // needed.sql lists the tables with the library's prefix, but a read model may have any name.
-    let models = library::read_models(tx)
+    let service = tx.capabilities().service.clone();
+
+    // NEEDED lists the tables with the library's prefix, but a read model may have any name.
+    let models: Vec<Privilege> = library::read_models(tx)
         .await?
         .into_iter()
-        .filter(|model| !model.name.starts_with("wh_"));
-    let schema = tx.capabilities().service.clone();
-    let models = models.map(|model| Privilege {
-        verb: READ.to_owned(),
-        kind: "table".to_owned(),
-        object: format!("{}.{}", quoted(&schema), quoted(&model.name)),
-        schema: schema.clone(),
-        privilege: "SELECT".to_owned(),
-        held: model.granted,
-    });
-    let models: Vec<Privilege> = models.collect();
+        .filter(|model| !model.name.starts_with("wh_"))
+        .map(|model| Privilege {
+            verb: READ.to_owned(),
+            kind: "table".to_owned(),
+            object: format!("{}.{}", quoted(&service), quoted(&model.name)),
+            schema: service.clone(),
+            privilege: "SELECT".to_owned(),
+            held: model.granted,
+        })
+        .collect();
 
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
     tx.control(doing, "SET LOCAL search_path = pg_catalog")
         .await?;
-    let needs = needs(tx.capabilities().dead_letters());
-    let column =
-        |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
-            needs.iter().map(pick).collect::<Vec<_>>()
-        };
-    let service = tx.capabilities().service.clone();
-    let shared = tx.capabilities().dead_letters_in_public;
+
+    let required = RequiredPrivileges::for_schema(tx.capabilities());
     let needed = statement(NEEDED)
         .bind(service.clone())
-        .bind(shared)
-        .bind(column(|need| need.0))
-        .bind(column(|need| need.1))
-        .bind(column(|need| need.2))
-        .bind(column(|need| need.3));
+        .bind(tx.capabilities().dead_letters_in_public)
+        .bind(required.column(|row| row.verb))
+        .bind(required.column(|row| row.kind))
+        .bind(required.column(|row| row.name))
+        .bind(required.column(|row| row.privilege));
     let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
     privileges.extend(models);
 
@@ -443,102 +477,98 @@ pub fn cover_our_schema(privileges: &[Privilege]) -> bool {
 /// Builds the GRANT statements that a role needs for a purpose.
 pub fn grants(privileges: &[Privilege], role: &str, purpose: Purpose) -> String {
     let role = quoted(role);
-    let needed = by_object(
-        privileges
-            .iter()
-            .filter(|privilege| purpose.covers(&privilege.verb)),
-    );
+    let needed = privileges
+        .iter()
+        .filter(|privilege| purpose.covers(&privilege.verb));
 
-    needed.iter().fold(
-        String::new(),
-        |mut statements, (kind, object, privileges)| {
-            let _ = writeln!(
-                statements,
-                "GRANT {privileges} ON {kind} {object} TO {role};"
-            );
-            statements
-        },
-    )
+    let mut statements = String::new();
+    for grant in grants_by_object(needed) {
+        statements.push_str(&grant.to_sql(&role));
+        statements.push('\n');
+    }
+    statements
 }
 
 #[derive(FromRow)]
-struct Role {
+struct CurrentRoleRow {
     role: String,
 }
 
 /// The role that the session acts as.
 pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
-    let ask = statement(ROLE);
-    Ok(tx.row::<Role>("read the current role", ask).await?.role)
+    let row: CurrentRoleRow = tx.row("read the current role", statement(ROLE)).await?;
+    Ok(row.role)
 }
 
 /// Returns the GRANT statements that the session's role still needs for a verb.
 pub async fn missing_for(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
     let role = role(tx).await?;
     let needed = needed(tx, &[]).await?;
-    Ok(missing(
-        needed
-            .iter()
-            .filter(|one| [verb, READ, "audit"].contains(&&*one.verb)),
-        &role,
-    ))
+    let for_verb = needed
+        .iter()
+        .filter(|privilege| [verb, READ, "audit"].contains(&privilege.verb.as_str()));
+    Ok(missing(for_verb, &role))
 }
 
 /// Returns the GRANT statements for those of the privileges that the role lacks, in as few
 /// statements as possible.
 pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) -> Vec<String> {
-    let lacking = privileges.filter(|one| !one.held);
-    let mut objects: Vec<(String, String, Vec<&str>)> = Vec::new();
-    for (kind, object, privileges) in by_object(lacking) {
-        match objects
+    let mut merged: Vec<GrantStatement<'_>> = Vec::new();
+    for grant in grants_by_object(privileges.filter(|privilege| !privilege.held)) {
+        let similar = merged
             .iter_mut()
-            .find(|(of, same, _)| *of == kind && *same == privileges)
-        {
-            Some((.., objects)) => objects.push(object),
-            None => objects.push((kind, privileges, vec![object])),
+            .find(|other| other.kind == grant.kind && other.privileges == grant.privileges);
+        match similar {
+            Some(similar) => similar.objects.extend(grant.objects),
+            None => merged.push(grant),
         }
     }
 
     let role = quoted(role);
-    objects
-        .into_iter()
-        .map(|(kind, privileges, objects)| {
-            format!(
-                "GRANT {privileges} ON {kind} {} TO {role};",
-                objects.join(", ")
-            )
-        })
-        .collect()
+    merged.iter().map(|grant| grant.to_sql(&role)).collect()
 }
 
-/// Groups privileges into (kind, object, privileges), spelled as in a GRANT.
-fn by_object<'a>(
-    privileges: impl Iterator<Item = &'a Privilege>,
-) -> Vec<(String, &'a str, String)> {
-    let mut objects: BTreeMap<(usize, &str), BTreeSet<&str>> = BTreeMap::new();
-    for one in privileges {
-        let kind = KINDS
-            .iter()
-            .position(|kind| *kind == one.kind)
-            .unwrap_or(KINDS.len() - 1);
+struct GrantStatement<'a> {
+    privileges: Vec<&'static str>,
+    kind: &'static str,
+    objects: Vec<&'a str>,
+}
 
-        objects
-            .entry((kind, &one.object))
+impl GrantStatement<'_> {
+    fn to_sql(&self, quoted_role: &str) -> String {
+        let privileges = self.privileges.join(", ");
+        let kind = self.kind.to_uppercase();
+        let objects = self.objects.join(", ");
+        format!("GRANT {privileges} ON {kind} {objects} TO {quoted_role};")
+    }
+}
+
+/// Groups privileges into one GRANT for each object.
+fn grants_by_object<'a>(
+    privileges: impl Iterator<Item = &'a Privilege>,
+) -> Vec<GrantStatement<'a>> {
+    let mut by_object: BTreeMap<(usize, &str), BTreeSet<&str>> = BTreeMap::new();
+    for privilege in privileges {
+        let kind_index = KINDS
+            .iter()
+            .position(|kind| *kind == privilege.kind)
+            .unwrap_or(KINDS.len() - 1);
+        by_object
+            .entry((kind_index, &privilege.object))
             .or_default()
-            .insert(&one.privilege);
+            .insert(&privilege.privilege);
     }
 
-    let named = |privileges: BTreeSet<&str>| {
-        ORDER
-            .into_iter()
-            .filter(|one| privileges.contains(one))
-            .collect::<Vec<_>>()
-            .join(", ")
-    };
-
-    objects
+    by_object
         .into_iter()
-        .map(|((kind, object), privileges)| (KINDS[kind].to_uppercase(), object, named(privileges)))
+        .map(|((kind_index, object), names)| GrantStatement {
+            privileges: PRIVILEGE_ORDER
+                .into_iter()
+                .filter(|name| names.contains(name))
+                .collect(),
+            kind: KINDS[kind_index],
+            objects: vec![object],
+        })
         .collect()
 }
 
@@ -546,4 +576,4 @@ fn by_object<'a>(
 /// them.
 const KINDS: [&str; 4] = ["schema", "table", "sequence", "function"];
 
-const ORDER: [&str; 6] = ["USAGE", "SELECT", "INSERT", "UPDATE", "DELETE", "EXECUTE"];
+const PRIVILEGE_ORDER: [&str; 6] = ["USAGE", "SELECT", "INSERT", "UPDATE", "DELETE", "EXECUTE"];

@@ -32,8 +32,9 @@ impl Query {
         let Some(table) = table else {
             return statement(self);
         };
-        let on_table = statement(self).on(table).held(false);
-        on_table
+        statement(self)
+            .on(table)
+            .held(false)
             .columns("state_", schema.columns("wh_inbox_state"))
             .columns("", schema.columns(table))
     }

@@ -8,9 +8,9 @@ use super::capabilities::Capabilities;
 use crate::store::postgres::depth::Cut;
 use crate::store::postgres::quoting::quoted;
 
-/// The definition of a shape on this schema, or `None` if `name` is no shape.
+/// The definition of a shape on this schema, or `None` if `name` is not a shape.
 fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -> Option<String> {
-    let table = |table| completed(table, statement, schema);
+    let table = |table| with_stand_ins(table, statement, schema);
     let query = |file| format!("({})", fit(&one_line(file), schema, None));
     let part = |name| match cut {
         Some(Cut {
@@ -18,7 +18,7 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
             operator,
             edge,
         }) => {
-            let rows = completed(name, &format!("{statement} {column}"), schema);
+            let rows = with_stand_ins(name, &format!("{statement} {column}"), schema);
             format!("(SELECT * FROM {rows} AS t WHERE t.{column} {operator} '{edge}'::uuid)")
         }
         None => table(name),
@@ -71,21 +71,24 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         "recorded_operations" => query(NO_OPERATIONS),
         "dated_operations" => query(include_str!("shapes/dated_operations.sql")),
         "plan_applications" => query(include_str!("shapes/applications.sql")),
-        _ => {
-            let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
-            if schema.reads(table) {
-                (*table).to_owned()
-            } else {
-                format!("(SELECT {columns} WHERE false)")
-            }
-        }
+        _ => return optional_shape(name, schema),
     })
+}
+
+fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
+    let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
+    if schema.reads(table) {
+        Some((*table).to_owned())
+    } else {
+        Some(format!("(SELECT {columns} WHERE false)"))
+    }
 }
 
 const IS_UNSTORED: &str = include_str!("shapes/is_unstored.sql");
 const NO_ITEMS: &str = "
-    SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id, NULL::text AS result,
-           NULL::uuid AS message_id, NULL::uuid AS stream_id, NULL::jsonb AS before, NULL::jsonb AS after
+    SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id,
+           NULL::text AS result, NULL::uuid AS message_id, NULL::uuid AS stream_id,
+           NULL::jsonb AS before, NULL::jsonb AS after
     WHERE false";
 const NO_OPERATIONS: &str =
     "SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service WHERE false";
@@ -143,19 +146,19 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
             ("emission_position", "NULL::bigint"),
         ],
         "wh_inbox" => vec![("state_missing", "false"), ("flags", "NULL::int")],
-        "wh_perspective_events" => vec![
-            ("failures", "NULL::int"),
-            ("partition_number", "NULL::int"),
+        "wh_perspective_events" => {
             // The count that decides dead-lettering (facts §1.4).
-            (
-                "tries",
-                if schema.column(table, "failures") {
-                    "coalesce(failures, attempts)"
-                } else {
-                    "attempts"
-                },
-            ),
-        ],
+            let tries = if schema.column(table, "failures") {
+                "coalesce(failures, attempts)"
+            } else {
+                "attempts"
+            };
+            vec![
+                ("failures", "NULL::int"),
+                ("partition_number", "NULL::int"),
+                ("tries", tries),
+            ]
+        }
         "wh_event_store" => vec![
             ("commit_sequence", "NULL::bigint"),
             ("origin_service_id", "NULL::uuid"),
@@ -176,14 +179,12 @@ pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<
     let mut names_relation = false;
     for piece in statement.split_inclusive([' ', '\n']) {
         let word = piece.trim_end();
-        match names_relation
-            .then(|| shape(word, statement, schema, cut))
-            .flatten()
-        {
-            Some(definition) => fitted.extend([&definition, &piece[word.len()..]]),
-            None => fitted.push_str(piece),
+        if names_relation && let Some(definition) = shape(word, statement, schema, cut) {
+            fitted.push_str(&definition);
+            fitted.push_str(&piece[word.len()..]);
+        } else {
+            fitted.push_str(piece);
         }
-
         names_relation = matches!(word, "FROM" | "JOIN");
     }
 
@@ -193,7 +194,7 @@ pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<
 /// A table with the columns that the statement may read. That is the table itself unless it lacks
 /// one of them, so most shapes cost the server nothing. A name counts wherever it occurs in the
 /// text, since a column too many is harmless.
-fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
+fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String {
     let lacking: Vec<String> = stand_ins(table, schema)
         .iter()
         .filter(|(column, _)| !schema.column(table, column) && statement.contains(column))
@@ -204,15 +205,13 @@ fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
     }
 
     // With `*`, a deploy that adds a lacking column after the probe would make its name ambiguous.
-    let present = schema
+    let columns: Vec<String> = schema
         .columns(table)
         .filter(|column| statement.contains(column))
-        .map(quoted);
-
-    format!(
-        "(SELECT {} FROM {table})",
-        present.chain(lacking).collect::<Vec<_>>().join(", ")
-    )
+        .map(quoted)
+        .chain(lacking)
+        .collect();
+    format!("(SELECT {} FROM {table})", columns.join(", "))
 }
 
 /// The code of a file on one line, which stays harmless if a comment happens to name the shape.
@@ -247,7 +246,8 @@ mod tests {
         );
         assert_eq!(
             fit(grouped, &old, None),
-            r#"SELECT w.status, w.coalesce_group FROM (SELECT "status", NULL::text AS coalesce_group FROM wh_outbox) AS w"#
+            "SELECT w.status, w.coalesce_group \
+             FROM (SELECT \"status\", NULL::text AS coalesce_group FROM wh_outbox) AS w"
         );
         assert_eq!(
             fit("SELECT w.status FROM outbox_rows AS w", &old, None),

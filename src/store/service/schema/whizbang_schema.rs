@@ -35,7 +35,7 @@ impl Shape {
     ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
-    fn mark(self) -> &'static str {
+    fn marker(self) -> &'static str {
         match self {
             Self::First => "stand-alone",
             Self::C => "stand-alone-c",
@@ -47,8 +47,8 @@ impl Shape {
     }
 
     /// Returns the shape with this marker, or `None` if it is unknown.
-    pub fn marked(mark: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|shape| shape.mark() == mark)
+    pub fn marked(marker: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|shape| shape.marker() == marker)
     }
 
     /// The month in which services had this shape.
@@ -64,7 +64,7 @@ impl Shape {
 }
 
 /// A file's name, shape and SQL.
-type File = (&'static str, Shape, &'static str);
+type SchemaFile = (&'static str, Shape, &'static str);
 
 macro_rules! files {
     ($($shape:ident: $($name:literal),+;)+) => {
@@ -77,7 +77,7 @@ macro_rules! files {
 }
 
 /// All files, in the order in which they are run.
-const FILES: &[File] = files! {
+const FILES: &[SchemaFile] = files! {
     First: "01_work_tables",
         "02_event_tables",
         "03_dead_letter_tables",
@@ -128,7 +128,7 @@ pub fn files_between(
 ) -> impl Iterator<Item = (&'static str, &'static str)> {
     FILES
         .iter()
-        .filter(move |(_, of, _)| Some(*of) > from && *of <= to)
+        .filter(move |(_, file_shape, _)| Some(*file_shape) > from && *file_shape <= to)
         .map(|(name, _, text)| (*name, *text))
 }
 
@@ -154,19 +154,21 @@ mod tests {
     }
 
     #[test]
-    fn a_shape_is_the_sequence_stopped_at_its_place() {
+    fn each_shape_is_a_prefix_of_the_files() {
         assert!(FILES.is_sorted_by_key(|(_, shape, _)| *shape));
         assert_eq!(files(Shape::First).last().unwrap().0, "11_maintenance");
         assert_eq!(files(Shape::NEWEST).count(), FILES.len());
     }
 
     #[test]
-    fn each_shape_leaves_its_mark() {
+    fn exactly_one_file_writes_each_marker() {
         for shape in Shape::ALL {
-            let mark = format!("'{}'", shape.mark());
-            let leaves = |(_, of, text): &&super::File| *of == shape && text.contains(&mark);
-            assert_eq!(FILES.iter().filter(leaves).count(), 1, "{mark}");
-            assert_eq!(Shape::marked(shape.mark()), Some(shape));
+            let marker = format!("'{}'", shape.marker());
+            let writes_marker = |(_, file_shape, text): &&super::SchemaFile| {
+                *file_shape == shape && text.contains(&marker)
+            };
+            assert_eq!(FILES.iter().filter(writes_marker).count(), 1, "{marker}");
+            assert_eq!(Shape::marked(shape.marker()), Some(shape));
         }
     }
 }

@@ -24,8 +24,9 @@ use crate::store::service::work_rows::RowKey;
 queries! {
     // Checks which tables are too large to scan cheaply.
     LARGE_TABLES = ["
-        SELECT pg_relation_size('wh_outbox') > 2000 * current_setting('block_size')::bigint AS outbox,
-               pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS inbox"];
+        SELECT
+            pg_relation_size('wh_outbox') > 2000 * current_setting('block_size')::bigint AS outbox,
+            pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS inbox"];
 
     BLOCKED_OUTBOX = [include_str!("blocked/blocked_outbox.sql")];
     BLOCKED_INBOX = [include_str!("blocked/blocked_inbox.sql")];
@@ -52,6 +53,12 @@ pub struct BlockedFilter {
     /// The tables that have rows no index finds, if already known. A large table is then scanned
     /// only if it is listed.
     pub hidden_in: Option<Vec<WorkTable>>,
+}
+
+impl BlockedFilter {
+    fn includes(&self, table: WorkTable) -> bool {
+        self.tables.is_empty() || self.tables.contains(&table)
+    }
 }
 
 /// A blocked or stalled lane.
@@ -88,10 +95,7 @@ impl Blocked {
     }
 
     fn row(&self) -> Option<&WorkRow> {
-        match &self.head {
-            Decoded::Read(facts) => Some(&facts.row),
-            Decoded::Unreadable(_) => None,
-        }
+        self.head.as_read().map(|facts| &facts.row)
     }
 }
 
@@ -139,6 +143,33 @@ struct HeadRow {
     since: Option<Instant>,
 }
 
+impl HeadRow {
+    fn survey(&self, partial: bool) -> Survey {
+        Survey {
+            lanes: self.lanes,
+            blocked: self.blocked,
+            stalled: self.stalled,
+            streams: Streams {
+                all: self.streams,
+                stuck: self.stuck,
+                more: false,
+            },
+            partial,
+        }
+    }
+
+    /// Returns `None` for a row that carries only the totals.
+    fn into_position(self, table: WorkTable) -> Option<Place> {
+        Some(Place {
+            since: self.since?,
+            table: table.wh_name().to_owned(),
+            stream: self.stream_id.unwrap_or_default(),
+            perspective: self.perspective_name.unwrap_or_default(),
+            head: self.message_id?,
+        })
+    }
+}
+
 /// Which tables are too large to scan by default.
 #[derive(FromRow)]
 struct LargeTables {
@@ -154,7 +185,7 @@ async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
         .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
-/// Asks which tables are too large for [`blocked`] to scan by default.
+/// The query for which tables are too large for [`blocked`] to scan by default.
 pub fn ask_large_tables() -> Statement {
     statement(LARGE_TABLES)
 }
@@ -165,89 +196,101 @@ pub async fn blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
     after: Option<(&Place, bool)>,
-    around: &Circumstances,
+    circumstances: &Circumstances,
     limit: i64,
 ) -> Result<BlockedLanes> {
     let large = large_tables(tx).await?;
-    let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
+    let has_outbox = filter.includes(WorkTable::Outbox);
     if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
         partial_reads::narrow(tx, Part::Scheduled).await;
     }
 
-    let outbox_cut = partial_reads::cut(tx, Part::Scheduled);
-    let cut = |table: WorkTable| outbox_cut.filter(|_| table == WorkTable::Outbox);
-    let tables = WorkTable::ALL.into_iter();
-    let tables = tables.filter(|table| filter.tables.is_empty() || filter.tables.contains(table));
-    let searches: Vec<Search<'_>> = tables
-        .map(|table| Search {
+    let searches: Vec<TableSearch<'_>> = WorkTable::ALL
+        .into_iter()
+        .filter(|table| filter.includes(*table))
+        .map(|table| TableSearch {
             table,
             filter,
             after,
-            around,
+            circumstances,
             limit,
-            cut: cut(table),
+            cut: match table {
+                WorkTable::Outbox => partial_reads::cut(tx, Part::Scheduled),
+                WorkTable::Inbox | WorkTable::Perspective => None,
+            },
         })
         .collect();
+    tx.foresee(search_queries(&searches, &large, filter)).await;
 
-    // Put the quick searches first in the batch, because the timeout applies to everything after
-    // it.
+    let (mut found, mut positions) = run_searches(tx, &searches, &large).await?;
+    positions.sort_unstable();
+    positions.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+
+    let count_outbox = tx.capabilities().outbox_stream_index() || filter.count_followers;
+    found.lanes = fetch_heads(tx, positions, count_outbox).await?;
+    count_followers(tx, &mut found.lanes, count_outbox, circumstances).await?;
+    Ok(found)
+}
+
+/// The queries behind [`run_searches`], for prefetching. The quick ones come first, because the
+/// timeout applies to everything after it.
+fn search_queries(
+    searches: &[TableSearch<'_>],
+    large: &LargeTables,
+    filter: &BlockedFilter,
+) -> Vec<Statement> {
     let (thorough, quick): (Vec<_>, Vec<_>) = searches
         .iter()
-        .partition(|search| search.is_thorough(&large));
-    let limited = Statement::limit(filter.scan_limit.unwrap_or(IN_TIME));
-    let quick = quick
-        .into_iter()
-        .map(|search| search.ask(false))
-        .chain([limited]);
-    tx.foresee(
-        quick
-            .chain(thorough.into_iter().map(|search| search.ask(true)))
-            .collect(),
-    )
-    .await;
+        .partition(|search| search.is_thorough(large));
 
+    let mut queries = Vec::new();
+    queries.extend(quick.iter().map(|search| search.query(SearchMode::Indexed)));
+    queries.push(Statement::limit(filter.scan_limit.unwrap_or(IN_TIME)));
+    queries.extend(
+        thorough
+            .iter()
+            .map(|search| search.query(SearchMode::Thorough)),
+    );
+    queries
+}
+
+/// Returns the totals, still without lanes, and the position of each lane that was found.
+async fn run_searches(
+    tx: &mut ReadTx<'_>,
+    searches: &[TableSearch<'_>],
+    large: &LargeTables,
+) -> Result<(BlockedLanes, Vec<Place>)> {
     let mut found = BlockedLanes::default();
-    let mut places = Vec::new();
+    let mut positions = Vec::new();
     let mut streams = Vec::new();
     let mut stuck = Vec::new();
-    for search in searches {
-        let table = search.table;
-        let (mut lines, gap) = search.run(tx, &large).await?;
-        let survey = lines.first().map_or_else(Survey::default, |line| Survey {
-            lanes: line.lanes,
-            blocked: line.blocked,
-            stalled: line.stalled,
-            streams: Streams {
-                all: line.streams,
-                stuck: line.stuck,
-                more: false,
-            },
-            partial: gap.is_some() || search.cut.is_some(),
-        });
 
-        if let Some(line) = lines.first().filter(|line| line.grouped > 0) {
+    for search in searches {
+        let (mut rows, gap) = search.run(tx, large).await?;
+        let is_partial = gap.is_some() || search.cut.is_some();
+        let survey = rows
+            .first()
+            .map(|row| row.survey(is_partial))
+            .unwrap_or_default();
+        found.surveys.insert(search.table, survey);
+        found.gaps.extend(gap);
+        if let Some(row) = rows.first()
+            && row.grouped > 0
+        {
             found.grouped = HeldBack {
-                count: line.grouped,
-                first: line.first_grouped,
+                count: row.grouped,
+                first: row.first_grouped,
             };
         }
 
-        found.surveys.insert(table, survey);
-        found.gaps.extend(gap);
-        let stream_ids = lines.iter_mut().find_map(|line| line.stream_ids.take());
-        let stuck_ids = lines.iter_mut().find_map(|line| line.stuck_ids.take());
+        let stream_ids = rows.iter_mut().find_map(|row| row.stream_ids.take());
+        let stuck_ids = rows.iter_mut().find_map(|row| row.stuck_ids.take());
         streams.push((survey.streams.all, stream_ids.unwrap_or_default()));
         stuck.push((survey.streams.stuck, stuck_ids.unwrap_or_default()));
-
-        places.extend(lines.into_iter().filter_map(|line| {
-            Some(Place {
-                since: line.since?,
-                table: table.wh_name().to_owned(),
-                stream: line.stream_id.unwrap_or_default(),
-                perspective: line.perspective_name.unwrap_or_default(),
-                head: line.message_id?,
-            })
-        }));
+        positions.extend(
+            rows.into_iter()
+                .filter_map(|row| row.into_position(search.table)),
+        );
     }
 
     let (all, more) = distinct_streams(&streams);
@@ -257,58 +300,63 @@ pub async fn blocked(
         stuck,
         more: more || more_stuck,
     };
-    places.sort_unstable();
-    places.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
-
-    let count_outbox = tx.capabilities().outbox_stream_index() || filter.count_followers;
-    found.lanes = complete(tx, places, count_outbox).await?;
-    count_followers(tx, &mut found.lanes, count_outbox, around).await?;
-    Ok(found)
+    Ok((found, positions))
 }
 
 /// Counts distinct streams across tables, given each table's count and first ids. The flag says
 /// that there may be more, because some ids are unknown.
 fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
     let count = |ids: usize| i64::try_from(ids).unwrap_or(i64::MAX);
-    let most = tables
+    let largest = tables
         .iter()
         .map(|(streams, _)| *streams)
         .max()
         .unwrap_or_default();
     let ids: BTreeSet<&Uuid> = tables.iter().flat_map(|(_, ids)| ids).collect();
-    let are_whole = tables
+    let all_ids_known = tables
         .iter()
         .all(|(streams, ids)| count(ids.len()) == *streams);
-    let are_several = tables.iter().filter(|(streams, _)| *streams > 0).count() > 1;
+    let several_tables = tables.iter().filter(|(streams, _)| *streams > 0).count() > 1;
 
-    (most.max(count(ids.len())), are_several && !are_whole)
+    (
+        largest.max(count(ids.len())),
+        several_tables && !all_ids_known,
+    )
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SearchMode {
+    /// Only the rows that an index finds.
+    Indexed,
+    /// The whole table.
+    Thorough,
 }
 
 /// The search of one table.
-struct Search<'s> {
+struct TableSearch<'s> {
     table: WorkTable,
     filter: &'s BlockedFilter,
     after: Option<(&'s Place, bool)>,
-    around: &'s Circumstances,
+    circumstances: &'s Circumstances,
     limit: i64,
     cut: Option<Cut>,
 }
 
 const SEARCHING: &str = "find the blocked streams";
 
-impl Search<'_> {
+impl TableSearch<'_> {
     /// Whether to search the whole table, which we do if it is cheap or was requested.
     fn is_thorough(&self, large: &LargeTables) -> bool {
         let large = match self.table {
             WorkTable::Outbox => large.outbox,
-            WorkTable::Inbox => large.inbox && !self.around.split_inbox,
+            WorkTable::Inbox => large.inbox && !self.circumstances.split_inbox,
             WorkTable::Perspective => false,
         };
         // Finding unindexed rows takes a full scan.
-        !large || self.filter.scan_limit.is_some() || self.hides_some() == Some(true)
+        !large || self.filter.scan_limit.is_some() || self.has_unindexed_rows() == Some(true)
     }
 
-    fn hides_some(&self) -> Option<bool> {
+    fn has_unindexed_rows(&self) -> Option<bool> {
         self.filter
             .hidden_in
             .as_ref()
@@ -321,37 +369,42 @@ impl Search<'_> {
         tx: &mut ReadTx<'_>,
         large: &LargeTables,
     ) -> Result<(Vec<HeadRow>, Option<String>)> {
-        let why = if self.is_thorough(large) {
-            let limit = self.filter.scan_limit;
-            if let [Some(lines)] = tx.batch_within(SEARCHING, limit, [self.ask(true)]).await? {
-                return Ok((read(SEARCHING, &lines)?, None));
+        let gap_reason = if self.is_thorough(large) {
+            let query = self.query(SearchMode::Thorough);
+            if let [Some(rows)] = tx
+                .batch_within(SEARCHING, self.filter.scan_limit, [query])
+                .await?
+            {
+                return Ok((read(SEARCHING, &rows)?, None));
             }
             Some("no index covers them and the scan timed out")
+        } else if self.has_unindexed_rows().is_none() {
+            Some("no index covers them")
         } else {
-            self.hides_some()
-                .is_none()
-                .then_some("no index covers them")
+            None
         };
 
-        let gap = why.map(|why| {
+        let gap = gap_reason.map(|reason| {
             let longer = command!("stream blocked --scan-limit 30s");
             format!(
-                "{} were not searched because {why}; run {longer} to scan for longer",
-                self.hidden()
+                "{} were not searched because {reason}; run {longer} to scan for longer",
+                self.unindexed_rows()
             )
         });
 
-        let [lines] = tx.batch(SEARCHING, [self.ask(false)]).await?;
-        Ok((read(SEARCHING, &lines)?, gap))
+        let [rows] = tx
+            .batch(SEARCHING, [self.query(SearchMode::Indexed)])
+            .await?;
+        Ok((read(SEARCHING, &rows)?, gap))
     }
 
     /// Describes the rows that no index finds.
-    fn hidden(&self) -> &'static str {
+    fn unindexed_rows(&self) -> &'static str {
         match self.table {
             WorkTable::Outbox => {
                 "outbox rows that have a lease with no expiry or are overdue for grouping"
             }
-            WorkTable::Inbox if self.around.split_inbox => {
+            WorkTable::Inbox if self.circumstances.split_inbox => {
                 "inbox rows that are parked, leased with no expiry or missing a wh_inbox_state row"
             }
             WorkTable::Inbox => "inbox rows leased with no expiry",
@@ -361,7 +414,7 @@ impl Search<'_> {
         }
     }
 
-    fn ask(&self, thorough: bool) -> Statement {
+    fn query(&self, mode: SearchMode) -> Statement {
         let sql = match self.table {
             WorkTable::Outbox => BLOCKED_OUTBOX,
             WorkTable::Inbox => BLOCKED_INBOX,
@@ -377,38 +430,36 @@ impl Search<'_> {
             .bind(after.map(|place| place.head))
             .bind(self.after.is_some_and(|(_, included)| included))
             .bind(self.filter.streams.clone())
-            .bind(thorough)
+            .bind(mode == SearchMode::Thorough)
             .up_to(self.cut);
 
         match self.table {
             WorkTable::Outbox => find
                 .bind(self.filter.stalled)
-                .bind(self.around.grouped_rows_block),
+                .bind(self.circumstances.grouped_rows_block),
             WorkTable::Inbox => {
-                let streamless_claim_limit = self.around.streamless_claim_limit();
-                let find = find.bind(streamless_claim_limit.is_some());
-                let find = find.bind(
-                    streamless_claim_limit
-                        .flatten()
-                        .and_then(|rank| i32::try_from(rank).ok()),
-                );
-
-                find.bind(self.around.claiming())
-                    .bind(!self.around.split_inbox)
+                let streamless_claim_limit = self.circumstances.streamless_claim_limit();
+                let rank = streamless_claim_limit
+                    .flatten()
+                    .and_then(|rank| i32::try_from(rank).ok());
+                find.bind(streamless_claim_limit.is_some())
+                    .bind(rank)
+                    .bind(self.circumstances.claiming())
+                    .bind(!self.circumstances.split_inbox)
                     .bind(self.filter.stalled)
             }
             WorkTable::Perspective => find
                 .bind(self.filter.stalled)
-                .bind(self.around.instances_needing_no_operator())
+                .bind(self.circumstances.instances_needing_no_operator())
                 .bind(self.filter.working)
-                .bind(self.around.any_instance_alive())
-                .bind(self.around.perspective_partitions),
+                .bind(self.circumstances.any_instance_alive())
+                .bind(self.circumstances.perspective_partitions),
         }
     }
 }
 
 /// Fetches the heads at these places with their context. Follow-up queries go in the same batch.
-async fn complete(
+async fn fetch_heads(
     tx: &mut ReadTx<'_>,
     places: Vec<Place>,
     count_outbox: bool,
@@ -416,12 +467,13 @@ async fn complete(
     let ids: Vec<Uuid> = places.iter().map(|place| place.head).collect();
     let table = rows::only_table(places.iter().map(|place| place.table.as_str()));
     if !ids.is_empty() {
-        let mut asked = Vec::from(rows::ask_surrounded(tx, &ids, table));
-        let followed = WorkTable::ALL
-            .into_iter()
-            .filter(|table| count_outbox || *table != WorkTable::Outbox);
-        asked.extend(followed.filter_map(|table| ask_followers(table, &places)));
-        tx.foresee(asked).await;
+        let mut queries = Vec::from(rows::ask_surrounded(tx, &ids, table));
+        for table in WorkTable::ALL {
+            if count_outbox || table != WorkTable::Outbox {
+                queries.extend(followers_query(table, &places));
+            }
+        }
+        tx.foresee(queries).await;
     }
 
     let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
@@ -444,28 +496,32 @@ async fn complete(
 }
 
 #[derive(FromRow)]
-struct Followers {
+struct FollowersRow {
     message_id: Uuid,
     followers: i64,
     oldest_follower_at: Option<Instant>,
 }
 
-/// Asks for the rows behind a table's heads. Returns `None` if no head there has a stream.
-fn ask_followers<'p>(
+/// The query for the rows behind a table's heads. Returns `None` if no head there has a stream.
+fn followers_query<'p>(
     table: WorkTable,
     places: impl IntoIterator<Item = &'p Place>,
 ) -> Option<Statement> {
-    let heads = places
+    let heads: Vec<Uuid> = places
         .into_iter()
-        .filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
-    let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
+        .filter(|place| place.table == table.wh_name() && !place.stream.is_nil())
+        .map(|place| place.head)
+        .collect();
+    if heads.is_empty() {
+        return None;
+    }
+
     let sql = match table {
         WorkTable::Outbox => OUTBOX_FOLLOWERS,
         WorkTable::Inbox => INBOX_FOLLOWERS,
         WorkTable::Perspective => PERSPECTIVE_FOLLOWERS,
     };
-
-    (!heads.is_empty()).then(|| statement(sql).bind(&heads))
+    Some(statement(sql).bind(&heads))
 }
 
 /// Counts the rows behind blocking heads. Outbox rows are counted only if an index covers them or
@@ -474,31 +530,31 @@ async fn count_followers(
     tx: &mut ReadTx<'_>,
     lanes: &mut [Blocked],
     count_outbox: bool,
-    around: &Circumstances,
+    circumstances: &Circumstances,
 ) -> Result<()> {
     const DOING: &str = "count the followers";
 
     for table in WorkTable::ALL {
         let blocking = |lane: &Blocked| {
             lane.row()
-                .is_some_and(|row| row.table == table && blocks(row, around))
+                .is_some_and(|row| row.table == table && blocks(row, circumstances))
         };
         if !lanes.iter().any(blocking) || (table == WorkTable::Outbox && !count_outbox) {
             continue;
         }
-        let Some(ask) = ask_followers(table, lanes.iter().map(|lane| &lane.place)) else {
+        let Some(query) = followers_query(table, lanes.iter().map(|lane| &lane.place)) else {
             continue;
         };
 
-        let [found] = tx.batch(DOING, [ask]).await?;
-        let found = read::<Followers>(DOING, &found)?
+        let [found] = tx.batch(DOING, [query]).await?;
+        let found: BTreeMap<Uuid, FollowersRow> = read::<FollowersRow>(DOING, &found)?
             .into_iter()
-            .map(|row| (row.message_id, row));
-        let found: BTreeMap<Uuid, Followers> = found.collect();
+            .map(|row| (row.message_id, row))
+            .collect();
         for lane in lanes.iter_mut().filter(|lane| blocking(lane)) {
-            let of_lane = found.get(&lane.place.head);
-            lane.followers = Some(of_lane.map_or(0, |row| row.followers));
-            lane.oldest_follower_at = of_lane.and_then(|row| row.oldest_follower_at);
+            let followers_row = found.get(&lane.place.head);
+            lane.followers = Some(followers_row.map_or(0, |row| row.followers));
+            lane.oldest_follower_at = followers_row.and_then(|row| row.oldest_follower_at);
         }
     }
     Ok(())

@@ -13,9 +13,8 @@ use crate::domain::diagnosis::{
     Circumstances, HeldBack, IdleInstance, PartitionOwner, Partitions, RowFacts,
 };
 use crate::error::Result;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement_if};
 use crate::store::service::work_rows::RowKey;
 
 queries! {
@@ -23,14 +22,16 @@ queries! {
     // returns the earliest. The only symptom in the rows is a rising attempt count. An index covers
     // the few events without a sequence.
     UNSTAMPED = ["
-        SELECT count(*) AS count, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
+        SELECT count(*) AS count,
+               (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
         FROM wh_event_store AS e
         JOIN outbox_rows AS w ON w.message_id = e.event_id
         WHERE e.commit_sequence IS NULL AND w.processed_at IS NULL AND w.sequence_hold_until > now()
           AND w.created_at < now() - interval '60 seconds'"],
         needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
 
-    PARTITIONS = [include_str!("delays/partitions.sql")], needs: ["wh_partition_ownership", "wh_settings"];
+    PARTITIONS = [include_str!("delays/partitions.sql")],
+        needs: ["wh_partition_ownership", "wh_settings"];
 
     // Lists the instances that the service gives no work, whether or not they are alive
     // (facts §1.7).
@@ -43,17 +44,20 @@ queries! {
     // Whether the partition map allows claims. It only matters in map mode (facts §1.19).
     STREAMS_MAP_IS_VALID = ["
         SELECT CASE WHEN EXISTS (
-                   SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'
+                   SELECT FROM wh_settings AS s
+                   WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'
                ) THEN wh_partition_map_is_valid() ELSE true END AS valid"],
         needs: ["wh_settings", "function wh_partition_map_is_valid"];
 
     // Reads the hold deadline of outbox messages whose events have no commit sequence yet
-    // (facts §4). $1 ids
+    // (facts §4).
+    // $1 ids
     HELD = ["
         SELECT w.message_id AS id, w.sequence_hold_until AS until
         FROM outbox_rows AS w
         JOIN wh_event_store AS e ON e.event_id = w.message_id
-        WHERE w.message_id = ANY ($1) AND w.sequence_hold_until > now() AND e.commit_sequence IS NULL"],
+        WHERE w.message_id = ANY ($1) AND w.sequence_hold_until > now()
+          AND e.commit_sequence IS NULL"],
         needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
 
     PARTITION_OWNERS = [include_str!("delays/partition_owners.sql")],
@@ -78,56 +82,54 @@ columns!(Partitions {
     overdue
 });
 
-fn stamps(tx: &ReadTx<'_>) -> bool {
-    let has = tx.capabilities();
-    has.column("wh_outbox", "sequence_hold_until")
-        && has.column("wh_event_store", "commit_sequence")
+fn has_commit_sequences(tx: &ReadTx<'_>) -> bool {
+    let capabilities = tx.capabilities();
+    capabilities.column("wh_outbox", "sequence_hold_until")
+        && capabilities.column("wh_event_store", "commit_sequence")
 }
 
-fn maps(tx: &ReadTx<'_>) -> bool {
-    let has = tx.capabilities();
-    has.reads("wh_partition_ownership") && has.table("wh_settings") && has.split_inbox()
+fn has_partition_owners(tx: &ReadTx<'_>) -> bool {
+    let capabilities = tx.capabilities();
+    capabilities.reads("wh_partition_ownership")
+        && capabilities.table("wh_settings")
+        && capabilities.split_inbox()
 }
 
 /// Whether any message of the service waits for its commit sequence, or the schema has a map of
 /// partition owners.
 pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
-    if maps(tx) || !stamps(tx) {
-        return Ok(maps(tx));
+    if has_partition_owners(tx) {
+        return Ok(true);
     }
+    if !has_commit_sequences(tx) {
+        return Ok(false);
+    }
+
     let [unstamped] = tx.batch(DOING, [unstamped(tx)]).await?;
     Ok(read::<HeldBack>(DOING, &unstamped)?
         .iter()
         .any(|held| held.first.is_some()))
 }
 
-/// Asks for the outbox messages of the service that wait until their events are stamped: a
+/// The query for the outbox messages that wait for their events' commit sequence, as a
 /// [`HeldBack`].
 pub(super) fn unstamped(tx: &ReadTx<'_>) -> Statement {
-    statement(if stamps(tx) { UNSTAMPED } else { NOTHING })
+    statement_if(has_commit_sequences(tx), UNSTAMPED)
 }
 
-/// Asks who owns the partitions: [`Partitions`].
+/// The query for who owns the partitions, as [`Partitions`].
 pub(super) fn partitions(tx: &ReadTx<'_>) -> Statement {
-    statement(if maps(tx) { PARTITIONS } else { NOTHING })
+    statement_if(has_partition_owners(tx), PARTITIONS)
 }
 
-/// Asks what keeps live instances from claiming work; see [`add_claims`].
+/// The queries for what keeps live instances from claiming work. See [`add_claims`].
 pub(super) fn claims(tx: &ReadTx<'_>) -> [Statement; 2] {
     let has_map = tx.can_call(MAP_IS_VALID)
         && tx.can_check("wh_published_partition_assignment")
         && tx.can_check("wh_settings");
     [
-        statement(if tx.can_call(MAY_CLAIM) {
-            IDLE
-        } else {
-            NOTHING
-        }),
-        statement(if has_map {
-            STREAMS_MAP_IS_VALID
-        } else {
-            NOTHING
-        }),
+        statement_if(tx.can_call(MAY_CLAIM), IDLE),
+        statement_if(has_map, STREAMS_MAP_IS_VALID),
     ]
 }
 
@@ -137,20 +139,24 @@ struct MapRow {
 }
 
 /// Adds the results of [`claims`] to the circumstances.
-pub(super) fn add_claims(around: &mut Circumstances, idle: &[PgRow], map: &[PgRow]) -> Result<()> {
-    around.idle_instances = read(DOING, idle)?;
-    around.partition_map_valid = read::<MapRow>(DOING, map)?.pop().map(|map| map.valid);
+pub(super) fn add_claims(
+    circumstances: &mut Circumstances,
+    idle: &[PgRow],
+    map: &[PgRow],
+) -> Result<()> {
+    circumstances.idle_instances = read(DOING, idle)?;
+    circumstances.partition_map_valid = read::<MapRow>(DOING, map)?.pop().map(|map| map.valid);
     Ok(())
 }
 
-/// Asks until when outbox messages wait for their events to be stamped; see [`add`].
+/// The query for how long outbox messages wait for their events' commit sequence. See [`add`].
 pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement(if stamps(tx) { HELD } else { NOTHING }).bind(ids)
+    statement_if(has_commit_sequences(tx), HELD).bind(ids)
 }
 
-/// Asks who owns the partitions of rows; see [`add`].
+/// The query for who owns the partitions of rows. See [`add`].
 pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement(if maps(tx) { PARTITION_OWNERS } else { NOTHING }).bind(ids)
+    statement_if(has_partition_owners(tx), PARTITION_OWNERS).bind(ids)
 }
 
 #[derive(FromRow)]
@@ -160,7 +166,7 @@ struct HoldRow {
 }
 
 #[derive(FromRow)]
-struct OwnerRow {
+struct PartitionOwnerRow {
     id: Uuid,
     instance_id: Option<Uuid>,
     handover_deadline: Option<Instant>,
@@ -177,28 +183,19 @@ pub(super) fn add(
         .map(|held| (held.id, held.until))
         .collect();
 
-    let owner = |owned: OwnerRow| {
-        let OwnerRow {
-            id,
-            instance_id,
-            handover_deadline,
-        } = owned;
+    let mut owner_by_message = BTreeMap::new();
+    for row in read::<PartitionOwnerRow>(DOING, owners)? {
+        let owner = PartitionOwner {
+            instance_id: row.instance_id,
+            handover_deadline: row.handover_deadline,
+        };
+        owner_by_message.insert(row.id, owner);
+    }
 
-        (
-            id,
-            PartitionOwner {
-                instance_id,
-                handover_deadline,
-            },
-        )
-    };
-
-    let owners: BTreeMap<Uuid, PartitionOwner> =
-        read(DOING, owners)?.into_iter().map(owner).collect();
     for (key, row) in rows {
         if let Decoded::Read(facts) = row {
             facts.held_until = held.get(&key.message_id).copied();
-            facts.partition = owners.get(&key.message_id).copied();
+            facts.partition = owner_by_message.get(&key.message_id).copied();
         }
     }
 

@@ -20,7 +20,6 @@ pub use timeline::{Entry, EntryContent, EntryKey, matching, timeline};
 use std::time::Duration;
 
 use sqlx::FromRow;
-use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use super::health::{self, Checkup, Extent, instances};
@@ -31,12 +30,12 @@ use crate::domain::diagnosis::{
 };
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::query::{NOTHING, Query};
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read, read_ids};
-use crate::store::postgres::statement::{Statement, statement};
+use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
-    KNOWN = [include_str!("known.sql")];
+    SUMMARY = [include_str!("known.sql")];
     OUTBOX_LANE = [include_str!("outbox_lane.sql")];
     OUTBOX_SCHEDULED = [include_str!("outbox_scheduled.sql")];
     INBOX_LANE = [include_str!("inbox_lane.sql")];
@@ -47,7 +46,8 @@ queries! {
     STREAM_HOLDERS = ["
         SELECT i.instance_id
         FROM wh_service_instances AS i
-        WHERE EXISTS (SELECT FROM wh_active_streams AS a WHERE a.assigned_instance_id = i.instance_id AND a.lease_expiry > now())"];
+        WHERE EXISTS (SELECT FROM wh_active_streams AS a
+                      WHERE a.assigned_instance_id = i.instance_id AND a.lease_expiry > now())"];
 
     // Finds the earliest few waiting inbox rows with interactive priority and no stream. No
     // instance claims them, and while one exists no non-interactive row is claimed either
@@ -55,14 +55,15 @@ queries! {
     STARVING_INBOX = ["
         SELECT s.message_id AS id
         FROM inbox_states AS s
-        WHERE s.stream_id IS NULL AND s.priority <= 99 AND s.processed_at IS NULL AND (s.instance_id IS NULL OR s.lease_expiry < now())
+        WHERE s.stream_id IS NULL AND s.priority <= 99 AND s.processed_at IS NULL
+          AND (s.instance_id IS NULL OR s.lease_expiry < now())
         ORDER BY s.received_at, s.message_id
         LIMIT 3"],
         needs: ["wh_inbox_state"];
 }
 
 /// How many rows of each kind (blocking, earliest) are fetched in full.
-const EACH: i32 = 20;
+const ROWS_PER_KIND: i32 = 20;
 
 /// How far to search.
 #[derive(Clone, Copy, Debug)]
@@ -115,7 +116,7 @@ columns!(StreamSummary {
 
 /// The result of the first batch, which assumes that the id is a stream.
 struct FirstBatch {
-    known: StreamSummary,
+    summary: StreamSummary,
     lanes: Vec<LaneRow>,
 }
 
@@ -123,46 +124,35 @@ struct FirstBatch {
 /// letter. A search that exceeds its own timeout is reported as a gap rather than an error.
 pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
-    let ask_instances = |tx: &ReadTx<'_>| {
-        let [idle, map] = delays::claims(tx);
-        [instances::ask(tx), idle, map]
-    };
-    let first = ask(tx, id)
-        .into_iter()
-        .chain(ask_instances(tx))
-        .chain(health::ask_all(tx, Extent::Stream(id)));
-    tx.foresee(first.collect()).await;
+    let mut queries = Vec::from(first_batch_queries(tx, id));
+    queries.extend(instance_queries(tx));
+    queries.extend(health::ask_all(tx, Extent::Stream(id)));
+    tx.foresee(queries).await;
 
-    let mut look = FirstBatch::read(tx.batch(LOOKING, ask(tx, id)).await?)?;
-    let [instances, idle, map] = tx.batch(LOOKING, ask_instances(tx)).await?;
-    let resolved = if look.known.is_stream || !look.lanes.is_empty() {
-        Resolved::stream(look.known.dead_letters)
+    let mut first_batch = FirstBatch::fetch(tx, id).await?;
+    let [instances, idle, map] = tx.batch(READING_STREAM, instance_queries(tx)).await?;
+    let resolved = if first_batch.summary.is_stream || !first_batch.lanes.is_empty() {
+        Resolved::stream(first_batch.summary.dead_letters)
     } else {
         resolve(tx, id).await?
     };
+
     let subject = resolved.subject(id);
     let mut extent = Extent::Stream(id);
-
     if let Subject::Stream(stream) = subject
         && stream != id
     {
         extent = Extent::Stream(stream);
-        tx.foresee(
-            ask(tx, stream)
-                .into_iter()
-                .chain(health::ask_all(tx, extent))
-                .collect(),
-        )
-        .await;
-
-        look = FirstBatch::read(tx.batch(LOOKING, ask(tx, stream)).await?)?;
+        let mut queries = Vec::from(first_batch_queries(tx, stream));
+        queries.extend(health::ask_all(tx, extent));
+        tx.foresee(queries).await;
+        first_batch = FirstBatch::fetch(tx, stream).await?;
     }
 
-    let mut circumstances = around(tx, read(instances::DOING, &instances)?);
+    let mut circumstances = base_circumstances(tx, read(instances::DOING, &instances)?);
     delays::add_claims(&mut circumstances, &idle, &map)?;
     let checkup = health::checkup(tx, extent, &circumstances).await?;
-    circumstances.promotion = promotion(tx, look.known.any_dead_letter).await?;
-
+    circumstances.promotion = promotion(tx, first_batch.summary.any_dead_letter).await?;
     let mut examined = StreamFacts {
         resolved,
         circumstances,
@@ -175,46 +165,46 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
         Subject::Message(message) => examine_message(tx, message, &mut examined).await?,
         Subject::Stream(stream) => {
             // Do this before the scans, because a timeout aborts the transaction.
-            let asked = if stream == id {
+            let requested = if stream == id {
                 Vec::new()
             } else {
                 surrounded(tx, &[id], None).await?
             };
-            examine_stream(tx, stream, look, search, &mut examined).await?;
-            let asked = asked.into_iter().filter_map(|(_, row)| row.read());
-
-            asked.for_each(|row| add_requested_row(&mut examined.lanes, row));
+            examine_stream(tx, stream, first_batch, search, &mut examined).await?;
+            for row in requested.into_iter().filter_map(|(_, row)| row.read()) {
+                add_requested_row(&mut examined.lanes, row);
+            }
         }
     }
 
     Ok(examined)
 }
 
-fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
-    let lane = Lane {
-        table: row.row.table,
-        perspective: row.row.perspective_name.clone(),
-    };
+fn instance_queries(tx: &ReadTx<'_>) -> [Statement; 3] {
+    let [idle, map] = delays::claims(tx);
+    [instances::ask(tx), idle, map]
+}
 
-    if let Some(facts) = lanes
-        .iter_mut()
-        .find(|facts| facts.lane == lane && row.row.processed_at.is_none())
+fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
+    let lane = lane_of_row(&row);
+    if row.row.processed_at.is_none()
+        && let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane)
     {
         facts.asked = Some(row.row.message_id);
         facts.rows.push(row);
     }
 }
 
-const LOOKING: &str = "read the stream";
+const READING_STREAM: &str = "read the stream";
 
 /// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find
 /// them.
-fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
+fn first_batch_queries(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let capabilities = tx.capabilities();
-    let known = KNOWN;
+    let full_scan = false;
     let grouped = capabilities.grouped_rows_block();
     let outbox = if capabilities.outbox_stream_index() {
-        by_stream(OUTBOX_LANE, stream).bind(false).bind(grouped)
+        by_stream(OUTBOX_LANE, stream).bind(full_scan).bind(grouped)
     } else {
         by_stream(OUTBOX_SCHEDULED, stream).bind(grouped)
     };
@@ -223,24 +213,29 @@ fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     } else {
         INBOX_SCHEDULED
     };
-    let perspective = PERSPECTIVE_LANES;
-    let [known, inbox, perspective] =
-        [known, inbox, perspective].map(|sql| by_stream(sql, stream).bind(false));
 
-    [known, outbox, inbox, perspective]
+    [
+        by_stream(SUMMARY, stream).bind(full_scan),
+        outbox,
+        by_stream(inbox, stream).bind(full_scan),
+        by_stream(PERSPECTIVE_LANES, stream).bind(full_scan),
+    ]
 }
 
 impl FirstBatch {
-    fn read([known, outbox, inbox, perspective]: [Vec<PgRow>; 4]) -> Result<Self> {
-        let known = read(LOOKING, &known)?
+    async fn fetch(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<Self> {
+        let queries = first_batch_queries(tx, stream);
+        let [summary, outbox, inbox, perspective] = tx.batch(READING_STREAM, queries).await?;
+
+        let summary = read(READING_STREAM, &summary)?
             .pop()
             .ok_or_else(|| Error::bug("the query returned no row for a stream"))?;
         let mut lanes = Vec::new();
         for rows in [perspective, outbox, inbox] {
-            lanes.append(&mut read(LOOKING, &rows)?);
+            lanes.append(&mut read(READING_STREAM, &rows)?);
         }
 
-        Ok(Self { known, lanes })
+        Ok(Self { summary, lanes })
     }
 }
 
@@ -252,18 +247,17 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
         return Ok(Promotion::Impossible);
     }
 
-    let generation_known = any_dead_letter && capabilities.services.len() == 1;
-    let generation_known = generation_known || promotion::generation(tx).await?.is_some();
-    Ok(if generation_known {
-        Promotion::Ready
+    let has_own_dead_letter = any_dead_letter && capabilities.services.len() == 1;
+    if has_own_dead_letter || promotion::generation(tx).await?.is_some() {
+        Ok(Promotion::Ready)
     } else {
-        Promotion::NeedsGeneration
-    })
+        Ok(Promotion::NeedsGeneration)
+    }
 }
 
 /// Reads the service-wide facts: instances, rules and stream owners.
 pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
-    let asked = ask_circumstances(tx);
+    let queries = ask_circumstances(tx);
     let [
         instances,
         holders,
@@ -272,30 +266,27 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
         partitions,
         idle,
         map,
-    ] = tx.batch(instances::DOING, asked).await?;
-    let mut around = around(tx, read(instances::DOING, &instances)?);
-    let holders: Vec<Uuid> = read_ids(HOLDERS, &holders)?;
-    around.stream_holders = holders
+    ] = tx.batch(instances::DOING, queries).await?;
+
+    let mut circumstances = base_circumstances(tx, read(instances::DOING, &instances)?);
+    let holders: Vec<Uuid> = read_ids(READING_HOLDERS, &holders)?;
+    circumstances.stream_holders = holders
         .into_iter()
-        .filter(|holder| around.live(*holder))
+        .filter(|holder| circumstances.live(*holder))
         .collect();
-    around.starving_rows = read_ids(STARVING, &starving_rows)?;
-    around.unstamped = read(delays::DOING, &unstamped)?.pop().unwrap_or_default();
-    around.partitions = read(delays::DOING, &partitions)?;
-    delays::add_claims(&mut around, &idle, &map)?;
-    Ok(around)
+    circumstances.starving_rows = read_ids(READING_STARVING_ROWS, &starving_rows)?;
+    circumstances.unstamped = read(delays::DOING, &unstamped)?.pop().unwrap_or_default();
+    circumstances.partitions = read(delays::DOING, &partitions)?;
+    delays::add_claims(&mut circumstances, &idle, &map)?;
+    Ok(circumstances)
 }
 
 /// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round
 /// trip.
 pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
-    tx.foresee(
-        ask_circumstances(tx)
-            .into_iter()
-            .chain(health::ask_all(tx, Extent::Quick))
-            .collect(),
-    )
-    .await;
+    let mut queries = Vec::from(ask_circumstances(tx));
+    queries.extend(health::ask_all(tx, Extent::Quick));
+    tx.foresee(queries).await;
     circumstances(tx).await
 }
 
@@ -304,8 +295,8 @@ pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
     let [idle, map] = delays::claims(tx);
     [
         instances::ask(tx),
-        holders(tx),
-        starving_rows(tx),
+        holders_query(tx),
+        starving_rows_query(tx),
         delays::unstamped(tx),
         delays::partitions(tx),
         idle,
@@ -313,25 +304,23 @@ pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
     ]
 }
 
-const HOLDERS: &str = "read the stream owners";
+const READING_HOLDERS: &str = "read the stream owners";
 
-/// Asks which instances own streams. In a split inbox, this affects rows without a stream
+/// The query for which instances own streams. In a split inbox, this affects rows without a stream
 /// (facts §4).
-fn holders(tx: &ReadTx<'_>) -> Statement {
-    let matters = tx.capabilities().split_inbox();
-    statement(if matters { STREAM_HOLDERS } else { NOTHING })
+fn holders_query(tx: &ReadTx<'_>) -> Statement {
+    statement_if(tx.capabilities().split_inbox(), STREAM_HOLDERS)
 }
 
-const STARVING: &str = "check why the inbox is not being claimed";
+const READING_STARVING_ROWS: &str = "check why the inbox is not being claimed";
 
-/// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox
+/// The query for inbox rows that keep others from being claimed. This only happens in a split inbox
 /// (facts §4).
-fn starving_rows(tx: &ReadTx<'_>) -> Statement {
-    let matters = tx.capabilities().split_inbox();
-    statement(if matters { STARVING_INBOX } else { NOTHING })
+fn starving_rows_query(tx: &ReadTx<'_>) -> Statement {
+    statement_if(tx.capabilities().split_inbox(), STARVING_INBOX)
 }
 
-fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
+fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
     Circumstances {
         now: Some(tx.now()),
         instances,
@@ -352,12 +341,7 @@ async fn examine_message(
     examined: &mut StreamFacts,
 ) -> Result<()> {
     examined.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
-    for row in readable(tx, &[message], None, &mut examined.gaps).await? {
-        let lane = Lane {
-            table: row.row.table,
-            perspective: row.row.perspective_name.clone(),
-        };
-
+    for row in readable_rows(tx, &[message], None, &mut examined.gaps).await? {
         let counts = Counts {
             waiting: Some(1),
             followers: Some(0),
@@ -365,9 +349,8 @@ async fn examine_message(
             ahead: Some(0),
             ..Counts::default()
         };
-
         examined.lanes.push(LaneFacts {
-            lane,
+            lane: lane_of_row(&row),
             rows: vec![row],
             counts,
             asked: None,
@@ -379,24 +362,25 @@ async fn examine_message(
 async fn examine_stream(
     tx: &mut ReadTx<'_>,
     stream: Uuid,
-    look: FirstBatch,
+    first_batch: FirstBatch,
     search: Search,
     examined: &mut StreamFacts,
 ) -> Result<()> {
-    let split = tx.capabilities().split_inbox();
+    let capabilities = tx.capabilities();
+    let full_scan = true;
     let mut scans = Vec::new();
-    if !tx.capabilities().outbox_stream_index() {
-        scans.push((
-            WorkTable::Outbox,
-            by_stream(OUTBOX_LANE, stream)
-                .bind(true)
-                .bind(tx.capabilities().grouped_rows_block()),
-        ));
+    if !capabilities.outbox_stream_index() {
+        let scan = by_stream(OUTBOX_LANE, stream)
+            .bind(full_scan)
+            .bind(capabilities.grouped_rows_block());
+        scans.push((WorkTable::Outbox, scan));
     }
 
-    if !split || look.known.large_inbox && search.asked {
-        scans.push((WorkTable::Inbox, by_stream(INBOX_LANE, stream).bind(true)));
-    } else if look.known.large_inbox {
+    let is_large_inbox = first_batch.summary.large_inbox;
+    if !capabilities.split_inbox() || (is_large_inbox && search.asked) {
+        let scan = by_stream(INBOX_LANE, stream).bind(full_scan);
+        scans.push((WorkTable::Inbox, scan));
+    } else if is_large_inbox {
         examined.gaps.push(
             "inbox rows without a wh_inbox_state row were not searched because no index covers \
              them; use `--scan-limit` to scan for them"
@@ -404,42 +388,25 @@ async fn examine_stream(
         );
     }
 
-    merge(&mut examined.lanes, &look.lanes);
-    fetch_rows(tx, &look.lanes, examined).await?;
+    merge(&mut examined.lanes, &first_batch.lanes);
+    fetch_rows(tx, &first_batch.lanes, examined).await?;
     occurrence::of_heads(tx, &mut examined.lanes).await?;
 
     // From here on, a statement may time out and abort the transaction.
     let mut scans = scans.into_iter();
     while let Some((table, scan)) = scans.next() {
         let scanned = tx
-            .batch(LOOKING, [Statement::limit(search.scan_limit), scan])
+            .batch(READING_STREAM, [Statement::limit(search.scan_limit), scan])
             .await;
         let Some([_, found]) = within_limit(scanned)? else {
-            for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
-                examined.gaps.push(format!(
-                    "searching the {table} timed out, so some of this stream's messages may be \
-                     missing"
-                ));
-
-                if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
-                    let lane = Lane {
-                        table,
-                        perspective: None,
-                    };
-                    let counts = Counts::default();
-
-                    examined.lanes.push(LaneFacts {
-                        lane,
-                        rows: Vec::new(),
-                        counts,
-                        asked: None,
-                    });
-                }
+            note_timeout(examined, table);
+            for (skipped_table, _) in scans {
+                note_timeout(examined, skipped_table);
             }
             return Ok(());
         };
 
-        let found: Vec<LaneRow> = read(LOOKING, &found)?;
+        let found: Vec<LaneRow> = read(READING_STREAM, &found)?;
         merge(&mut examined.lanes, &found);
         fetch_rows(tx, &found, examined).await?;
     }
@@ -447,8 +414,27 @@ async fn examine_stream(
     occurrence::count_later(tx, stream, &mut examined.lanes).await
 }
 
+/// Reports that `table` was not fully searched, and makes sure that it has a lane.
+fn note_timeout(examined: &mut StreamFacts, table: WorkTable) {
+    examined.gaps.push(format!(
+        "searching the {table} timed out, so some of this stream's messages may be missing"
+    ));
+
+    if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
+        examined.lanes.push(LaneFacts {
+            lane: Lane {
+                table,
+                perspective: None,
+            },
+            rows: Vec::new(),
+            counts: Counts::default(),
+            asked: None,
+        });
+    }
+}
+
 fn by_stream(sql: Query, stream: Uuid) -> Statement {
-    statement(sql).bind(stream).bind(EACH)
+    statement(sql).bind(stream).bind(ROWS_PER_KIND)
 }
 
 /// Turns a timeout into `None`.
@@ -468,9 +454,16 @@ fn lane_of(row: &LaneRow) -> Option<Lane> {
     })
 }
 
+fn lane_of_row(facts: &RowFacts) -> Lane {
+    Lane {
+        table: facts.row.table,
+        perspective: facts.row.perspective_name.clone(),
+    }
+}
+
 /// Merges query results into the lanes. A later, more complete count replaces an earlier one.
-fn merge(lanes: &mut Vec<LaneFacts>, learned: &[LaneRow]) {
-    for row in learned {
+fn merge(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
+    for row in lane_rows {
         let Some(lane) = lane_of(row) else { continue };
         let counts = Counts {
             waiting: row.waiting,
@@ -488,19 +481,19 @@ fn merge(lanes: &mut Vec<LaneFacts>, learned: &[LaneRow]) {
                 counts,
                 asked: None,
             }),
-            Some(known) => {
-                let blockers = known.counts.blockers.max(counts.blockers);
+            Some(existing) => {
+                let blockers = existing.counts.blockers.max(counts.blockers);
                 if counts.waiting.is_some() {
-                    known.counts = counts;
+                    existing.counts = counts;
                 }
-                known.counts.blockers = blockers;
+                existing.counts.blockers = blockers;
             }
         }
     }
 }
 
 /// Fetches rows by id, and reports unreadable ones in `gaps`.
-async fn readable(
+async fn readable_rows(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,
@@ -511,43 +504,39 @@ async fn readable(
         .into_iter()
         .map(|(_, row)| row)
         .collect();
-    let (rows, odd) = Decoded::split(rows);
-    gaps.extend(odd.iter().map(ToString::to_string));
+    let (rows, unreadable) = Decoded::split(rows);
+    gaps.extend(unreadable.iter().map(ToString::to_string));
     Ok(rows)
 }
 
-/// Fetches the rows that `learned` names and adds them to their lanes.
+/// Fetches the rows that `lane_rows` names and adds them to their lanes.
 async fn fetch_rows(
     tx: &mut ReadTx<'_>,
-    learned: &[LaneRow],
+    lane_rows: &[LaneRow],
     examined: &mut StreamFacts,
 ) -> Result<()> {
     let StreamFacts { lanes, gaps, .. } = examined;
-    let known = |id: Uuid| {
+    let is_fetched = |id: Uuid| {
         lanes
             .iter()
             .flat_map(|facts| &facts.rows)
             .any(|facts| facts.row.message_id == id)
     };
-
-    let mut ids: Vec<Uuid> = learned
+    let mut ids: Vec<Uuid> = lane_rows
         .iter()
         .flat_map(|row| row.ids.iter().copied())
-        .filter(|id| !known(*id))
+        .filter(|id| !is_fetched(*id))
         .collect();
     ids.sort_unstable();
     ids.dedup();
 
-    let table = rows::only_table(learned.iter().map(|row| row.source_table.as_str()));
-    for row in readable(tx, &ids, table, gaps).await? {
-        let lane = Lane {
-            table: row.row.table,
-            perspective: row.row.perspective_name.clone(),
-        };
-        let named = learned.iter().any(|learned| {
-            lane_of(learned).as_ref() == Some(&lane) && learned.ids.contains(&row.row.message_id)
+    let table = rows::only_table(lane_rows.iter().map(|row| row.source_table.as_str()));
+    for row in readable_rows(tx, &ids, table, gaps).await? {
+        let lane = lane_of_row(&row);
+        let is_named = lane_rows.iter().any(|lane_row| {
+            lane_of(lane_row).as_ref() == Some(&lane) && lane_row.ids.contains(&row.row.message_id)
         });
-        if let Some(facts) = lanes.iter_mut().find(|facts| named && facts.lane == lane) {
+        if is_named && let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane) {
             facts.rows.push(row);
         }
     }

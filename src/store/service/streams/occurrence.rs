@@ -12,12 +12,13 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    OCCURRENCE = [include_str!("occurrence/occurrence.sql")], needs: ["wh_schedules", "wh_schedule_runs"];
+    OCCURRENCE = [include_str!("occurrence/occurrence.sql")],
+        needs: ["wh_schedules", "wh_schedule_runs"];
     LATER_OCCURRENCES = [include_str!("occurrence/later_occurrences.sql")];
 }
 
 /// Finds the earliest parked at-most-once occurrence in the outbox.
-fn occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
+fn first_occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
     let outbox = lanes
         .iter_mut()
         .find(|facts| facts.lane.table == WorkTable::Outbox)?;
@@ -29,7 +30,7 @@ fn occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
 }
 
 #[derive(FromRow)]
-struct OccurrenceRow {
+struct ScheduleDetailsRow {
     schedule_key: Option<String>,
     next_fire_at: Option<Instant>,
     fired_at: Option<Instant>,
@@ -41,14 +42,14 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
     if !(tx.capabilities().table("wh_schedules") && tx.capabilities().table("wh_schedule_runs")) {
         return Ok(());
     }
-    let Some(facts) = occurrence(lanes) else {
+    let Some(facts) = first_occurrence(lanes) else {
         return Ok(());
     };
 
     let find = statement(OCCURRENCE)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.message_id);
-    let found: OccurrenceRow = tx.row("read the schedule", find).await?;
+    let found: ScheduleDetailsRow = tx.row("read the schedule", find).await?;
     facts.occurrence = Some(Occurrence {
         schedule_key: found.schedule_key,
         next_fire_at: found.next_fire_at,
@@ -72,7 +73,7 @@ pub(super) async fn count_later(
     stream: Uuid,
     lanes: &mut [LaneFacts],
 ) -> Result<()> {
-    let Some(facts) = occurrence(lanes) else {
+    let Some(facts) = first_occurrence(lanes) else {
         return Ok(());
     };
 
@@ -80,16 +81,12 @@ pub(super) async fn count_later(
         .bind(stream)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.created_at);
-    let later = within_limit(
-        tx.row::<LaterCount>("count the later occurrences", count)
-            .await,
-    )?;
-
-    if let Some(later) = later {
-        facts
-            .occurrence
-            .get_or_insert_with(Occurrence::default)
-            .later_occurrences = Some(later.later);
+    let result = tx
+        .row::<LaterCount>("count the later occurrences", count)
+        .await;
+    if let Some(row) = within_limit(result)? {
+        let occurrence = facts.occurrence.get_or_insert_default();
+        occurrence.later_occurrences = Some(row.later);
     }
 
     Ok(())

@@ -24,20 +24,20 @@ pub struct Waiting {
 /// Searches these tables, or all of them if `tables` is empty.
 pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<Waiting>> {
     let mut found: Vec<Waiting> = Vec::new();
-    for table in WorkTable::ALL
-        .into_iter()
-        .filter(|table| tables.is_empty() || tables.contains(table))
-    {
+    for table in WorkTable::ALL {
+        if !tables.is_empty() && !tables.contains(&table) {
+            continue;
+        }
+
         let sql = match table {
             WorkTable::Outbox => OLDEST_OUTBOX,
             WorkTable::Inbox => OLDEST_INBOX,
             WorkTable::Perspective => OLDEST_PERSPECTIVE,
         };
-
-        found.extend(
-            tx.rows::<Waiting>("find the oldest waiting message", statement(sql))
-                .await?,
-        );
+        let rows: Vec<Waiting> = tx
+            .rows("find the oldest waiting message", statement(sql))
+            .await?;
+        found.extend(rows);
     }
 
     Ok(found.into_iter().min())

@@ -34,7 +34,7 @@ pub enum Subject {
 }
 
 #[derive(FromRow)]
-struct DeadLetterRow {
+struct DeadSourceRow {
     source_table: String,
     stream_id: Option<Uuid>,
     message_id: Uuid,
@@ -45,17 +45,13 @@ struct DeadLetterRow {
 /// Finds the stream for the id of a stream, message, event or dead letter. This includes messages
 /// that exist only as dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
-    let dead_letters = tx.capabilities().dead_letters();
-    let mut resolved: Resolved = tx
-        .row("find the stream", statement(RESOLVE).bind(id))
-        .await?;
+    let doing = "find the stream";
+    let mut resolved: Resolved = tx.row(doing, statement(RESOLVE).bind(id)).await?;
 
-    if dead_letters && !resolved.is_stream && resolved.source_table.is_none() {
-        let by_source = statement(BY_SOURCE).bind(id);
-        if let Some(found) = tx
-            .optional::<DeadLetterRow>("find the stream", by_source)
-            .await?
-        {
+    if tx.capabilities().dead_letters() && !resolved.leads_somewhere() {
+        let found: Option<DeadSourceRow> =
+            tx.optional(doing, statement(BY_SOURCE).bind(id)).await?;
+        if let Some(found) = found {
             resolved.source_table = Some(found.source_table);
             resolved.stream_id = found.stream_id;
             resolved.message_id = Some(found.message_id);
@@ -85,8 +81,11 @@ impl Resolved {
 
     /// The subject of a diagnosis of `id`. An unknown id is treated as an empty stream.
     pub fn subject(&self, id: Uuid) -> Subject {
+        if self.is_stream {
+            return Subject::Stream(id);
+        }
+
         match (self.stream_id, self.message_id) {
-            _ if self.is_stream => Subject::Stream(id),
             (Some(stream), _) => Subject::Stream(stream),
             (None, Some(message)) => Subject::Message(message),
             (None, None) => Subject::Stream(id),

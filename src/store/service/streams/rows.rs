@@ -21,13 +21,15 @@ queries! {
     ROWS_PERSPECTIVE = [include_str!("rows/rows_perspective.sql")];
 
     // Which of these ids are in more than one work table: a command about such a row has to name
-    // its table. $1 ids
+    // its table.
+    // $1 ids
     IN_SEVERAL_TABLES = ["
         SELECT asked.id
         FROM unnest($1::uuid[]) AS asked (id)
         WHERE (EXISTS (SELECT FROM outbox_rows AS o WHERE o.message_id = asked.id))::int
             + (EXISTS (SELECT FROM inbox_rows AS i WHERE i.message_id = asked.id))::int
-            + (EXISTS (SELECT FROM perspective_rows AS p WHERE p.event_work_id = asked.id))::int > 1"];
+            + (EXISTS (SELECT FROM perspective_rows AS p
+                       WHERE p.event_work_id = asked.id))::int > 1"];
 
     ROWS_OF_ANY_TABLE = [
         "(", include_str!("rows/rows_outbox.sql"),
@@ -46,11 +48,11 @@ pub async fn surrounded(
     ids: &[Uuid],
     table: Option<WorkTable>,
 ) -> Result<Vec<(RowKey, Decoded<RowFacts>)>> {
+    const DOING: &str = "read the rows";
+
     if ids.is_empty() {
         return Ok(Vec::new());
     }
-
-    const DOING: &str = "read the rows";
 
     let [rows, several, changed, held, owners] =
         tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
@@ -63,28 +65,23 @@ pub async fn surrounded(
     } else {
         parks::latest(tx, ids).await?
     };
+
     let several: Vec<Uuid> = read_ids(DOING, &several)?;
     for (_, row) in &mut rows {
-        if let Decoded::Read(facts) = row {
-            facts.in_several_tables = several.contains(&facts.row.message_id);
+        let Decoded::Read(facts) = row else { continue };
+        facts.in_several_tables = several.contains(&facts.row.message_id);
+
+        if facts.row.scheduled_for.is_some() {
+            let park = parks.iter().find(|park| park.holds(&facts.row));
+            facts.parked_by = park.map(|park| ParkedBy {
+                operation_id: park.operation_id,
+                actor: park.actor.clone(),
+                reason: park.reason.clone(),
+                at: park.started_at,
+            });
         }
     }
-
     delays::add(&mut rows, &held, &owners)?;
-    let scheduled = rows.iter_mut().filter_map(|(_, row)| match row {
-        Decoded::Read(facts) if facts.row.scheduled_for.is_some() => Some(facts),
-        _ => None,
-    });
-
-    for facts in scheduled {
-        let park = parks.iter().find(|park| park.holds(&facts.row));
-        facts.parked_by = park.map(|park| ParkedBy {
-            operation_id: park.operation_id,
-            actor: park.actor.clone(),
-            reason: park.reason.clone(),
-            at: park.started_at,
-        });
-    }
 
     Ok(rows)
 }
@@ -102,12 +99,10 @@ pub(super) fn ask_surrounded(
         None => ROWS_OF_ANY_TABLE,
     };
 
-    let several = statement(IN_SEVERAL_TABLES).bind(ids);
-    let changed = parks::ask_changed(tx, ids);
     [
         statement(sql).bind(ids),
-        several,
-        changed,
+        statement(IN_SEVERAL_TABLES).bind(ids),
+        parks::ask_changed(tx, ids),
         delays::held(tx, ids),
         delays::owners(tx, ids),
     ]
@@ -116,33 +111,38 @@ pub(super) fn ask_surrounded(
 /// Returns the table if all names are the same.
 pub(super) fn only_table<'t>(tables: impl Iterator<Item = &'t str>) -> Option<WorkTable> {
     let tables: BTreeSet<&str> = tables.collect();
-    WorkTable::from_wh_name(tables.first().filter(|_| tables.len() == 1)?)
+    if tables.len() != 1 {
+        return None;
+    }
+    WorkTable::from_wh_name(tables.first()?)
 }
 
 impl FromRow<'_, PgRow> for RowFacts {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let work = WorkRow::from_row(row)?;
-        let event = match (
-            row.try_get("event_missing")?,
-            row.try_get::<Option<bool>, _>("stamped")?,
-        ) {
-            (true, _) => EventState::Missing,
-            _ if row.try_get("body_missing")? => EventState::BodyMissing,
-            (false, Some(false)) => EventState::Unstamped,
-            (false, Some(true)) => EventState::Present,
-            (false, None) => EventState::None,
+
+        let event_missing: bool = row.try_get("event_missing")?;
+        let stamped: Option<bool> = row.try_get("stamped")?;
+        let event = if event_missing {
+            EventState::Missing
+        } else if row.try_get("body_missing")? {
+            EventState::BodyMissing
+        } else {
+            match stamped {
+                Some(false) => EventState::Unstamped,
+                Some(true) => EventState::Present,
+                None => EventState::None,
+            }
         };
 
-        let owner = row.try_get::<Option<Uuid>, _>("owner_id")?;
-        let owner = owner
-            .map(|instance_id| {
-                Ok::<_, sqlx::Error>(Owner {
-                    instance_id,
-                    lease_expiry: row.try_get("owner_lease_expiry")?,
-                    connected: row.try_get("owner_connected")?,
-                })
-            })
-            .transpose()?;
+        let owner = match row.try_get::<Option<Uuid>, _>("owner_id")? {
+            Some(instance_id) => Some(Owner {
+                instance_id,
+                lease_expiry: row.try_get("owner_lease_expiry")?,
+                connected: row.try_get("owner_connected")?,
+            }),
+            None => None,
+        };
 
         let cursor = Cursor {
             lock_instance_id: row.try_get("lock_instance_id")?,

@@ -27,7 +27,8 @@ queries! {
     TIMELINE_INBOX = [include_str!("timeline/timeline_inbox.sql")];
     TIMELINE_OUTBOX = [include_str!("timeline/timeline_outbox.sql")];
     TIMELINE_PERSPECTIVE = [include_str!("timeline/timeline_perspective.sql")];
-    TIMELINE_DEAD_LETTERS = [include_str!("timeline/timeline_dead_letters.sql")], needs: ["wh_dead_letters"];
+    TIMELINE_DEAD_LETTERS = [include_str!("timeline/timeline_dead_letters.sql")],
+        needs: ["wh_dead_letters"];
     MATCHING_MESSAGES = [include_str!("timeline/matching_messages.sql")];
     MATCHING_EVENTS = [include_str!("timeline/matching_events.sql")];
 
@@ -89,22 +90,13 @@ struct PositionRow {
 
 impl PositionRow {
     fn key(&self) -> EntryKey {
-        let Self {
-            stream_id,
-            place,
-            at,
-            tie,
-            dead_letter_id,
-            ..
-        } = *self;
-
         EntryKey {
-            stream_id,
-            table_number: place,
+            stream_id: self.stream_id,
+            table_number: self.place,
             perspective: self.perspective.clone(),
-            at,
-            tie,
-            dead_letter_id,
+            at: self.at,
+            tie: self.tie,
+            dead_letter_id: self.dead_letter_id,
         }
     }
 
@@ -131,7 +123,7 @@ pub async fn timeline(
     after: Option<(&EntryKey, bool)>,
     limit: i64,
 ) -> Result<Vec<Entry>> {
-    let bind = |sql: Query| -> Statement {
+    let query = |sql: Query| -> Statement {
         statement(sql)
             .bind(streams.to_vec())
             .bind(messages.map(<[Uuid]>::to_vec))
@@ -145,7 +137,6 @@ pub async fn timeline(
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
 
-    let inbox = TIMELINE_INBOX;
     let only_indexed =
         tx.capabilities().outbox_stream_index() && partial_reads::bound(tx, Part::Outbox).is_some();
     if only_indexed {
@@ -156,63 +147,75 @@ pub async fn timeline(
     }
 
     let mut statements = vec![
-        bind(TIMELINE_OUTBOX).bind(only_indexed),
-        bind(inbox),
-        bind(TIMELINE_PERSPECTIVE),
+        query(TIMELINE_OUTBOX).bind(only_indexed),
+        query(TIMELINE_INBOX),
+        query(TIMELINE_PERSPECTIVE),
     ];
     if tx.capabilities().dead_letters() {
-        statements.push(bind(TIMELINE_DEAD_LETTERS));
+        statements.push(query(TIMELINE_DEAD_LETTERS));
     }
 
-    let mut placed: Vec<PositionRow> = Vec::new();
+    let mut positions: Vec<PositionRow> = Vec::new();
     for statement in statements {
-        placed.extend(tx.rows::<PositionRow>("read the stream", statement).await?);
+        positions.extend(tx.rows::<PositionRow>("read the stream", statement).await?);
     }
 
-    placed.sort_by_cached_key(PositionRow::key);
-    placed.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
-    complete(tx, placed).await
+    positions.sort_by_cached_key(PositionRow::key);
+    positions.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+    fetch_entries(tx, positions).await
 }
 
 /// Fetches the rows and dead letters themselves.
-async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<Entry>> {
-    let (work, dead): (Vec<&PositionRow>, Vec<&PositionRow>) = placed
-        .iter()
-        .partition(|placed| placed.dead_letter_id.is_nil());
-    let ids: Vec<Uuid> = work.iter().map(|placed| placed.message_id).collect();
-    let dead: Vec<Uuid> = dead.iter().map(|placed| placed.dead_letter_id).collect();
-    let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
-        surrounded(tx, &ids, None).await?.into_iter().collect();
-    let mut letters: BTreeMap<Uuid, Decoded<DeadLetter>> = BTreeMap::new();
-
-    if !dead.is_empty() {
-        let find = dead_letters::by_id(dead, Ids::DeadLetters);
-        let found = tx
-            .keyed::<LetterKey, _>("read the dead letters", "dead_letter_id", find)
-            .await?;
-
-        letters.extend(
-            found
-                .into_iter()
-                .map(|(key, letter)| (key.dead_letter_id, letter)),
-        );
+async fn fetch_entries(tx: &mut ReadTx<'_>, positions: Vec<PositionRow>) -> Result<Vec<Entry>> {
+    let mut work_ids = Vec::new();
+    let mut dead_letter_ids = Vec::new();
+    for position in &positions {
+        if position.dead_letter_id.is_nil() {
+            work_ids.push(position.message_id);
+        } else {
+            dead_letter_ids.push(position.dead_letter_id);
+        }
     }
 
-    Ok(placed
+    let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
+        surrounded(tx, &work_ids, None).await?.into_iter().collect();
+    let mut letters = fetch_dead_letters(tx, dead_letter_ids).await?;
+
+    let mut entries = Vec::new();
+    for position in positions {
+        let content = if position.dead_letter_id.is_nil() {
+            let row = rows.remove(&position.row());
+            row.map(|row| row.map(|facts| EntryContent::Row(Box::new(facts))))
+        } else {
+            let letter = letters.remove(&position.dead_letter_id);
+            letter.map(|row| row.map(|letter| EntryContent::DeadLetter(Box::new(letter))))
+        };
+        entries.push(Entry {
+            key: position.key(),
+            message_id: position.message_id,
+            position: position.position,
+            before: position.before,
+            what: content,
+        });
+    }
+    Ok(entries)
+}
+
+async fn fetch_dead_letters(
+    tx: &mut ReadTx<'_>,
+    ids: Vec<Uuid>,
+) -> Result<BTreeMap<Uuid, Decoded<DeadLetter>>> {
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let query = dead_letters::by_id(ids, Ids::DeadLetters);
+    let found: Vec<(LetterKey, _)> = tx
+        .keyed("read the dead letters", "dead_letter_id", query)
+        .await?;
+    Ok(found
         .into_iter()
-        .map(|placed| Entry {
-            key: placed.key(),
-            message_id: placed.message_id,
-            position: placed.position,
-            before: placed.before,
-            what: if placed.dead_letter_id.is_nil() {
-                rows.remove(&placed.row())
-                    .map(|row| row.map(|facts| EntryContent::Row(Box::new(facts))))
-            } else {
-                let letter = letters.remove(&placed.dead_letter_id);
-                letter.map(|row| row.map(|letter| EntryContent::DeadLetter(Box::new(letter))))
-            },
-        })
+        .map(|(key, letter)| (key.dead_letter_id, letter))
         .collect())
 }
 
@@ -221,7 +224,7 @@ struct LetterKey {
     dead_letter_id: Uuid,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Matches {
     /// Messages with their streams. The limit applies to each search separately.
     pub messages: Vec<(Uuid, Uuid)>,
@@ -230,7 +233,7 @@ pub struct Matches {
 }
 
 #[derive(FromRow)]
-struct Match {
+struct MatchingMessageRow {
     message_id: Uuid,
     stream_id: Uuid,
 }
@@ -265,28 +268,20 @@ pub async fn matching(
             messages,
             ..DeadLetterFilter::default()
         };
-        let sql = MATCHING_DEAD_LETTERS;
-        let search = filters::dead_letters(sql, &filter, &Admitted::ANY, FilterContext::by(tx))
+        let context = FilterContext::by(tx);
+        let search = filters::dead_letters(MATCHING_DEAD_LETTERS, &filter, &Admitted::ANY, context)
             .bind(limit + 1);
         searches.push(search);
     }
 
-    let mut matches = Matches {
-        messages: Vec::new(),
-        more: false,
-    };
-
+    let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+    let mut matches = Matches::default();
     for search in searches {
-        let mut found = tx.rows::<Match>("search the documents", search).await?;
-        let wanted = usize::try_from(limit).unwrap_or(usize::MAX);
-        matches.more |= found.len() > wanted;
-        found.truncate(wanted);
-
-        matches.messages.extend(
-            found
-                .into_iter()
-                .map(|found| (found.message_id, found.stream_id)),
-        );
+        let rows: Vec<MatchingMessageRow> = tx.rows("search the documents", search).await?;
+        matches.more |= rows.len() > limit;
+        for row in rows.into_iter().take(limit) {
+            matches.messages.push((row.message_id, row.stream_id));
+        }
     }
 
     Ok(matches)

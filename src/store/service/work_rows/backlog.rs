@@ -47,7 +47,6 @@ pub struct Scheduled {
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
 /// rule as in [`backoff::explain`].
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
-    let sql = SCHEDULED;
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| {
             i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok()
@@ -55,7 +54,7 @@ pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
         .collect();
     partial_reads::narrow(tx, Part::Scheduled).await;
 
-    let scheduled = statement(sql)
+    let scheduled = statement(SCHEDULED)
         .up_to(partial_reads::cut(tx, Part::Scheduled))
         .bind(delays)
         .bind(ahead_bounds(tx.now()));

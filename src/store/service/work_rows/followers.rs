@@ -15,7 +15,7 @@ queries! {
 }
 
 /// The maximum number of rows to read.
-const ROWS: i64 = 10_000;
+const MAX_ROWS: i64 = 10_000;
 
 /// Reads the rows of these streams in one table. In the inbox, only unstored events wait for each
 /// other (facts §4).
@@ -25,25 +25,28 @@ const ROWS: i64 = 10_000;
 pub async fn line(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
-    of: &[Uuid],
+    streams: &[Uuid],
 ) -> Result<Option<Vec<QueuedRow>>> {
-    if of.is_empty() {
+    if streams.is_empty() {
         return Ok(Some(Vec::new()));
     }
 
     let find = match table {
         WorkTable::Outbox => {
             let grouped = tx.capabilities().grouped_rows_block();
-            statement(OUTBOX).bind(of.to_vec()).bind(ROWS).bind(grouped)
+            statement(OUTBOX)
+                .bind(streams.to_vec())
+                .bind(MAX_ROWS)
+                .bind(grouped)
         }
-        WorkTable::Perspective => statement(PERSPECTIVE).bind(of.to_vec()).bind(ROWS),
-        WorkTable::Inbox => statement(INBOX).bind(of.to_vec()).bind(ROWS),
+        WorkTable::Perspective => statement(PERSPECTIVE).bind(streams.to_vec()).bind(MAX_ROWS),
+        WorkTable::Inbox => statement(INBOX).bind(streams.to_vec()).bind(MAX_ROWS),
     };
 
-    let line: Option<Vec<QueuedRow>> = tx
+    let rows: Option<Vec<QueuedRow>> = tx
         .rows_in_time("check for messages waiting behind the rows", find)
         .await?;
-    Ok(line.filter(|line| (line.len() as i64) < ROWS))
+    Ok(rows.filter(|rows| (rows.len() as i64) < MAX_ROWS))
 }
 
 columns!(QueuedRow {

@@ -62,26 +62,23 @@ pub type States = BTreeMap<WorkTable, WorkCounts>;
 
 pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
     const DOING: &str = "count the work rows";
-    let counted = tx.batch(DOING, ask(tx, min_attempts)).await?;
-    let tables = WorkTable::ALL.into_iter().zip(&counted);
-    tables
-        .map(|(table, rows)| Ok((table, read(DOING, rows)?.pop().unwrap_or_default())))
-        .collect()
+    let results = tx.batch(DOING, ask(tx, min_attempts)).await?;
+
+    let mut states = States::new();
+    for (table, rows) in WorkTable::ALL.into_iter().zip(&results) {
+        states.insert(table, read(DOING, rows)?.pop().unwrap_or_default());
+    }
+    Ok(states)
 }
 
-/// The statements of [`states`].
+/// The queries behind [`states`], for batching.
 pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
-    let count = |table: WorkTable| {
-        let query = match table {
-            WorkTable::Outbox => COUNT_OUTBOX,
-            WorkTable::Inbox => COUNT_INBOX,
-            WorkTable::Perspective => COUNT_PERSPECTIVE,
+    WorkTable::ALL.map(|table| {
+        let (query, cut) = match table {
+            WorkTable::Outbox => (COUNT_OUTBOX, partial_reads::cut(tx, Part::Outbox)),
+            WorkTable::Inbox => (COUNT_INBOX, None),
+            WorkTable::Perspective => (COUNT_PERSPECTIVE, None),
         };
-
-        statement(query)
-            .bind(min_attempts)
-            .up_to(partial_reads::cut(tx, Part::Outbox).filter(|_| table == WorkTable::Outbox))
-    };
-
-    WorkTable::ALL.map(count)
+        statement(query).bind(min_attempts).up_to(cut)
+    })
 }

@@ -15,7 +15,8 @@ queries! {
 
     // Returns a row if any of our operations involved one of these messages.
     // $1 message ids
-    CHANGED = ["SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($1) LIMIT 1"];
+    CHANGED = ["
+        SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($1) LIMIT 1"];
 }
 
 /// A park that, according to the audit log, was the last change to the row's schedule.
@@ -61,16 +62,16 @@ const DOING: &str = "look up who parked the rows";
 
 /// The query behind [`latest`], for batching.
 pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
-    ask(tx, LATEST, message_ids)
+    audit_log_query(tx, LATEST, message_ids)
 }
 
 /// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these
 /// messages.
 pub(in crate::store) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
-    ask(tx, CHANGED, message_ids)
+    audit_log_query(tx, CHANGED, message_ids)
 }
 
-fn ask(tx: &ReadTx<'_>, sql: Query, message_ids: &[Uuid]) -> Statement {
+fn audit_log_query(tx: &ReadTx<'_>, sql: Query, message_ids: &[Uuid]) -> Statement {
     if !tx.capabilities().operations_readable {
         return statement(NOTHING);
     }

@@ -69,49 +69,66 @@ pub async fn list(
     after: Option<&Start>,
     limit: i64,
 ) -> Result<Vec<Candidate>> {
-    let by_attempts = candidates.order == CandidateOrder::Attempts;
+    let Candidates {
+        filter,
+        judged,
+        order,
+    } = candidates;
+    let cut = narrow_for_list(tx, filter, order).await;
+    let admitted = if judged {
+        verdict_filter::work_rows(tx, filter).await?
+    } else {
+        Admitted::ANY
+    };
+
+    let by_attempts = order == CandidateOrder::Attempts;
     let sql = if by_attempts { LIST } else { LIST_BY_TIME };
-    let doing = "list the poison candidates";
-    let Candidates { filter, order, .. } = candidates;
+    let inclusive: Option<Vec<&str>> = after.map(|after| {
+        after
+            .inclusive
+            .iter()
+            .map(|table| table.wh_name())
+            .collect()
+    });
+    let mut query = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)
+        .bind(after.map(|after| after.created_at))
+        .bind(after.map(|after| after.message_id))
+        .bind(inclusive)
+        .bind(limit)
+        .bind(ERROR_TEXT);
+    query = if by_attempts {
+        query.bind(after.and_then(|after| after.tries))
+    } else {
+        query.bind(order == CandidateOrder::Newest)
+    };
+
+    tx.keyed("list the poison candidates", "message_id", query)
+        .await
+}
+
+/// Narrows a very large outbox for [`list`], unless an index finds all matching rows.
+async fn narrow_for_list(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    order: CandidateOrder,
+) -> Option<Cut> {
+    let min_attempts = filter.messages.attempts.least;
+    let indexed = min_attempts.is_some_and(|attempts| attempts > INDEXED_ABOVE);
+    if indexed && !filter.messages.is_judged() {
+        return None;
+    }
+
+    let part = if indexed || filter.failed_only {
+        Part::Failed
+    } else {
+        Part::Outbox
+    };
     let end = if order == CandidateOrder::Newest {
         TimeOrder::Newest
     } else {
         TimeOrder::Oldest
     };
-    let indexed = filter
-        .messages
-        .attempts
-        .least
-        .is_some_and(|least| least > INDEXED_ABOVE);
-    let cut = match indexed {
-        true if !filter.messages.is_judged() => None,
-        false if !filter.failed_only => narrow(tx, filter, Part::Outbox, end).await,
-        _ => narrow(tx, filter, Part::Failed, end).await,
-    };
-    let admitted = if candidates.judged {
-        verdict_filter::work_rows(tx, candidates.filter).await?
-    } else {
-        Admitted::ANY
-    };
-    let list = filters::work_rows_up_to(sql, candidates.filter, &admitted, tx.now(), cut)
-        .bind(after.map(|after| after.created_at))
-        .bind(after.map(|after| after.message_id))
-        .bind(after.map(|after| {
-            after
-                .inclusive
-                .iter()
-                .map(|table| table.wh_name())
-                .collect::<Vec<_>>()
-        }))
-        .bind(limit)
-        .bind(ERROR_TEXT);
-
-    let list = if by_attempts {
-        list.bind(after.and_then(|after| after.tries))
-    } else {
-        list.bind(candidates.order == CandidateOrder::Newest)
-    };
-    tx.keyed(doing, "message_id", list).await
+    narrow(tx, filter, part, end).await
 }
 
 /// Narrows a very large outbox, unless the filter excludes it or names streams.
@@ -157,12 +174,6 @@ pub enum CountBy {
     Error,
 }
 
-impl CountBy {
-    fn word(self) -> &'static str {
-        self.into()
-    }
-}
-
 /// Failed rows with the same key and, if requested, the same error text.
 #[derive(Clone, Debug, FromRow)]
 pub struct Counted {
@@ -183,11 +194,10 @@ pub async fn count(
     by: CountBy,
     mut take: impl FnMut(Counted),
 ) -> Result<()> {
-    let sql = HISTOGRAM;
     let cut = narrow(tx, filter, Part::Failed, TimeOrder::Oldest).await;
     let admitted = verdict_filter::work_rows(tx, filter).await?;
-    let count = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)
-        .bind(by.word())
+    let count = filters::work_rows_up_to(HISTOGRAM, filter, &admitted, tx.now(), cut)
+        .bind(<&'static str>::from(by))
         .bind(age_bounds(tx.now()))
         .bind(by == CountBy::Error)
         .bind(ERROR_TEXT);

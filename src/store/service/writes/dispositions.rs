@@ -32,7 +32,8 @@ queries! {
     SWEEPABLE = [include_str!("dispositions/sweepable.sql")], needs: ["wh_dead_letters"];
     SWEPT = [include_str!("dispositions/swept.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
     STATE = [include_str!("dispositions/state.sql")], needs: ["wh_dead_letters"];
-    DUE_BEFORE_HOLD = [include_str!("dispositions/due_before_hold.sql")], needs: ["wh_dead_letters"];
+    DUE_BEFORE_HOLD = [include_str!("dispositions/due_before_hold.sql")],
+        needs: ["wh_dead_letters"];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,17 +97,15 @@ pub async fn decide(
     let call = match decision {
         Decision::Hold => bind_expected_state(HOLD, letters),
         Decision::GiveUp => bind_expected_state(GIVE_UP, letters),
-        Decision::Recover => bind_expected_state(SCHEDULE, letters).bind(
-            letters
-                .iter()
-                .map(|(_, next_at)| *next_at)
-                .collect::<Vec<_>>(),
-        ),
+        Decision::Recover => {
+            let due_times: Vec<Option<Instant>> =
+                letters.iter().map(|(_, due_at)| *due_at).collect();
+            bind_expected_state(SCHEDULE, letters).bind(due_times)
+        }
     };
+    let function = decision.function();
+    let called: Vec<Uuid> = tx.ids(&format!("call {function}"), call).await?;
 
-    let called: Vec<Uuid> = tx
-        .ids(&format!("call {}", decision.function()), call)
-        .await?;
     let follows_message = tx.capabilities().recovery().follows_message;
     let decided = statement(DISPOSITIONS_DECIDED)
         .bind(called.clone())
@@ -115,10 +114,9 @@ pub async fn decide(
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned())
         .bind(follows_message);
-    let changed = change(tx, "record the decision on the dead letters", decided).await?;
+    let changed = update_letters(tx, "record the decision on the dead letters", decided).await?;
 
     if changed.len() != called.len() {
-        let function = decision.function();
         let status = decision.status();
         let message = format!(
             "{function} left {} of {} dead letters in a status other than {status}; {}",
@@ -137,25 +135,16 @@ pub async fn decide(
 }
 
 fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement {
-    statement(sql)
-        .bind(
-            letters
-                .iter()
-                .map(|(letter, _)| letter.dead_letter_id)
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            letters
-                .iter()
-                .map(|(letter, _)| letter.recovery_status.as_i32())
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            letters
-                .iter()
-                .map(|(letter, _)| letter.disposition.as_i32())
-                .collect::<Vec<_>>(),
-        )
+    let mut ids = Vec::new();
+    let mut statuses = Vec::new();
+    let mut dispositions = Vec::new();
+    for (letter, _) in letters {
+        ids.push(letter.dead_letter_id);
+        statuses.push(letter.recovery_status.as_i32());
+        dispositions.push(letter.disposition.as_i32());
+    }
+
+    statement(sql).bind(ids).bind(statuses).bind(dispositions)
 }
 
 /// Appends a line to the notes, and returns the new states.
@@ -168,22 +157,18 @@ pub async fn note(
         .bind(ids.to_vec())
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
-    change(tx, "add the note", noted).await
+    update_letters(tx, "add the note", noted).await
 }
 
 /// The statuses that the service's generation sweep skips. Versions with campaigns also skip held
 /// dead letters.
 pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
-    let held = tx
-        .capabilities()
-        .recovery()
-        .sweep_keeps_held
-        .then_some(RecoveryStatus::HELD);
-
-    held.into_iter()
-        .chain([RecoveryStatus::GIVEN_UP])
-        .map(RecoveryStatus::as_i32)
-        .collect()
+    let mut statuses = Vec::new();
+    if tx.capabilities().recovery().sweep_keeps_held {
+        statuses.push(RecoveryStatus::HELD.as_i32());
+    }
+    statuses.push(RecoveryStatus::GIVEN_UP.as_i32());
+    statuses
 }
 
 /// The dead letters among `ids` that the service's sweep for `generation` would take.
@@ -192,11 +177,11 @@ pub async fn sweepable(
     ids: &[Uuid],
     generation: &str,
 ) -> Result<BTreeSet<Uuid>> {
-    let look = statement(SWEEPABLE)
+    let query = statement(SWEEPABLE)
         .bind(ids.to_vec())
         .bind(generation.to_owned())
         .bind(left_by_sweep(tx));
-    tx.ids("preview the sweep", look).await
+    tx.ids("preview the sweep", query).await
 }
 
 /// Imitates the service's sweep for `generation` on these dead letters, and returns the new states
@@ -207,19 +192,17 @@ pub async fn sweep(
     generation: &str,
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
-    let left_alone = left_by_sweep(tx);
     let swept = statement(SWEPT)
         .bind(ids.to_vec())
         .bind(generation.to_owned())
-        .bind(left_alone.clone())
+        .bind(left_by_sweep(tx))
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
-
-    change(tx, "sweep the dead letters", swept).await
+    update_letters(tx, "sweep the dead letters", swept).await
 }
 
 /// Updates dead letters from `images`, and returns their new states.
-async fn change(
+async fn update_letters(
     tx: &mut AuditedTx<'_>,
     doing: &str,
     images: Statement,
@@ -235,19 +218,18 @@ pub(super) async fn left(
     tx: &mut ReadTx<'_>,
     ids: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
-    let look = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
-    let states: Vec<State> = tx.rows("read the dead letters", look).await?;
-    let left = |row: State| {
-        (
-            row.id,
-            LetterState {
-                next_recovery_at: row.next_recovery_at,
-                state: row.state.0,
-            },
-        )
-    };
+    let query = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
+    let rows: Vec<LetterStateRow> = tx.rows("read the dead letters", query).await?;
 
-    Ok(states.into_iter().map(left).collect())
+    let mut states = BTreeMap::new();
+    for row in rows {
+        let state = LetterState {
+            next_recovery_at: row.next_recovery_at,
+            state: row.state.0,
+        };
+        states.insert(row.id, state);
+    }
+    Ok(states)
 }
 
 /// Looks up when dead letters were due before one of our operations held them or gave them up.
@@ -261,9 +243,9 @@ pub async fn due_before_hold(
     }
 
     let service = tx.capabilities().service.clone();
-    let before = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
-    let before: Vec<PreviousSchedule> = tx.rows("look up when they were due", before).await?;
-    Ok(before
+    let query = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
+    let rows: Vec<PreviousSchedule> = tx.rows("look up when they were due", query).await?;
+    Ok(rows
         .into_iter()
         .map(|row| (row.id, row.next_recovery_at))
         .collect())
@@ -276,7 +258,7 @@ struct PreviousSchedule {
 }
 
 #[derive(FromRow)]
-struct State {
+struct LetterStateRow {
     id: Uuid,
     next_recovery_at: Option<Instant>,
     state: Json<Value>,

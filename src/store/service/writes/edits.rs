@@ -21,7 +21,8 @@ queries! {
     // The pretty-printed body of a dead letter, with its numbers exactly as stored.
     // $1 id
     BODY = ["
-        SELECT d.dead_letter_id AS id, jsonb_pretty(d.envelope -> 'event_data') AS body, NULL AS metadata, NULL AS scope
+        SELECT d.dead_letter_id AS id, jsonb_pretty(d.envelope -> 'event_data') AS body,
+               NULL AS metadata, NULL AS scope
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = $1"],
         needs: ["wh_dead_letters"];
@@ -61,8 +62,8 @@ struct OriginalColumns {
 
 /// The pretty-printed body of a dead letter, if its envelope has one.
 pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
-    let read = statement(BODY).bind(dead_letter);
-    let found: Option<StoredBody> = tx.optional("read the body", read).await?;
+    let query = statement(BODY).bind(dead_letter);
+    let found: Option<StoredBody> = tx.optional("read the body", query).await?;
     Ok(found.and_then(|found| found.body))
 }
 
@@ -76,7 +77,7 @@ pub async fn send(
     restore_priority: bool,
 ) -> Result<EditOutcome> {
     let draft = Uuid::now_v7();
-    let made = statement(DRAFT)
+    let created = statement(DRAFT)
         .bind(old.dead_letter_id)
         .bind(draft)
         .bind(edit.message_id)
@@ -89,60 +90,63 @@ pub async fn send(
             &Columns::Known,
         )
         .await?;
-    if made.is_empty() {
+    if created.is_empty() {
         return Ok(EditOutcome::Moved);
     }
 
-    // Copy the other columns from the old message, because neither the new body nor the event store
-    // has them.
-    let look = COLUMNS;
-    let look = about(statement(look), std::slice::from_ref(old)).bind(restore_priority);
-    let OriginalColumns {
-        columns: Json(mut columns),
-    } = tx.row("read the original message", look).await?;
-
-    // A new message has no event and is unpublished, whatever the original's status.
-    columns["status"] =
-        json!(columns["status"].as_i64().unwrap_or_default() & !STORED_OR_PUBLISHED);
     let new = Replayed {
         dead_letter_id: draft,
         message_id: edit.message_id,
         image: None,
-        inferred: columns,
+        inferred: inherited_columns(tx, old, restore_priority).await?,
         ..old.clone()
     };
-
     if tx.capabilities().recovery().follows_message {
-        let partitions = recovery::partitions(tx).await?;
-        recovery::recover(tx, table, &[new], partitions).await?;
-
-        // The service linked the row to the temporary dead letter, which is about to be deleted.
-        let unlinked = json!({"recovered_from_dead_letter_id": null});
-        rows::named([(edit.message_id, unlinked)].into_iter())
-            .update(
-                tx,
-                "turn it into a new message",
-                "wh_outbox",
-                &["recovered_from_dead_letter_id"],
-            )
-            .await?;
-    } else if !replay::put_back(tx, table, &[new], restore_priority)
-        .await?
-        .contains(&edit.message_id)
-    {
-        return Err(Error::bug("the edited message already exists"));
+        recover_unlinked(tx, table, new).await?;
+    } else {
+        let inserted = replay::put_back(tx, table, &[new], restore_priority).await?;
+        if !inserted.contains(&edit.message_id) {
+            return Err(Error::bug("the edited message already exists"));
+        }
     }
 
-    let discarded = rows::remove(
-        tx,
-        "clean up after the edit",
-        "wh_dead_letters",
-        vec![draft],
-    )
-    .await?;
+    let doing = "clean up after the edit";
+    let discarded = rows::remove(tx, doing, "wh_dead_letters", vec![draft]).await?;
     if discarded.is_empty() {
         return Err(Error::bug("the edit's dead letter no longer exists"));
     }
 
     Ok(EditOutcome::Done)
+}
+
+/// The columns to copy from the old message, because neither the new body nor the event store has
+/// them.
+async fn inherited_columns(
+    tx: &mut ReadTx<'_>,
+    old: &Replayed,
+    restore_priority: bool,
+) -> Result<Value> {
+    let query = about(statement(COLUMNS), std::slice::from_ref(old)).bind(restore_priority);
+    let row: OriginalColumns = tx.row("read the original message", query).await?;
+    let Json(mut columns) = row.columns;
+
+    // A new message has no event and is unpublished, whatever the original's status.
+    let status = columns["status"].as_i64().unwrap_or_default();
+    columns["status"] = json!(status & !STORED_OR_PUBLISHED);
+    Ok(columns)
+}
+
+/// Has the service recover the temporary dead letter. The service links the row to it, and that
+/// link is removed because the dead letter is about to be deleted.
+async fn recover_unlinked(tx: &mut AuditedTx<'_>, table: WorkTable, new: Replayed) -> Result<()> {
+    const LINK: &str = "recovered_from_dead_letter_id";
+
+    let message_id = new.message_id;
+    let partitions = recovery::partitions(tx).await?;
+    recovery::recover(tx, table, &[new], partitions).await?;
+
+    rows::named([(message_id, json!({LINK: null}))].into_iter())
+        .update(tx, "turn it into a new message", "wh_outbox", &[LINK])
+        .await?;
+    Ok(())
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::dispositions::{self, Entry};
+use super::dispositions::{self, Entry, LetterState};
 use super::progress::Progress;
 use super::rows::{self, Columns};
 use super::{linked, result_check};
@@ -31,25 +31,26 @@ pub async fn import(
     hold: bool,
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, Value>> {
-    let messages: Vec<Uuid> = arrivals.iter().map(|one| one.source_id).collect();
+    let messages: Vec<Uuid> = arrivals.iter().map(|arrival| arrival.source_id).collect();
     let others = linked::look(tx, &messages).await?;
     let mut before = Progress::default();
     before
-        .read(tx, arrivals.iter().filter_map(|one| one.collective_event))
+        .read(
+            tx,
+            arrivals
+                .iter()
+                .filter_map(|arrival| arrival.collective_event),
+        )
         .await?;
 
     // The insert marks an event as abandoned even if its dead letter is recovered, and nothing
     // would clear that mark.
     let mut unmarked = Progress::default();
-    unmarked
-        .read(
-            tx,
-            arrivals
-                .iter()
-                .filter(|one| one.recovered)
-                .filter_map(|one| one.collective_event),
-        )
-        .await?;
+    let recovered_events = arrivals
+        .iter()
+        .filter(|arrival| arrival.recovered)
+        .filter_map(|arrival| arrival.collective_event);
+    unmarked.read(tx, recovered_events).await?;
 
     let imported = statement(IMPORTED)
         .bind(lines.to_vec())
@@ -63,31 +64,28 @@ pub async fn import(
     linked::restore(tx, others).await?;
     unmarked.write(tx).await?;
 
-    let inserted = dispositions::left(tx, &inserted).await?;
-    let inserted: BTreeMap<Uuid, Value> = inserted
-        .into_iter()
-        .map(|(id, left)| (id, left.state))
-        .collect();
-    let look = statement(IMPORT_LOOK).bind(lines.to_vec());
-    let there: Vec<Arrival> = tx.rows("verify the result", look).await?;
-    let held = |state: &Value| state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
-    let other = there.iter().find(|one| {
-        inserted
-            .get(&one.dead_letter_id)
-            .is_some_and(|state| !one.same || hold && one.open && !held(state))
-    });
+    let states = dispositions::left(tx, &inserted).await?;
+    let query = statement(IMPORT_LOOK).bind(lines.to_vec());
+    let stored: Vec<Arrival> = tx.rows("verify the result", query).await?;
 
-    if let Some(one) = other {
-        return Err(result_check::deviation(&format!(
-            "dead letter {} differs from its export",
-            one.dead_letter_id
-        )));
+    let mut records = BTreeMap::new();
+    for arrival in stored {
+        let id = arrival.dead_letter_id;
+        let Some(LetterState { state, .. }) = states.get(&id) else {
+            continue;
+        };
+
+        let must_be_held = hold && arrival.open;
+        let is_held = state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
+        if !arrival.same || (must_be_held && !is_held) {
+            return Err(result_check::deviation(&format!(
+                "dead letter {id} differs from its export"
+            )));
+        }
+
+        let mut after = json!({"dead_letter_id": id, "left": state});
+        before.record(arrival.collective_event, &mut after);
+        records.insert(id, after);
     }
-
-    let after = |one: &Arrival| {
-        let mut after = json!({"dead_letter_id": one.dead_letter_id, "left": inserted.get(&one.dead_letter_id)?});
-        before.record(one.collective_event, &mut after);
-        Some((one.dead_letter_id, after))
-    };
-    Ok(there.iter().filter_map(after).collect())
+    Ok(records)
 }

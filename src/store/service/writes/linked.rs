@@ -22,7 +22,7 @@ queries! {
 }
 
 #[derive(FromRow)]
-struct Image {
+struct LinkedLetterRow {
     image: Json<Value>,
 }
 
@@ -33,9 +33,9 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
         return Ok(Vec::new());
     }
 
-    let look = statement(LINKED).bind(messages.to_vec());
-    let images: Vec<Image> = tx
-        .rows("read the messages' other dead letters", look)
+    let query = statement(LINKED).bind(messages.to_vec());
+    let images: Vec<LinkedLetterRow> = tx
+        .rows("read the messages' other dead letters", query)
         .await?;
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
@@ -47,23 +47,17 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
         return Ok(Vec::new());
     }
 
-    let letter = |image: &Value| {
-        image["dead_letter_id"]
-            .as_str()
-            .and_then(|id| id.parse().ok())
-    };
-    let letters: Vec<Uuid> = images.iter().filter_map(letter).collect();
-    dead_letters::lock(tx, &letters, true).await?;
+    let ids: Vec<Uuid> = images
+        .iter()
+        .filter_map(|image| image["dead_letter_id"].as_str()?.parse().ok())
+        .collect();
+    let wait = true;
+    dead_letters::lock(tx, &ids, wait).await?;
 
+    let doing = "restore the messages' other dead letters";
     let restored = statement(RELINKED)
-        .bind(images.clone())
-        .update(
-            tx,
-            "restore the messages' other dead letters",
-            "wh_dead_letters",
-            &DECIDED,
-        )
+        .bind(images)
+        .update(tx, doing, "wh_dead_letters", &DECIDED)
         .await?;
-
     Ok(restored.into_iter().collect())
 }

@@ -22,15 +22,16 @@ queries! {
     EVENTS = ["
         SELECT d.dead_letter_id, (d.envelope ->> 'event_id')::uuid
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_perspective_events' AND d.perspective_name = '__collective__'
-          AND d.envelope ? 'event_id'"],
+        WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_perspective_events'
+          AND d.perspective_name = '__collective__' AND d.envelope ? 'event_id'"],
         needs: ["wh_dead_letters"];
 
     // The progress rows of each event.
     // $1 events
     ROWS = ["
         SELECT event.id, (
-            SELECT coalesce(jsonb_agg(p ORDER BY p.entry_key), '[]') FROM wh_collective_apply_progress AS p WHERE p.event_id = event.id
+            SELECT coalesce(jsonb_agg(p ORDER BY p.entry_key), '[]')
+            FROM wh_collective_apply_progress AS p WHERE p.event_id = event.id
         )
         FROM unnest($1::uuid[]) AS event (id)"],
         needs: ["wh_collective_apply_progress"];
@@ -39,14 +40,17 @@ queries! {
 }
 
 /// The field of an item's `after` that holds the saved rows.
-const FIELD: &str = "progress";
+const SAVED_ROWS_FIELD: &str = "progress";
 /// The key of the row that the trigger adds for handlers that have none.
 const ALL_HANDLERS: &str = "*";
 
 /// The collective event that a work row applies.
 pub fn event_of(row: &WorkRow) -> Option<Uuid> {
-    row.event_id
-        .filter(|_| row.perspective_name.as_deref() == Some("__collective__"))
+    if row.perspective_name.as_deref() == Some("__collective__") {
+        row.event_id
+    } else {
+        None
+    }
 }
 
 /// The collective events of those dead letters that have one, by dead letter.
@@ -54,19 +58,16 @@ pub async fn events_of_letters(
     tx: &mut ReadTx<'_>,
     letters: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, Uuid>> {
-    if letters.is_empty() || !is_kept(tx) {
+    if letters.is_empty() || !has_progress_table(tx) {
         return Ok(BTreeMap::new());
     }
 
-    let ask = statement(EVENTS).bind(letters);
-    Ok(tx
-        .rows::<(Uuid, Uuid)>("look for collective events", ask)
-        .await?
-        .into_iter()
-        .collect())
+    let query = statement(EVENTS).bind(letters);
+    let rows: Vec<(Uuid, Uuid)> = tx.rows("look for collective events", query).await?;
+    Ok(rows.into_iter().collect())
 }
 
-fn is_kept(tx: &ReadTx<'_>) -> bool {
+fn has_progress_table(tx: &ReadTx<'_>) -> bool {
     tx.capabilities().table("wh_collective_apply_progress")
 }
 
@@ -82,13 +83,13 @@ impl Progress {
         events: impl Iterator<Item = Uuid>,
     ) -> Result<()> {
         let events: Vec<Uuid> = events.collect();
-        if events.is_empty() || !is_kept(tx) {
+        if events.is_empty() || !has_progress_table(tx) {
             return Ok(());
         }
 
-        let ask = statement(ROWS).bind(events);
+        let query = statement(ROWS).bind(events);
         let rows: Vec<(Uuid, Json<Vec<Value>>)> = tx
-            .rows("read the progress of collective events", ask)
+            .rows("read the progress of collective events", query)
             .await?;
         self.0
             .extend(rows.into_iter().map(|(event, rows)| (event, rows.0)));
@@ -98,7 +99,7 @@ impl Progress {
     /// Saves an event's rows in an item's `after`.
     pub fn record(&self, event: Option<Uuid>, after: &mut Value) {
         if let Some(rows) = event.and_then(|event| self.0.get(&event)) {
-            after[FIELD] = json!(rows);
+            after[SAVED_ROWS_FIELD] = json!(rows);
         }
     }
 
@@ -119,11 +120,10 @@ impl Progress {
         };
 
         let was_abandoned = |row: &Value| {
-            let is_same = |before: &&Value| before["entry_key"] == row["entry_key"];
             saved
-                .into_iter()
-                .flatten()
-                .find(is_same)
+                .unwrap_or_default()
+                .iter()
+                .find(|before| before["entry_key"] == row["entry_key"])
                 .is_some_and(|before| before["abandoned"] == true)
         };
         rows.retain(|row| row["entry_key"] != ALL_HANDLERS || was_abandoned(row));
@@ -140,10 +140,10 @@ impl Progress {
         };
 
         for row in saved.iter().filter(|row| row["abandoned"] == true) {
-            if rows
+            let exists = rows
                 .iter()
-                .all(|present| present["entry_key"] != row["entry_key"])
-            {
+                .any(|present| present["entry_key"] == row["entry_key"]);
+            if !exists {
                 rows.push(row.clone());
             }
         }

@@ -47,7 +47,8 @@ queries! {
         SELECT DISTINCT running.version
         FROM (SELECT NULL::text AS library_version) AS absent
         CROSS JOIN LATERAL (
-            SELECT library_version::text AS version FROM wh_service_instances AS i WHERE i.instance_id = ANY ($1)
+            SELECT library_version::text AS version FROM wh_service_instances AS i
+            WHERE i.instance_id = ANY ($1)
         ) AS running"];
 
     // Which of these events are no longer in the event store.
@@ -59,24 +60,27 @@ queries! {
 
     // Moves work rows to the dead letters with the service's function. A row's error is passed only
     // where the function does not add it by itself, because it would otherwise be stored twice
-    // (facts §3.1 and §6.28). $1 ids  $2 their new dead letter ids  $3 failure reasons  $4
-    // generation  $5 source table  $6 its name in `work` $7 pass the row's error
+    // (facts §3.1 and §6.28).
+    // $1 ids  $2 their new dead letter ids  $3 failure reasons  $4 generation  $5 source table
+    // $6 its name in `work`  $7 pass the row's error
     MOVE = ["
         SELECT m.id, move_to_dead_letters(
             m.dead_letter_id, $5, m.id, m.reason,
-            CASE WHEN $7 THEN (SELECT w.error FROM work AS w WHERE w.name = $6 AND w.id = m.id) END, NULL, $4) AS moved
+            CASE WHEN $7 THEN (SELECT w.error FROM work AS w WHERE w.name = $6 AND w.id = m.id) END,
+            NULL, $4) AS moved
         FROM unnest($1::uuid[], $2::uuid[], $3::int[]) AS m (id, dead_letter_id, reason)"],
         needs: ["function move_to_dead_letters"];
 
     // New dead letters whose text is not the row's own error exactly once.
     OTHER_TEXTS = [PROMOTED, "
-        SELECT d.dead_letter_id AS id FROM promoted AS d WHERE d.error_text IS DISTINCT FROM d.before ->> 'error'"],
+        SELECT d.dead_letter_id AS id FROM promoted AS d
+        WHERE d.error_text IS DISTINCT FROM d.before ->> 'error'"],
         needs: ["wh_dead_letters"];
 
     CORRECTED_TEXTS = [PROMOTED, include_str!("promotion/corrected_texts.sql"), rows::UPDATE],
         needs: ["function compute_dead_letter_fingerprint"],
         tables: ["wh_dead_letters"];
-    CAME_OUT = [PROMOTED, include_str!("promotion/came_out.sql")], needs: ["wh_dead_letters"];
+    DEVIATIONS = [PROMOTED, include_str!("promotion/came_out.sql")], needs: ["wh_dead_letters"];
 }
 
 /// The rows to move from one table, as parallel lists.
@@ -90,7 +94,7 @@ pub struct Move {
 }
 
 #[derive(FromRow)]
-struct Generation {
+struct GenerationRow {
     generation: String,
 }
 
@@ -98,20 +102,20 @@ struct Generation {
 /// the schema.
 pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
-    let several = capabilities.services.len() > 1;
-    let shared = capabilities.dead_letters_in_public && several;
-    let versions = capabilities.column("wh_schema_versions", "application_version");
+    let has_several_services = capabilities.services.len() > 1;
+    let is_shared = capabilities.dead_letters_in_public && has_several_services;
+    let has_versions = capabilities.column("wh_schema_versions", "application_version");
+
     let doing = "look up the generation";
-    let mut found: Option<Generation> = None;
-    if several {
+    let mut found: Option<GenerationRow> = None;
+    if has_several_services {
         // The table may contain other services' dead letters, or copies of them (facts §0).
         found = tx.optional(doing, statement(GENERATION_OF_OWN)).await?;
     }
-
-    if found.is_none() && !shared {
+    if found.is_none() && !is_shared {
         found = tx.optional(doing, statement(GENERATION)).await?;
     }
-    if found.is_none() && versions {
+    if found.is_none() && has_versions {
         found = tx.optional(doing, statement(GENERATION_OF_SCHEMA)).await?;
     }
 
@@ -119,7 +123,7 @@ pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
 }
 
 #[derive(FromRow)]
-struct Library {
+struct LibraryVersionRow {
     version: Option<String>,
 }
 
@@ -127,15 +131,14 @@ struct Library {
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let find = statement(LIBRARY_VERSIONS).bind(live);
-    let mut versions: Vec<Library> = tx
+    let mut versions: Vec<LibraryVersionRow> = tx
         .rows("check which Whizbang version the instances run", find)
         .await?;
 
-    Ok(if versions.len() == 1 {
-        versions.remove(0).version
-    } else {
-        None
-    })
+    if versions.len() != 1 {
+        return Ok(None);
+    }
+    Ok(versions.remove(0).version)
 }
 
 /// The events that are missing from the event store.
@@ -148,7 +151,7 @@ pub async fn events_gone(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSe
 }
 
 #[derive(FromRow)]
-struct Moved {
+struct MovedRow {
     id: Uuid,
     moved: Option<Uuid>,
 }
@@ -161,24 +164,24 @@ pub async fn move_rows(
     rows: &Move,
     generation: &str,
 ) -> Result<BTreeMap<Uuid, String>> {
-    if attempt(tx, table, rows, generation).await?.is_ok() {
+    if try_move(tx, table, rows, generation).await?.is_ok() {
         return Ok(BTreeMap::new());
     }
 
     // At least one failed. Retry them one by one, so that the others still move.
     let mut refused = BTreeMap::new();
-    for ((&id, &dead_letter_id), &reason) in rows
+    let planned = rows
         .ids
         .iter()
         .zip(&rows.dead_letter_ids)
-        .zip(&rows.failure_reasons)
-    {
+        .zip(&rows.failure_reasons);
+    for ((&id, &dead_letter_id), &reason) in planned {
         let row = Move {
             ids: vec![id],
             dead_letter_ids: vec![dead_letter_id],
             failure_reasons: vec![reason],
         };
-        if let Err(why) = attempt(tx, table, &row, generation).await? {
+        if let Err(why) = try_move(tx, table, &row, generation).await? {
             refused.insert(id, why);
         }
     }
@@ -187,17 +190,18 @@ pub async fn move_rows(
 }
 
 /// Moves all rows or none. The inner error is the reason for none.
-async fn attempt(
+async fn try_move(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     rows: &Move,
     generation: &str,
 ) -> Result<Result<(), String>> {
     let moved = tx.attempt(async |tx| {
-        let call = call(tx, table, rows, generation);
-        let moved: Vec<Moved> = tx.rows("dead-letter the row", call).await?;
+        let query = move_query(tx, table, rows, generation);
+        let moved: Vec<MovedRow> = tx.rows("dead-letter the row", query).await?;
+
         let expected: BTreeMap<_, _> = rows.ids.iter().zip(&rows.dead_letter_ids).collect();
-        let as_expected = |row: &Moved| {
+        let as_expected = |row: &MovedRow| {
             row.moved.is_some() && expected.get(&row.id).copied() == row.moved.as_ref()
         };
         if moved.len() == rows.ids.len() && moved.iter().all(as_expected) {
@@ -211,7 +215,7 @@ async fn attempt(
     Ok(moved.await?.map_err(|error| error.with_causes()))
 }
 
-fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement {
+fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement {
     let capabilities = tx.capabilities();
     // The function never adds the error of an outbox row. For the other tables it began to at about
     // the time this column was added (facts §0: 118 to 121). If that guess is wrong,
@@ -232,24 +236,29 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
 /// function stored.
 pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
-    let find = statement(OTHER_TEXTS).bind(operation);
-    let ids: Vec<Uuid> = tx
-        .ids("compare the errors", find.bind(dead_letter_ids.to_vec()))
-        .await?;
+    let query = statement(OTHER_TEXTS)
+        .bind(operation)
+        .bind(dead_letter_ids.to_vec());
+    let ids: Vec<Uuid> = tx.ids("compare the errors", query).await?;
     if ids.is_empty() {
         return Ok(());
     }
 
     statement(CORRECTED_TEXTS)
         .bind(operation)
-        .bind(ids.clone())
-        .update(tx, "save the rows' errors", "wh_dead_letters", &ERROR)
+        .bind(ids)
+        .update(
+            tx,
+            "save the rows' errors",
+            "wh_dead_letters",
+            &ERROR_COLUMNS,
+        )
         .await
         .map(drop)
 }
 
 /// The columns that describe a dead letter's error.
-const ERROR: [&str; 3] = [
+const ERROR_COLUMNS: [&str; 3] = [
     "error_text",
     "error_fingerprint",
     "error_fingerprint_version",
@@ -258,9 +267,9 @@ const ERROR: [&str; 3] = [
 /// Fails (1) unless the rows became these dead letters as planned and the service settled the older
 /// ones, from which it would otherwise recover the messages.
 pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let look = statement(CAME_OUT)
+    let query = statement(DEVIATIONS)
         .bind(tx.operation_id())
         .bind(letters.to_vec())
         .bind(tx.capabilities().recovery().follows_message);
-    result_check::expect_no_deviations(tx, [look]).await
+    result_check::expect_no_deviations(tx, [query]).await
 }

@@ -23,11 +23,14 @@ queries! {
     // $1 streams
     ERASE = ["
         WITH letters AS (
-            SELECT d.dead_letter_id, d.stream_id FROM wh_dead_letters AS d WHERE d.stream_id = ANY ($1)
+            SELECT d.dead_letter_id, d.stream_id FROM wh_dead_letters AS d
+            WHERE d.stream_id = ANY ($1)
             UNION ALL
-            SELECT d.dead_letter_id, d.sent_stream_id FROM streamless_letters AS d WHERE d.sent_stream_id = ANY ($1)
+            SELECT d.dead_letter_id, d.sent_stream_id FROM streamless_letters AS d
+            WHERE d.sent_stream_id = ANY ($1)
         ), erased AS (
-            DELETE FROM wh_dead_letters AS d USING letters WHERE d.dead_letter_id = letters.dead_letter_id
+            DELETE FROM wh_dead_letters AS d USING letters
+            WHERE d.dead_letter_id = letters.dead_letter_id
             RETURNING letters.stream_id
         )
         SELECT erased.stream_id, count(*) FROM erased GROUP BY erased.stream_id"],
@@ -62,9 +65,9 @@ pub struct Purged {
 /// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or
 /// metadata is JSON null. Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let look = statement(PURGEABLE).bind(ids.to_vec());
+    let query = statement(PURGEABLE).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx
-        .ids("check which dead letters are finished", look)
+        .ids("check which dead letters are finished", query)
         .await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
@@ -72,11 +75,8 @@ pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 /// Deletes all dead letters of these streams without saving them. Returns their number by stream.
 pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
     let erase = statement(ERASE).bind(streams.to_vec());
-    Ok(tx
-        .rows::<(Uuid, i64)>("delete the dead letters", erase)
-        .await?
-        .into_iter()
-        .collect())
+    let counts: Vec<(Uuid, i64)> = tx.rows("delete the dead letters", erase).await?;
+    Ok(counts.into_iter().collect())
 }
 
 /// Looks up these dead letters in the audit log of the operation `purge`.
@@ -87,12 +87,13 @@ pub async fn purged(
 ) -> Result<BTreeMap<Uuid, Purged>> {
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
+
     let service = tx.capabilities().service.clone();
-    let look = statement(PURGED)
+    let query = statement(PURGED)
         .bind(purge)
         .bind(ids.to_vec())
         .bind(service);
-    let found: Vec<Purged> = tx.rows("read the purged dead letters", look).await?;
+    let found: Vec<Purged> = tx.rows("read the purged dead letters", query).await?;
 
     Ok(found
         .into_iter()
@@ -110,6 +111,7 @@ pub async fn restore(
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
     let others = linked::look(tx, &messages).await?;
     let progress = progress_to_restore(tx, purged).await?;
+
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
     let columns = Columns::Recorded(columns::of_images(tx, purge, &ordinals).await?);
     let items = ordinals.iter().map(|&ordinal| (ordinal, json!({})));
@@ -119,11 +121,12 @@ pub async fn restore(
     linked::restore(tx, others).await?;
     progress.write(tx).await?;
 
-    let came = purged
+    let unchanged = purged
         .iter()
-        .filter(|purged| restored.contains(&purged.dead_letter_id));
-    let as_it_was = came.map(|purged| (purged.ordinal, json!({}))).collect();
-    result_check::check_dead_letters(tx, purge, as_it_was).await?;
+        .filter(|letter| restored.contains(&letter.dead_letter_id))
+        .map(|letter| (letter.ordinal, json!({})))
+        .collect();
+    result_check::check_dead_letters(tx, purge, unchanged).await?;
     Ok(restored)
 }
 
@@ -132,16 +135,15 @@ pub async fn restore(
 /// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up,
 /// the marks stay if the purge saved nothing better.
 async fn progress_to_restore(tx: &mut ReadTx<'_>, purged: &[&Purged]) -> Result<Progress> {
-    let known = purged
+    let events = purged
         .iter()
-        .filter(|one| one.recovered || one.progress.is_some());
+        .filter(|letter| letter.recovered || letter.progress.is_some())
+        .filter_map(|letter| letter.collective_event);
     let mut progress = Progress::default();
-    progress
-        .read(tx, known.filter_map(|one| one.collective_event))
-        .await?;
+    progress.read(tx, events).await?;
 
-    for one in purged {
-        if let Some((event, saved)) = one.collective_event.zip(one.progress.as_ref()) {
+    for letter in purged {
+        if let (Some(event), Some(saved)) = (letter.collective_event, &letter.progress) {
             progress.add_deleted(event, saved);
         }
     }

@@ -11,7 +11,7 @@ use serde_json::json;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::dispositions::{self, LetterState};
+use super::dispositions;
 use super::replay::{self, Replayed, about};
 use super::undo::handed_over_columns;
 use super::{result_check, rows};
@@ -22,9 +22,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{statement, statement_if};
 use crate::store::service::fragments::TO_REPLAY;
 
 queries! {
@@ -36,21 +35,32 @@ queries! {
     MAKE_PENDING = [include_str!("recovery/make_pending.sql")],
         needs: ["wh_dead_letters", "function schedule_next_dead_letter_attempt"];
     STORE_INBOX = [TO_REPLAY, include_str!("recovery/store_inbox.sql")],
-        needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id", "function store_inbox_messages"];
+        needs: [
+            "wh_dead_letters", "function compute_partition",
+            "wh_inbox_state.recovered_from_dead_letter_id", "function store_inbox_messages"
+        ];
 
     // Calls the service's recovery for each dead letter. It accepts only pending ones (see
-    // make_pending.sql). $1 dead letters  $2 number of partitions
+    // MAKE_PENDING).
+    // $1 dead letters  $2 number of partitions
     RECOVER = ["
-        SELECT item.id, wh_recover_dead_letter(item.id, $2) AS recovered FROM unnest($1::uuid[]) AS item (id)"],
+        SELECT item.id, wh_recover_dead_letter(item.id, $2) AS recovered
+        FROM unnest($1::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
 
     POSITION_TAKEN = [include_str!("recovery/position_taken.sql")],
-        needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position", "wh_dead_letters"];
-    CAME_OUT_LINKED_OUTBOX = [include_str!("recovery/came_out_linked_outbox.sql")],
+        needs: [
+            "wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position",
+            "wh_dead_letters"
+        ];
+    LINK_DEVIATIONS_OUTBOX = [include_str!("recovery/came_out_linked_outbox.sql")],
         needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_dead_letters"];
-    CAME_OUT_LINKED_INBOX = [TO_REPLAY, include_str!("recovery/came_out_linked_inbox.sql")],
-        needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id"];
-    CAME_OUT_LINKED_PERSPECTIVE = [include_str!("recovery/came_out_linked_perspective.sql")],
+    LINK_DEVIATIONS_INBOX = [TO_REPLAY, include_str!("recovery/came_out_linked_inbox.sql")],
+        needs: [
+            "wh_dead_letters", "function compute_partition",
+            "wh_inbox_state.recovered_from_dead_letter_id"
+        ];
+    LINK_DEVIATIONS_PERSPECTIVE = [include_str!("recovery/came_out_linked_perspective.sql")],
         needs: ["wh_perspective_events.recovered_from_dead_letter_id", "wh_dead_letters"];
 
     // Images of dead letters without their envelope and metadata. Used for those that a replay
@@ -64,7 +74,7 @@ queries! {
 }
 
 #[derive(FromRow)]
-struct Recovered {
+struct RecoveryResultRow {
     id: Uuid,
     recovered: Option<bool>,
 }
@@ -78,24 +88,24 @@ struct StreamPartition {
 /// Infers the service's partition count from its current streams. Fails with schema (7) if they do
 /// not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
-    let look = statement(PARTITIONS);
-    let samples: Vec<StreamPartition> = tx.rows("read the streams' partitions", look).await?;
+    let query = statement(PARTITIONS);
+    let samples: Vec<StreamPartition> = tx.rows("read the streams' partitions", query).await?;
     let samples: Vec<(i32, i32)> = samples
         .into_iter()
         .map(|sample| (sample.hash, sample.partition_number))
         .collect();
 
     partitions::count(&samples).ok_or_else(|| {
+        let retry = command!("dlq retry-by-service ID");
         Error::schema("cannot determine the service's partition count from its streams").hint(
             format!(
-                "let the service recover the dead letters, one at a time for each stream: {}",
-                command!("dlq retry-by-service ID")
+                "let the service recover the dead letters, one at a time for each stream: {retry}"
             ),
         )
     })
 }
 
-/// Has the service put messages back into `table`, then positions them. Fails (1) if it declines
+/// Has the service requeue messages into `table`, then positions them. Fails (1) if it declines
 /// one or the result differs from the plan.
 pub async fn recover(
     tx: &mut AuditedTx<'_>,
@@ -103,42 +113,60 @@ pub async fn recover(
     replays: &[Replayed],
     partitions: i32,
 ) -> Result<()> {
-    let letters: Vec<Uuid> = replays.iter().map(|one| one.dead_letter_id).collect();
     if table == WorkTable::Outbox {
-        // The message keeps its own priority. The `false` ("restore the priority") only affects
-        // rows that we insert ourselves.
-        about(statement(COMPLETED), replays)
-            .bind(false)
-            .update(
-                tx,
-                "complete the dead letters",
-                "wh_dead_letters",
-                &["envelope"],
-            )
-            .await?;
+        complete_envelopes(tx, replays).await?;
     }
+    call_recovery(tx, table, replays, partitions).await?;
+    if table == WorkTable::Outbox {
+        set_positions(tx, replays).await?;
+    }
+    verify(tx, table, replays).await
+}
 
-    let pending = statement(MAKE_PENDING).bind(letters.clone()).bind(false);
-    let recover = if table == WorkTable::Inbox {
-        let store = STORE_INBOX;
-        about(statement(store), replays).bind(true).bind(partitions)
-    } else {
-        statement(RECOVER).bind(letters.clone()).bind(partitions)
-    };
-    let doing = "recover the dead letters through the service";
-    let [_, recovered] = tx
-        .batch(
-            doing,
-            [pending.doing("mark the dead letters as pending"), recover],
-        )
+fn dead_letter_ids(replays: &[Replayed]) -> Vec<Uuid> {
+    replays.iter().map(|replay| replay.dead_letter_id).collect()
+}
+
+async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
+    // The message keeps its own priority. This flag only affects rows that we insert ourselves.
+    let restore_priority = false;
+    let doing = "complete the dead letters";
+    about(statement(COMPLETED), replays)
+        .bind(restore_priority)
+        .update(tx, doing, "wh_dead_letters", &["envelope"])
         .await?;
-    let recovered: Vec<Recovered> = read(doing, &recovered)?;
-    let declined: Vec<Uuid> = recovered
-        .iter()
-        .filter(|one| one.recovered != Some(true))
-        .map(|one| one.id)
-        .collect();
+    Ok(())
+}
 
+/// Makes the dead letters pending and calls the service's function. Fails (1) if it declines one.
+async fn call_recovery(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    replays: &[Replayed],
+    partitions: i32,
+) -> Result<()> {
+    let doing = "recover the dead letters through the service";
+    let letters = dead_letter_ids(replays);
+    let due_now = false;
+    let make_pending = statement(MAKE_PENDING)
+        .bind(letters.clone())
+        .bind(due_now)
+        .doing("mark the dead letters as pending");
+    let recover = if table == WorkTable::Inbox {
+        let restore_priority = true;
+        about(statement(STORE_INBOX), replays)
+            .bind(restore_priority)
+            .bind(partitions)
+    } else {
+        statement(RECOVER).bind(letters).bind(partitions)
+    };
+    let [_, results] = tx.batch(doing, [make_pending, recover]).await?;
+
+    let declined: Vec<Uuid> = read::<RecoveryResultRow>(doing, &results)?
+        .iter()
+        .filter(|row| row.recovered != Some(true))
+        .map(|row| row.id)
+        .collect();
     if let Some(first) = declined.first() {
         let message = format!(
             "the service declined to recover {} dead letters, starting with {first}",
@@ -146,31 +174,26 @@ pub async fn recover(
         );
         return Err(Error::new(ExitStatus::Failed, message).hint("check wh_log for details"));
     }
+    Ok(())
+}
 
-    if table == WorkTable::Outbox {
-        place(tx, replays).await?;
-    }
-
+/// Fails (1) unless the messages are where they were planned, and linked to their dead letters.
+async fn verify(tx: &mut AuditedTx<'_>, table: WorkTable, replays: &[Replayed]) -> Result<()> {
+    let letters = dead_letter_ids(replays);
     let has_positions =
         table == WorkTable::Outbox && tx.capabilities().column("wh_outbox", "emission_position");
-    let positions = statement(if has_positions {
-        POSITION_TAKEN
-    } else {
-        NOTHING
-    })
-    .bind(&letters);
-
-    let linked = match table {
-        WorkTable::Outbox => statement(CAME_OUT_LINKED_OUTBOX).bind(letters),
+    let positions = statement_if(has_positions, POSITION_TAKEN).bind(&letters);
+    let links = match table {
+        WorkTable::Outbox => statement(LINK_DEVIATIONS_OUTBOX).bind(letters),
         WorkTable::Inbox => {
-            let look = CAME_OUT_LINKED_INBOX;
-            about(statement(look), replays).bind(true)
+            let restore_priority = true;
+            about(statement(LINK_DEVIATIONS_INBOX), replays).bind(restore_priority)
         }
-        WorkTable::Perspective => statement(CAME_OUT_LINKED_PERSPECTIVE).bind(letters),
+        WorkTable::Perspective => statement(LINK_DEVIATIONS_PERSPECTIVE).bind(letters),
     };
 
-    result_check::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked])
-        .await
+    let queries = [positions, replay::deviations(table, replays), links];
+    result_check::expect_no_deviations(tx, queries).await
 }
 
 /// Makes dead letters due so that the running service recovers them, since only it knows an inbox
@@ -181,65 +204,60 @@ pub async fn recover(
 /// takes the stream from the dead letter, and an import from a broker may lack it.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|&(id, _)| id).collect();
-    tx.execute(
-        "mark the dead letters as pending",
-        statement(MAKE_PENDING).bind(ids).bind(true),
-    )
-    .await?;
+    let due_now = true;
+    let make_pending = statement(MAKE_PENDING).bind(ids).bind(due_now);
+    tx.execute("mark the dead letters as pending", make_pending)
+        .await?;
 
-    let asked = |&(id, stream_id): &(Uuid, Option<Uuid>)| {
-        let mut columns = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
+    let values = letters.iter().map(|&(id, stream_id)| {
+        let mut columns = json!({
+            "recovery_attempts": 0,
+            "operator_disposition": Disposition::RETRY_NOW.as_i32(),
+        });
         if let Some(stream_id) = stream_id {
             columns["stream_id"] = json!(stream_id);
         }
         (id, columns)
-    };
-
-    let given = rows::named(letters.iter().map(asked))
-        .update(
-            tx,
-            "hand the dead letters to the service",
-            "wh_dead_letters",
-            &handed_over_columns(),
-        )
+    });
+    let doing = "hand the dead letters to the service";
+    let updated = rows::named(values)
+        .update(tx, doing, "wh_dead_letters", &handed_over_columns())
         .await?;
-    let left = dispositions::left(tx, &given).await?;
-    let due =
-        |left: &&LetterState| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();
 
-    if left.values().filter(due).count() == letters.len() {
-        Ok(())
-    } else {
-        Err(result_check::deviation(
+    let due = dispositions::left(tx, &updated)
+        .await?
+        .values()
+        .filter(|letter| letter.state["recovery_status"] == RecoveryStatus::PENDING.as_i32())
+        .count();
+    if due != letters.len() {
+        return Err(result_check::deviation(
             "a dead letter handed to the service for recovery is not due",
-        ))
+        ));
     }
+    Ok(())
 }
 
-async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
-    let given = |one: &Replayed| {
-        let mut given = json!({"created_at": image(one.placed_at)});
-        if let Some(position) = one.position {
-            given["emission_position"] = json!(position);
+/// Moves recovered outbox rows to their planned positions in their streams.
+async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
+    let values = replays.iter().map(|replay| {
+        let mut columns = json!({"created_at": image(replay.placed_at)});
+        if let Some(position) = replay.position {
+            columns["emission_position"] = json!(position);
         }
-        (one.message_id, given)
-    };
+        (replay.message_id, columns)
+    });
 
-    rows::named(replays.iter().map(given))
-        .update(
-            tx,
-            "set the message order",
-            "wh_outbox",
-            &["created_at", "emission_position"],
-        )
+    let columns = ["created_at", "emission_position"];
+    rows::named(values)
+        .update(tx, "set the message order", "wh_outbox", &columns)
         .await?;
     Ok(())
 }
 
 /// Images of dead letters after recovery, which an undo uses to detect later changes.
 pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
-    let look = statement(SUPERSEDED).bind(ids.to_vec());
-    let images: Vec<super::replay::Image> = tx.rows("read the dead letters", look).await?;
+    let query = statement(SUPERSEDED).bind(ids.to_vec());
+    let images: Vec<replay::Image> = tx.rows("read the dead letters", query).await?;
     Ok(images
         .into_iter()
         .map(|row| (row.id, row.image.0))

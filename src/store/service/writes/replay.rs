@@ -8,7 +8,7 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::dispositions::{self, LetterState};
+use super::dispositions;
 use super::result_check;
 use super::rows::{self, Columns};
 use super::undo::{DECIDED, REPLAYED};
@@ -25,16 +25,17 @@ use crate::store::service::writes::recovery::SUPERSEDED;
 queries! {
     LOCK_STREAMS = [include_str!("replay/lock_streams.sql")];
     LOCK = [ASKED, include_str!("replay/lock.sql")], needs: ["wh_dead_letters"];
-    CAME_OUT_OUTBOX = [include_str!("replay/came_out_outbox.sql")], needs: ["wh_dead_letters"];
-    CAME_OUT_INBOX = [include_str!("replay/came_out_inbox.sql")], needs: ["wh_dead_letters"];
-    CAME_OUT_PERSPECTIVE = [include_str!("replay/came_out_perspective.sql")],
+    DEVIATIONS_OUTBOX = [include_str!("replay/came_out_outbox.sql")], needs: ["wh_dead_letters"];
+    DEVIATIONS_INBOX = [include_str!("replay/came_out_inbox.sql")], needs: ["wh_dead_letters"];
+    DEVIATIONS_PERSPECTIVE = [include_str!("replay/came_out_perspective.sql")],
         needs: ["wh_dead_letters"];
     SETTLED = [include_str!("replay/settled.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
 
     // Gives up the dead letters that a replay supersedes.
     // $1 dead letters
     GIVE_UP = ["
-        SELECT mark_dead_letter_permanently_failed(given_up.id) FROM unnest($1::uuid[]) AS given_up (id)"],
+        SELECT mark_dead_letter_permanently_failed(given_up.id)
+        FROM unnest($1::uuid[]) AS given_up (id)"],
         needs: ["wh_dead_letters", "function mark_dead_letter_permanently_failed"];
 
     NOTED_SUPERSEDED = [include_str!("replay/noted_superseded.sql"), rows::UPDATE],
@@ -44,13 +45,15 @@ queries! {
     RECOVERY_OBSERVES = ["
         SELECT EXISTS (
             SELECT FROM pg_proc AS p
-            WHERE p.oid = to_regprocedure('recover_dead_letter(uuid)') AND p.prosrc LIKE '%observation_count%'
+            WHERE p.oid = to_regprocedure('recover_dead_letter(uuid)')
+              AND p.prosrc LIKE '%observation_count%'
         ) AS here"];
 
     // The current and the new observation count of each message.
     // $1 messages  $2 start counting anew
     OBSERVED = ["
-        SELECT m.message_id AS id, m.observation_count AS before, CASE WHEN $2 THEN 0 ELSE m.observation_count + 1 END AS after
+        SELECT m.message_id AS id, m.observation_count AS before,
+               CASE WHEN $2 THEN 0 ELSE m.observation_count + 1 END AS after
         FROM wh_message_deduplication AS m
         WHERE m.message_id = ANY ($1)"],
         needs: ["wh_message_deduplication.observation_count"];
@@ -62,7 +65,7 @@ queries! {
 }
 
 #[derive(FromRow)]
-struct Locked {
+struct LockedLetterRow {
     id: Uuid,
     stream_id: Option<Uuid>,
 }
@@ -72,7 +75,7 @@ struct RecoveryObserves {
     here: bool,
 }
 
-/// A message to put back.
+/// A message to requeue.
 #[derive(Clone, Debug)]
 pub struct Replayed {
     pub dead_letter_id: Uuid,
@@ -104,7 +107,8 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
     let lock = statement(LOCK)
         .bind(ids.to_vec())
         .bind(tx.capabilities().dead_letter_source_index());
-    let locked: Vec<Locked> = tx.rows("lock the dead letters", lock).await?;
+    let locked: Vec<LockedLetterRow> = tx.rows("lock the dead letters", lock).await?;
+
     let streams: BTreeSet<Uuid> = locked.iter().filter_map(|row| row.stream_id).collect();
     lock_streams(tx, &streams.into_iter().collect::<Vec<_>>()).await?;
     Ok(locked.into_iter().map(|row| row.id).collect())
@@ -127,69 +131,59 @@ pub async fn put_back(
         .bind(restore_priority)
         .insert(tx, "requeue the messages", table.wh_name(), &Columns::Known)
         .await?;
-    let went_in: Vec<&Replayed> = replays
+
+    let requeued: Vec<&Replayed> = replays
         .iter()
-        .filter(|one| inserted.contains(&one.message_id))
+        .filter(|replay| inserted.contains(&replay.message_id))
         .collect();
-    if went_in.len() != inserted.len() {
+    if requeued.len() != inserted.len() {
         return Err(Error::bug("an unexpected message was requeued"));
     }
 
-    result_check::expect_no_deviations(tx, [deviations(table, went_in)]).await?;
+    result_check::expect_no_deviations(tx, [deviations(table, requeued)]).await?;
     Ok(inserted)
 }
 
-/// Asks for the messages that are not in `table` as planned.
+/// The query for the messages that are not in `table` as planned.
 pub(super) fn deviations<'r>(
     table: WorkTable,
     replays: impl IntoIterator<Item = &'r Replayed>,
 ) -> Statement {
     let sql = match table {
-        WorkTable::Outbox => CAME_OUT_OUTBOX,
-        WorkTable::Inbox => CAME_OUT_INBOX,
-        WorkTable::Perspective => CAME_OUT_PERSPECTIVE,
+        WorkTable::Outbox => DEVIATIONS_OUTBOX,
+        WorkTable::Inbox => DEVIATIONS_INBOX,
+        WorkTable::Perspective => DEVIATIONS_PERSPECTIVE,
     };
+
     let mut letters = Vec::new();
     let mut times = Vec::new();
     let mut positions = Vec::new();
-
-    for one in replays {
-        letters.push(one.dead_letter_id);
-        times.push(one.placed_at);
-        positions.push(one.position);
+    for replay in replays {
+        letters.push(replay.dead_letter_id);
+        times.push(replay.placed_at);
+        positions.push(replay.position);
     }
 
     statement(sql).bind(letters).bind(times).bind(positions)
 }
 
-/// Binds all but the last parameter of `service/writes/replay/replayed.sql`.
+/// Binds all but the last parameter of [`TO_REPLAY`].
 pub(in crate::store) fn about(statement: Statement, replays: &[Replayed]) -> Statement {
+    let letters: Vec<Uuid> = replays.iter().map(|replay| replay.dead_letter_id).collect();
+    let times: Vec<Instant> = replays.iter().map(|replay| replay.placed_at).collect();
+    let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) =
+        replays.iter().map(|replay| replay.image.unzip()).unzip();
+    let inferred: Vec<Json<Value>> = replays
+        .iter()
+        .map(|replay| Json(replay.inferred.clone()))
+        .collect();
+
     statement
-        .bind(
-            replays
-                .iter()
-                .map(|one| one.dead_letter_id)
-                .collect::<Vec<_>>(),
-        )
-        .bind(replays.iter().map(|one| one.placed_at).collect::<Vec<_>>())
-        .bind(
-            replays
-                .iter()
-                .map(|one| one.image.map(|(operation, _)| operation))
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            replays
-                .iter()
-                .map(|one| one.image.map(|(_, ordinal)| ordinal))
-                .collect::<Vec<_>>(),
-        )
-        .bind(
-            replays
-                .iter()
-                .map(|one| Json(one.inferred.clone()))
-                .collect::<Vec<_>>(),
-        )
+        .bind(letters)
+        .bind(times)
+        .bind(operations)
+        .bind(ordinals)
+        .bind(inferred)
 }
 
 /// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up
@@ -199,13 +193,16 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
         .bind(dead_letters.to_vec())
         .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
         .await?;
-    let left = dispositions::left(tx, &settled).await?;
-    let recovered = |left: &&LetterState| {
-        left.state["recovery_status"] == RecoveryStatus::RECOVERED.as_i32()
-            && !left.state["recovered_at"].is_null()
-    };
 
-    if left.values().filter(recovered).count() != dead_letters.len() {
+    let recovered = dispositions::left(tx, &settled)
+        .await?
+        .values()
+        .filter(|letter| {
+            letter.state["recovery_status"] == RecoveryStatus::RECOVERED.as_i32()
+                && !letter.state["recovered_at"].is_null()
+        })
+        .count();
+    if recovered != dead_letters.len() {
         return Err(result_check::deviation(
             "a message was requeued, but its dead letter is not marked as recovered",
         ));
@@ -233,23 +230,18 @@ pub async fn supersede(
         return Ok(BTreeMap::new());
     }
 
-    let look = statement(SUPERSEDED).bind(given_up.to_vec());
-    let images: Vec<Image> = tx.rows("read the older dead letters", look).await?;
+    let query = statement(SUPERSEDED).bind(given_up.to_vec());
+    let images: Vec<Image> = tx.rows("read the older dead letters", query).await?;
     let give_up = statement(GIVE_UP).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up)
         .await?;
 
-    let operation = tx.operation_id();
+    let doing = "record why they were given up";
     let noted = statement(NOTED_SUPERSEDED)
         .bind(given_up.to_vec())
         .bind(replayed.to_vec())
-        .bind(operation)
-        .update(
-            tx,
-            "record why they were given up",
-            "wh_dead_letters",
-            &DECIDED,
-        )
+        .bind(tx.operation_id())
+        .update(tx, doing, "wh_dead_letters", &DECIDED)
         .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
@@ -286,8 +278,8 @@ pub async fn observe(
         return Ok(BTreeMap::new());
     }
 
-    let ask = statement(RECOVERY_OBSERVES);
-    let recovery_observes: RecoveryObserves = tx.row("read the service's functions", ask).await?;
+    let query = statement(RECOVERY_OBSERVES);
+    let recovery_observes: RecoveryObserves = tx.row("read the service's functions", query).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
@@ -295,18 +287,19 @@ pub async fn observe(
     lock_observations(tx, messages).await?;
     let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
     let observed: Vec<Observed> = tx.rows("read the observation counts", observe).await?;
-    rows::named(
-        observed
-            .iter()
-            .map(|row| (row.id, json!({"observation_count": row.after}))),
-    )
-    .update(
-        tx,
-        "count the observation",
-        "wh_message_deduplication",
-        &["observation_count"],
-    )
-    .await?;
+
+    let counts = observed
+        .iter()
+        .map(|row| (row.id, json!({"observation_count": row.after})));
+    let doing = "count the observation";
+    rows::named(counts)
+        .update(
+            tx,
+            doing,
+            "wh_message_deduplication",
+            &["observation_count"],
+        )
+        .await?;
 
     Ok(observed.into_iter().map(|row| (row.id, row)).collect())
 }
@@ -314,7 +307,8 @@ pub async fn observe(
 /// Keeps the service from counting these messages until this transaction ends.
 pub(super) async fn lock_observations(tx: &mut AuditedTx<'_>, messages: &[Uuid]) -> Result<()> {
     let doing = "lock the observation counts";
-    rows::lock(tx, doing, "wh_message_deduplication", messages, true)
+    let wait = true;
+    rows::lock(tx, doing, "wh_message_deduplication", messages, wait)
         .await
         .map(drop)
 }

@@ -32,13 +32,13 @@ pub(in crate::store) struct Portion {
 }
 
 #[derive(FromRow)]
-struct Member {
+struct MemberToReserve {
     ordinal: i32,
     id: Uuid,
 }
 
 #[derive(FromRow)]
-struct Reserved {
+struct ReservedRow {
     id: Uuid,
     notes: String,
 }
@@ -55,7 +55,7 @@ pub(in crate::store) async fn reserve(
         .bind(tx.operation_id())
         .bind(from)
         .bind(limit);
-    let next: Vec<Member> = tx.rows("claim the next dead letters", next).await?;
+    let next: Vec<MemberToReserve> = tx.rows("claim the next dead letters", next).await?;
     let (Some(first), Some(last)) = (next.first(), next.last()) else {
         return Ok(Portion {
             last: None,
@@ -64,8 +64,10 @@ pub(in crate::store) async fn reserve(
     };
 
     let ids: Vec<Uuid> = next.iter().map(|member| member.id).collect();
-    let locked = dead_letters::lock(tx, &ids, false).await?;
-    let keep = statement(RESERVE)
+    let wait = false;
+    let locked = dead_letters::lock(tx, &ids, wait).await?;
+
+    let reserve = statement(RESERVE)
         .bind(tx.operation_id())
         .bind(next.iter().map(|member| member.ordinal).collect::<Vec<_>>())
         .bind(first.ordinal)
@@ -73,21 +75,21 @@ pub(in crate::store) async fn reserve(
         .bind(locked.into_iter().collect::<Vec<_>>())
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
-    let reserved: Vec<Reserved> = tx.rows("save the dead letters' state", keep).await?;
-    let hold = |one: &Reserved| {
+    let reserved: Vec<ReservedRow> = tx.rows("save the dead letters' state", reserve).await?;
+
+    let hold = |letter: &ReservedRow| {
         let held = json!({
             "recovery_status": RecoveryStatus::HELD.as_i32(),
             "operator_disposition": Disposition::HOLD_INDEFINITELY.as_i32(),
             "operator_actor": entry.actor,
-            "operator_notes": one.notes,
+            "operator_notes": letter.notes,
         });
-        (one.id, held)
+        (letter.id, held)
     };
 
     let held = rows::named(reserved.iter().map(hold))
         .update(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
         .await?;
-
     if held.len() != reserved.len() {
         return Err(deviation(
             "a dead letter could not be held for the operation",
@@ -113,25 +115,25 @@ pub(in crate::store) async fn give_back(
     ordinals: Option<&[i32]>,
     limit: i64,
 ) -> Result<(usize, usize)> {
-    let forget = statement(UNRESERVE)
+    let unreserve = statement(UNRESERVE)
         .bind(tx.operation_id())
         .bind(ordinals.map(<[i32]>::to_vec))
         .bind(limit);
-    let kept: Vec<SavedState> = tx.rows("read the reservations", forget).await?;
-    if kept.is_empty() {
+    let saved: Vec<SavedState> = tx.rows("read the reservations", unreserve).await?;
+    if saved.is_empty() {
         return Ok((0, 0));
     }
 
-    let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) = kept
-        .into_iter()
-        .map(|kept| (kept.id, kept.reserved))
-        .unzip();
-    dead_letters::lock(tx, &ids, true).await?;
+    let cleared = saved.len();
+    let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) =
+        saved.into_iter().map(|row| (row.id, row.reserved)).unzip();
+    let wait = true;
+    dead_letters::lock(tx, &ids, wait).await?;
 
-    let given_back = statement(GIVEN_BACK)
-        .bind(ids.clone())
-        .bind(images.clone())
+    let released = statement(GIVEN_BACK)
+        .bind(ids)
+        .bind(images)
         .update(tx, "release the reservations", "wh_dead_letters", &DECIDED)
         .await?;
-    Ok((ids.len(), given_back.len()))
+    Ok((cleared, released.len()))
 }

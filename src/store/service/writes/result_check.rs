@@ -89,13 +89,13 @@ async fn compare(
     sql: Statement,
     operation: Uuid,
     ordinals: &[i32],
-    given: Vec<Value>,
+    assigned: Vec<Value>,
 ) -> Result<ByOrdinal<RowDifference>> {
     if ordinals.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(given);
+    let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(assigned);
     let rows: Vec<RowDifference> = tx
         .rows("compare the rows with the saved rows", compare)
         .await?;
@@ -159,14 +159,8 @@ pub async fn check_dead_letters(
     operation: Uuid,
     items: Vec<(i32, Value)>,
 ) -> Result<()> {
-    check(
-        tx,
-        dead_letters_sql(),
-        &["wh_dead_letters"],
-        operation,
-        items,
-    )
-    .await
+    let sql = dead_letters_sql();
+    check(tx, sql, &["wh_dead_letters"], operation, items).await
 }
 
 async fn check(
@@ -176,31 +170,28 @@ async fn check(
     operation: Uuid,
     items: Vec<(i32, Value)>,
 ) -> Result<()> {
-    let (ordinals, given): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
-    for row in compare(tx, sql, operation, &ordinals, given)
-        .await?
-        .into_values()
-    {
+    let (ordinals, assigned): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
+    let differences = compare(tx, sql, operation, &ordinals, assigned).await?;
+
+    let table = tables[0];
+    for row in differences.into_values() {
         if !row.here {
-            return Err(deviation(&format!("it is not in {}", tables[0])));
+            return Err(deviation(&format!("it is not in {table}")));
         }
 
         // Plans make no promise about columns that this program does not know.
-        let known = |column: &String| tables.iter().any(|table| is_known(table, column));
-        let columns: Vec<String> = row.columns.into_iter().filter(known).collect();
+        let is_known_column = |column: &String| tables.iter().any(|table| is_known(table, column));
+        let columns: Vec<String> = row.columns.into_iter().filter(is_known_column).collect();
         if !columns.is_empty() {
-            return Err(deviation(&format!(
-                "unexpected {} in {}",
-                columns.join(", "),
-                tables[0]
-            )));
+            let columns = columns.join(", ");
+            return Err(deviation(&format!("unexpected {columns} in {table}")));
         }
     }
     Ok(())
 }
 
 #[derive(FromRow)]
-struct Deviation {
+struct DeviationRow {
     id: Uuid,
     wrong: String,
 }
@@ -208,18 +199,13 @@ struct Deviation {
 /// Runs queries for deviations from the plan, and fails (1) if one finds any.
 pub(super) async fn expect_no_deviations<const N: usize>(
     tx: &mut AuditedTx<'_>,
-    looks: [Statement; N],
+    queries: [Statement; N],
 ) -> Result<()> {
     let doing = "verify the result";
-    for rows in tx.batch(doing, looks).await? {
-        if let Some(found) = read::<Deviation>(doing, &rows)?
-            .iter()
-            .min_by_key(|found| found.id)
-        {
-            return Err(deviation(&format!(
-                "dead letter {}: {}",
-                found.id, found.wrong
-            )));
+    for rows in tx.batch(doing, queries).await? {
+        let deviations: Vec<DeviationRow> = read(doing, &rows)?;
+        if let Some(DeviationRow { id, wrong }) = deviations.iter().min_by_key(|row| row.id) {
+            return Err(deviation(&format!("dead letter {id}: {wrong}")));
         }
     }
     Ok(())

@@ -21,23 +21,33 @@ queries! {
     // Locks rows in the common lock order.
     // $1 keys
     LOCK = ["
-        SELECT w.{key} AS id FROM {table} AS w WHERE w.{key} = ANY ($1) ORDER BY {order} FOR UPDATE {held}"],
-        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters", "wh_message_deduplication"];
+        SELECT w.{key} AS id FROM {table} AS w WHERE w.{key} = ANY ($1)
+        ORDER BY {order} FOR UPDATE {held}"],
+        tables: [
+            "wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters",
+            "wh_message_deduplication"
+        ];
 
     // Deletes rows and returns their keys. An inbox row's state row is deleted with it
-    // (facts §1.3). $1 keys
+    // (facts §1.3).
+    // $1 keys
     REMOVE = ["DELETE FROM {table} AS w WHERE w.{key} = ANY ($1) RETURNING w.{key} AS id"],
-        tables: ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"];
+        tables: [
+            "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"
+        ];
 
     UPDATE_NAMED = [NAMED, UPDATE], tables: [
-        "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters", "wh_message_deduplication"
+        "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters",
+        "wh_message_deduplication"
     ];
     pub(super) INSERT_NAMED = [NAMED, INSERT], tables: ["wh_outbox"];
-    UPDATE_RECORDED = [RECORDED, UPDATE],
-        tables: ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"];
+    UPDATE_RECORDED = [RECORDED, UPDATE], tables: [
+        "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"
+    ];
     INSERT_RECORDED = [RECORDED, INSERT],
         tables: ["wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters"];
-    INSERT_RECORDED_SPLIT = [RECORDED, INSERT_SPLIT], needs: ["wh_inbox_state"], tables: ["wh_inbox"];
+    INSERT_RECORDED_SPLIT = [RECORDED, INSERT_SPLIT],
+        needs: ["wh_inbox_state"], tables: ["wh_inbox"];
 }
 
 /// Follows a part that defines `given`: the keys and new values of rows.
@@ -67,15 +77,12 @@ pub(super) fn recorded_insert(
     operation: Uuid,
     items: impl Iterator<Item = (i32, Value)>,
 ) -> Statement {
-    from_record(
-        if is_split(schema, table) {
-            INSERT_RECORDED_SPLIT
-        } else {
-            INSERT_RECORDED
-        },
-        operation,
-        items,
-    )
+    let query = if is_split(schema, table) {
+        INSERT_RECORDED_SPLIT
+    } else {
+        INSERT_RECORDED
+    };
+    from_record(query, operation, items)
 }
 
 fn from_record(
@@ -153,8 +160,8 @@ impl Statement {
 
         let insert = self
             .on(table)
-            .columns("state_", writes.of(schema, "wh_inbox_state"))
-            .columns("", writes.of(schema, table));
+            .columns("state_", writes.in_table(schema, "wh_inbox_state"))
+            .columns("", writes.in_table(schema, table));
         tx.ids(doing, insert).await
     }
 }
@@ -168,7 +175,7 @@ pub(in crate::store) enum Columns {
 }
 
 impl Columns {
-    fn of<'c>(
+    fn in_table<'c>(
         &'c self,
         capabilities: &'c Capabilities,
         table: &'c str,

@@ -40,12 +40,12 @@ pub(super) const SCHEDULE: [&str; 5] = [
 
 /// Values that clear the lease and, if `attempts` is set, the attempt and failure counts.
 pub(super) fn reset(attempts: bool) -> Value {
-    let mut given = json!({"instance_id": null, "lease_expiry": null});
+    let mut values = json!({"instance_id": null, "lease_expiry": null});
     if attempts {
-        given["attempts"] = json!(0);
-        given["failures"] = json!(0);
+        values["attempts"] = json!(0);
+        values["failures"] = json!(0);
     }
-    given
+    values
 }
 
 /// Clears leases and returns the changed ids.
@@ -54,7 +54,8 @@ pub async fn release(
     table: WorkTable,
     ids: &[Uuid],
 ) -> Result<BTreeSet<Uuid>> {
-    rows::named(ids.iter().map(|&id| (id, reset(false))))
+    let reset_attempts = false;
+    rows::named(ids.iter().map(|&id| (id, reset(reset_attempts))))
         .update_work(tx, "clear the leases", table, &SCHEDULE)
         .await
 }
@@ -62,22 +63,24 @@ pub async fn release(
 /// Gives inbox rows a new received_at, from which the service counts the days until it deletes them
 /// (facts §6.11).
 pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -> Result<()> {
-    let given = rows::named(
-        ids.iter()
-            .map(|&id| (id, json!({"received_at": received_at}))),
-    );
-    renew_from(tx, given).await
+    let values = ids
+        .iter()
+        .map(|&id| (id, json!({"received_at": received_at})));
+    renew_from(tx, rows::named(values)).await
 }
 
 /// Sets `received_at` with `update`, in both tables of a split inbox.
 pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Result<()> {
-    for half in ["wh_inbox", "wh_inbox_state"] {
-        if half == "wh_inbox" || tx.capabilities().split_inbox() {
-            update
-                .clone()
-                .update(tx, "renew received_at", half, &["received_at"])
-                .await?;
-        }
+    let tables: &[&str] = if tx.capabilities().split_inbox() {
+        &["wh_inbox", "wh_inbox_state"]
+    } else {
+        &["wh_inbox"]
+    };
+    for table in tables {
+        update
+            .clone()
+            .update(tx, "renew received_at", table, &["received_at"])
+            .await?;
     }
     Ok(())
 }
@@ -88,7 +91,7 @@ pub async fn give_state(
     ids: &[Uuid],
     scheduled_for: &[Option<Instant>],
 ) -> Result<BTreeSet<Uuid>> {
-    let columns = [
+    let names = [
         "message_id",
         "stream_id",
         "received_at",
@@ -97,15 +100,11 @@ pub async fn give_state(
         "partition_number",
         "scheduled_for",
     ];
+    let columns = Columns::Recorded(names.map(str::to_owned).into());
 
     statement(STATES)
         .bind(ids.to_vec())
         .bind(scheduled_for.to_vec())
-        .insert(
-            tx,
-            "set the rows' state",
-            "wh_inbox_state",
-            &Columns::Recorded(columns.map(str::to_owned).into()),
-        )
+        .insert(tx, "set the rows' state", "wh_inbox_state", &columns)
         .await
 }

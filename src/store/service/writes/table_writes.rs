@@ -40,7 +40,7 @@ const EXPECTED: [&str; 14] = [
 pub struct TableWrites(Option<BTreeMap<String, i64>>);
 
 #[derive(FromRow)]
-struct Count {
+struct TableWriteRow {
     counting: bool,
     name: Option<String>,
     rows: Option<i64>,
@@ -50,17 +50,17 @@ impl TableWrites {
     pub async fn read(tx: &mut ReadTx<'_>) -> Result<Self> {
         let doing = "check which tables were written";
         let [rows] = tx.batch(doing, [statement(TABLE_WRITES)]).await?;
-        let counts: Vec<Count> = read(doing, &rows)?;
-        let counting = counts.iter().all(|count| count.counting);
-        let counts = counts
-            .into_iter()
-            .filter_map(|count| count.name.zip(count.rows));
+        let counts: Vec<TableWriteRow> = read(doing, &rows)?;
+        if !counts.iter().all(|count| count.counting) {
+            return Ok(Self(None));
+        }
 
-        Ok(Self(counting.then(|| {
-            counts
-                .filter(|(name, _)| !EXPECTED.contains(&name.as_str()))
-                .collect()
-        })))
+        let unexpected = counts
+            .into_iter()
+            .filter_map(|count| count.name.zip(count.rows))
+            .filter(|(name, _)| !EXPECTED.contains(&name.as_str()))
+            .collect();
+        Ok(Self(Some(unexpected)))
     }
 
     /// The unexpected tables that were written since `earlier`, or `None` if that is unknown.

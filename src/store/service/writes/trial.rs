@@ -7,6 +7,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::rows::INSERT_NAMED;
+use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
@@ -20,7 +21,7 @@ queries! {
     ROW = ["SELECT pg_catalog.to_jsonb(w) AS image FROM wh_outbox AS w WHERE w.message_id = $1"];
 
     // Recovers the trial's dead letter, in schemas since October 2026. No shape can stand in for a
-    // function, so this is a file of its own.
+    // function, so this is a query of its own.
     // $1 dead letter
     RECOVER_IN_STORE = ["SELECT coalesce(wh_recover_dead_letter($1, 10000), false) AS done"],
         needs: ["wh_dead_letters", "function wh_recover_dead_letter"];
@@ -33,14 +34,16 @@ queries! {
     // Moves the trial's row to the dead letters.
     // $1 id for the new dead letter  $2 message id
     MOVE = ["
-        SELECT move_to_dead_letters($1, 'wh_outbox', $2, 99, 'trial', NULL, 'trial') IS NOT NULL AS done"],
+        SELECT move_to_dead_letters($1, 'wh_outbox', $2, 99, 'trial', NULL, 'trial') IS NOT NULL
+               AS done"],
         needs: ["function move_to_dead_letters"];
 
     // The state of the trial's dead letter, and its outbox row if there is one.
     // $1 dead letter
     LOOK = ["
         SELECT d.recovery_status, d.operator_disposition,
-               (SELECT pg_catalog.to_jsonb(w) FROM wh_outbox AS w WHERE w.message_id = d.source_id) AS image
+               (SELECT pg_catalog.to_jsonb(w) FROM wh_outbox AS w
+                WHERE w.message_id = d.source_id) AS image
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = $1"],
         needs: ["wh_dead_letters"];
@@ -55,23 +58,21 @@ impl AuditedTx<'_> {
             return Ok(());
         }
 
-        match run(self).await? {
-            None => self.trust.give(),
-            Some(wrong) => {
-                let message = format!(
-                    "the schema has objects that this version doesn't recognize, and a trial run \
-                     failed: {wrong}"
-                );
+        let Some(problem) = run(self).await? else {
+            self.trust.give();
+            return Ok(());
+        };
 
-                return Err(Error::schema(message)
-                    .hint(format!(
-                        "{} lists them; a newer version of whizbang may support them",
-                        command!("doctor")
-                    ))
-                    .hint("if you know that they are harmless, use `--allow-unknown-schema`"));
-            }
-        }
-        Ok(())
+        let message = format!(
+            "the schema has objects that this version doesn't recognize, and a trial run failed: \
+             {problem}"
+        );
+        let doctor = command!("doctor");
+        Err(Error::schema(message)
+            .hint(format!(
+                "{doctor} lists them; a newer version of whizbang may support them"
+            ))
+            .hint("if you know that they are harmless, use `--allow-unknown-schema`"))
     }
 }
 
@@ -121,51 +122,60 @@ struct TrialState {
 /// first behaviour that matches no known era (facts §10).
 pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     tx.control("set a savepoint", "SAVEPOINT trial").await?;
-    let found = moved_and_recovered(tx).await;
-    match found {
-        Err(error) if !matches!(error.status(), ExitStatus::Failed | ExitStatus::Schema) => {
-            Err(error)
+    let problem = match move_and_recover(tx).await {
+        Ok(problem) => problem,
+        Err(error) if matches!(error.status(), ExitStatus::Failed | ExitStatus::Schema) => {
+            Some(error.with_causes())
         }
-        found => {
-            let back = "ROLLBACK TO SAVEPOINT trial; RELEASE SAVEPOINT trial";
-            tx.control("roll back to the savepoint", back).await?;
-            Ok(found.unwrap_or_else(|error| Some(error.with_causes())))
-        }
-    }
+        Err(error) => return Err(error),
+    };
+
+    let rollback = "ROLLBACK TO SAVEPOINT trial; RELEASE SAVEPOINT trial";
+    tx.control("roll back to the savepoint", rollback).await?;
+    Ok(problem)
 }
 
-async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
+async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let message = Uuid::now_v7();
     let first = Uuid::now_v7();
     let second = Uuid::now_v7();
-    let follows = tx.capabilities().recovery().follows_message;
-    put_in(tx, message).await?;
+    let follows_message = tx.capabilities().recovery().follows_message;
+    insert_dummy_row(tx, message).await?;
 
     let row = statement(ROW).bind(message);
     let RowImage { image: before } = tx.row("read the row", row).await?;
-    if !done(tx, to_dead_letters(first, message)).await? {
+    if !call_function(tx, to_dead_letters(first, message)).await? {
         return Ok(Some("a row was not dead-lettered".to_owned()));
     }
 
-    let recover = if follows { RECOVER_IN_STORE } else { RECOVER };
-    if !done(tx, statement(recover).bind(first)).await? {
+    let recover = if follows_message {
+        RECOVER_IN_STORE
+    } else {
+        RECOVER
+    };
+    if !call_function(tx, statement(recover).bind(first)).await? {
         return Ok(Some("a dead letter was not recovered".to_owned()));
     }
 
-    let recovered = look(tx, first).await?;
+    let recovered = read_state(tx, first).await?;
     let Some(Json(after)) = recovered.image else {
         return Ok(Some("a recovered message was not in its table".to_owned()));
     };
 
-    let state = if follows { 1 } else { 3 };
-    if recovered.recovery_status != state {
-        let is = recovered.recovery_status;
+    let expected_status = if follows_message {
+        RecoveryStatus::RECOVERING
+    } else {
+        RecoveryStatus::RECOVERED
+    };
+    if recovered.recovery_status != expected_status.as_i32() {
         return Ok(Some(format!(
-            "a recovered dead letter had state {is}, not {state}"
+            "a recovered dead letter had state {}, not {}",
+            recovered.recovery_status,
+            expected_status.as_i32()
         )));
     }
 
-    if follows
+    if follows_message
         && let Some(changed) = PRESERVED_COLUMNS
             .into_iter()
             .find(|&column| before.get(column) != after.get(column))
@@ -175,30 +185,47 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
         )));
     }
 
-    if !done(tx, to_dead_letters(second, message)).await? {
+    if !call_function(tx, to_dead_letters(second, message)).await? {
         return Ok(Some(
             "a recovered message was not dead-lettered again".to_owned(),
         ));
     }
 
-    let superseded = look(tx, first).await?;
-    let is = (superseded.recovery_status, superseded.operator_disposition);
-    let expected = if follows {
-        (2, 2)
-    } else {
-        (3, recovered.operator_disposition)
-    };
+    let superseded = read_state(tx, first).await?;
+    Ok(check_superseded(
+        &superseded,
+        recovered.operator_disposition,
+        follows_message,
+    ))
+}
 
-    Ok((is != expected).then(|| {
-        format!(
-            "the older of two dead letters had state {} and disposition {}, not {} and {}",
-            is.0, is.1, expected.0, expected.1
+/// Describes what is unexpected about a dead letter whose message has got a newer one.
+fn check_superseded(
+    state: &TrialState,
+    earlier_disposition: i32,
+    follows_message: bool,
+) -> Option<String> {
+    let (status, disposition) = if follows_message {
+        (
+            RecoveryStatus::HELD.as_i32(),
+            Disposition::HOLD_INDEFINITELY.as_i32(),
         )
-    }))
+    } else {
+        (RecoveryStatus::RECOVERED.as_i32(), earlier_disposition)
+    };
+    if state.recovery_status == status && state.operator_disposition == disposition {
+        return None;
+    }
+
+    Some(format!(
+        "the older of two dead letters had state {} and disposition {}, not {status} and \
+         {disposition}",
+        state.recovery_status, state.operator_disposition
+    ))
 }
 
 /// Inserts an outbox row that belongs to no stream and that nobody may claim.
-async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
+async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     let image = json!({
         "message_id": message,
         "destination": "trial",
@@ -211,17 +238,16 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         "scheduled_for": "infinity",
     });
 
-    let columns: Vec<&str> = image
+    let columns = image
         .as_object()
         .into_iter()
         .flatten()
-        .map(|(column, _)| column.as_str())
-        .collect();
-
+        .map(|(column, _)| column.as_str());
     let insert = statement(INSERT_NAMED)
         .on("wh_outbox")
-        .columns("", columns.into_iter());
-    let insert = insert.bind(vec![message]).bind(vec![image.clone()]);
+        .columns("", columns)
+        .bind(vec![message])
+        .bind(vec![image.clone()]);
 
     tx.ids::<Vec<_>>("insert a trial row", insert)
         .await
@@ -232,14 +258,12 @@ fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
     statement(MOVE).bind(dead_letter).bind(message)
 }
 
-async fn done(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
-    Ok(tx
-        .row::<CallResult>("test the service's functions", change)
-        .await?
-        .done)
+async fn call_function(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
+    let result: CallResult = tx.row("test the service's functions", change).await?;
+    Ok(result.done)
 }
 
-async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
-    let look = statement(LOOK).bind(dead_letter);
-    tx.row("verify the result", look).await
+async fn read_state(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
+    tx.row("verify the result", statement(LOOK).bind(dead_letter))
+        .await
 }

@@ -40,16 +40,16 @@ pub(in crate::store) fn about(sql: Query, operation: Uuid, ordinals: &[i32]) -> 
 }
 
 #[derive(FromRow)]
-struct Ordinal {
+struct OrdinalRow {
     ordinal: i32,
 }
 
 pub(in crate::store) async fn ordinals(
     tx: &mut ReadTx<'_>,
     doing: &str,
-    look: Statement,
+    query: Statement,
 ) -> Result<BTreeSet<i32>> {
-    let found: Vec<Ordinal> = tx.rows(doing, look).await?;
+    let found: Vec<OrdinalRow> = tx.rows(doing, query).await?;
     Ok(found.into_iter().map(|row| row.ordinal).collect())
 }
 
@@ -62,7 +62,7 @@ struct TouchedRows {
     /// message.
     row_id: Uuid,
     dead_letter_id: Option<Uuid>,
-    /// The service was asked to put the message back, so we inserted no row.
+    /// The service was asked to requeue the message, so we inserted no row.
     handed_over: bool,
     /// The inbox row got a new `received_at`.
     renewed: bool,
@@ -79,20 +79,27 @@ async fn touched(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<Vec<TouchedRows>> {
-    tx.rows(
-        "read the operation's changes",
-        about(TOUCHED, operation, ordinals),
-    )
-    .await
+    let query = about(TOUCHED, operation, ordinals);
+    tx.rows("read the operation's changes", query).await
+}
+
+/// Pairs items with no overriding values, so that their before-images are used as they are.
+fn without_overrides(
+    ordinals: impl IntoIterator<Item = i32>,
+) -> impl Iterator<Item = (i32, Value)> {
+    ordinals.into_iter().map(|ordinal| (ordinal, json!({})))
 }
 
 /// The ordinals of the items whose dead letters are in `letters`.
 fn ordinals_of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
-    let of = |item: &&TouchedRows| {
-        item.dead_letter_id
-            .is_some_and(|letter| letters.contains(&letter))
-    };
-    items.iter().filter(of).map(|item| item.ordinal).collect()
+    items
+        .iter()
+        .filter(|item| {
+            item.dead_letter_id
+                .is_some_and(|letter| letters.contains(&letter))
+        })
+        .map(|item| item.ordinal)
+        .collect()
 }
 
 /// Restores the schedule, lease and counters of work rows. `reset_attempts` zeroes the counters
@@ -119,34 +126,40 @@ pub async fn restore_rows(
         .filter(|item| item.stateless)
         .map(|item| (item.ordinal, item.message_id))
         .collect();
-    let columns = if reset_attempts {
+    let renewed: Vec<i32> = inbox
+        .iter()
+        .filter(|item| item.renewed)
+        .map(|item| item.ordinal)
+        .collect();
+
+    let overrides = if reset_attempts {
         json!({"attempts": 0, "failures": 0})
     } else {
         json!({})
     };
+    let assigned = items
+        .iter()
+        .map(|&(ordinal, message_id)| AssignedValues {
+            ordinal,
+            message_id,
+            columns: overrides.clone(),
+        })
+        .collect();
     let restore = async |tx: &mut AuditedTx<'_>| {
-        let renewed = inbox
-            .iter()
-            .filter(|item| item.renewed)
-            .map(|item| (item.ordinal, json!({})));
-        if renewed.clone().next().is_some() {
-            schedules::renew_from(tx, rows::recorded(operation, renewed)).await?;
+        if !renewed.is_empty() {
+            let update = rows::recorded(operation, without_overrides(renewed));
+            schedules::renew_from(tx, update).await?;
         }
 
-        let whole = ordinals
+        let stateful = ordinals
             .iter()
-            .filter(|ordinal| !stateless.contains_key(ordinal));
-        let before = rows::recorded(operation, whole.map(|&ordinal| (ordinal, columns.clone())));
-        before.update_work(tx, doing, table, &SCHEDULE).await
+            .filter(|ordinal| !stateless.contains_key(ordinal))
+            .map(|&ordinal| (ordinal, overrides.clone()));
+        rows::recorded(operation, stateful)
+            .update_work(tx, doing, table, &SCHEDULE)
+            .await
     };
-
-    let given = |&(ordinal, message_id): &(i32, Uuid)| AssignedValues {
-        ordinal,
-        message_id,
-        columns: columns.clone(),
-    };
-    let given = items.iter().map(given).collect();
-    let mut restored = result_check::change_rows(tx, table, operation, given, restore).await?;
+    let mut restored = result_check::change_rows(tx, table, operation, assigned, restore).await?;
 
     if !stateless.is_empty() {
         let keys = stateless.into_values().collect();
@@ -161,7 +174,7 @@ struct LinkedImage {
     image: Json<Value>,
 }
 
-/// A promoted message to put back: the item's ordinal, the message, and its created_at or
+/// A promoted message to requeue: the item's ordinal, the message, and its created_at or
 /// received_at.
 pub type Promoted = (i32, Uuid, Instant);
 
@@ -177,78 +190,85 @@ pub async fn put_back(
     items: &[Promoted],
     reset_attempts: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let of_items: Vec<i32> = items.iter().map(|(ordinal, ..)| *ordinal).collect();
-    let others = |messages: &BTreeSet<Uuid>| {
-        about(OTHERS, operation, &of_items).bind(messages.iter().copied().collect::<Vec<_>>())
-    };
+    let ordinals: Vec<i32> = items.iter().map(|(ordinal, ..)| *ordinal).collect();
 
-    // Our record doesn't change here, so its reads share a trip.
-    let all = items.iter().map(|(_, message, _)| *message).collect();
+    // The audit log doesn't change here, so its reads can share a round trip.
+    let messages = items.iter().map(|(_, message, _)| *message).collect();
     tx.foresee(vec![
-        columns::ask_of_images(operation, &of_items),
-        about(TOUCHED, operation, &of_items),
-        others(&all),
+        columns::ask_of_images(operation, &ordinals),
+        about(TOUCHED, operation, &ordinals),
+        settled_letters_query(operation, &ordinals, &messages),
     ])
     .await;
 
-    let columns = Columns::Recorded(columns::of_images(tx, operation, &of_items).await?);
-    let time = if table == WorkTable::Inbox {
-        "received_at"
-    } else {
-        "created_at"
-    };
+    let columns = Columns::Recorded(columns::of_images(tx, operation, &ordinals).await?);
+    let overrides = items
+        .iter()
+        .map(|&(ordinal, _, at)| (ordinal, requeued_values(table, at, reset_attempts)));
+    let inserted = rows::recorded_insert(tx.capabilities(), table.wh_name(), operation, overrides)
+        .insert(tx, "requeue the messages", table.wh_name(), &columns)
+        .await?;
 
-    // Rows return without a lease, at the position that the plan chose.
-    let given = |at: Instant| {
-        let mut given = reset(reset_attempts);
-        given[time] = image(at);
-        given
-    };
-    let inserted = rows::recorded_insert(
-        tx.capabilities(),
-        table.wh_name(),
-        operation,
-        items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))),
-    )
-    .insert(tx, "requeue the messages", table.wh_name(), &columns)
-    .await?;
-
-    let mut letters = touched(tx, operation, &of_items).await?;
+    let mut letters = touched(tx, operation, &ordinals).await?;
     letters.retain(|item| inserted.contains(&item.message_id));
-    let removed = remove_letters(tx, &letters, table == WorkTable::Perspective).await?;
+    let may_be_collective = table == WorkTable::Perspective;
+    let removed = remove_letters(tx, &letters, may_be_collective).await?;
     if removed.len() != inserted.len() {
         return Err(Error::bug(
             "a message was requeued, but its dead letter could not be removed",
         ));
     }
 
-    let others: Vec<LinkedImage> = tx
-        .rows(
-            "find the dead letters that the change settled",
-            others(&inserted),
-        )
+    let query = settled_letters_query(operation, &ordinals, &inserted);
+    let settled: Vec<LinkedImage> = tx
+        .rows("find the dead letters that the change settled", query)
         .await?;
-    linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
+    linked::restore(tx, settled.into_iter().map(|row| row.image.0).collect()).await?;
 
-    let items = items
+    let assigned = items
         .iter()
-        .filter(|(_, message, _)| inserted.contains(message));
-    let items = items.map(|&(ordinal, message_id, at)| AssignedValues {
-        ordinal,
-        message_id,
-        columns: given(at),
-    });
-    result_check::check_rows(tx, table, operation, items.collect()).await?;
+        .filter(|(_, message, _)| inserted.contains(message))
+        .map(|&(ordinal, message_id, at)| AssignedValues {
+            ordinal,
+            message_id,
+            columns: requeued_values(table, at, reset_attempts),
+        })
+        .collect();
+    result_check::check_rows(tx, table, operation, assigned).await?;
 
     if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
-        let flag = statement(FLAG_REWINDS)
-            .bind(inserted.iter().copied().collect::<Vec<_>>())
-            .bind(tx.capabilities().orders_by_version());
-        tx.enqueue("flag the projections that have to rewind", flag)
-            .await?;
+        flag_rewinds(tx, &inserted).await?;
     }
-
     Ok(inserted)
+}
+
+/// The query for the older dead letters of `messages` that their promotion settled.
+fn settled_letters_query(
+    operation: Uuid,
+    ordinals: &[i32],
+    messages: &BTreeSet<Uuid>,
+) -> Statement {
+    about(OTHERS, operation, ordinals).bind(messages.iter().copied().collect::<Vec<_>>())
+}
+
+/// A row returns without a lease, at the position that the plan chose.
+fn requeued_values(table: WorkTable, at: Instant, reset_attempts: bool) -> Value {
+    let time_column = if table == WorkTable::Inbox {
+        "received_at"
+    } else {
+        "created_at"
+    };
+    let mut values = reset(reset_attempts);
+    values[time_column] = image(at);
+    values
+}
+
+async fn flag_rewinds(tx: &mut AuditedTx<'_>, requeued: &BTreeSet<Uuid>) -> Result<()> {
+    let flag = statement(FLAG_REWINDS)
+        .bind(requeued.iter().copied().collect::<Vec<_>>())
+        .bind(tx.capabilities().orders_by_version());
+    tx.enqueue("flag the projections that have to rewind", flag)
+        .await
 }
 
 /// Deletes the dead letters that these items inserted, and keeps the progress of their collective
@@ -281,8 +301,8 @@ async fn remove_letters(
 /// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead
 /// letters. Returns the reverted items.
 ///
-/// `recreate` lists the items whose dead letters must be reinserted. A dead letter
-/// that cannot be restored is a bug (70), and rolls back the whole change.
+/// `recreate` lists the items whose dead letters must be reinserted. A dead letter that cannot be
+/// restored is a bug (70), and rolls back the whole change.
 pub async fn take_out(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -292,97 +312,135 @@ pub async fn take_out(
     edited: bool,
 ) -> Result<BTreeSet<i32>> {
     let touched = touched(tx, operation, items).await?;
-    let mut recreated = BTreeSet::new();
-    if !recreate.is_empty() {
-        let gone = touched
-            .iter()
-            .filter(|item| recreate.contains(&item.ordinal));
-        let messages: Vec<Uuid> = gone.map(|item| item.message_id).collect();
-        let others = linked::look(tx, &messages).await?;
-        let columns = Columns::Recorded(columns::of_images(tx, operation, recreate).await?);
-        let letters = rows::recorded_insert(
-            tx.capabilities(),
-            "wh_dead_letters",
-            operation,
-            recreate.iter().map(|&ordinal| (ordinal, json!({}))),
-        )
-        .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
-        .await?;
-        recreated = ordinals_of_letters(&touched, &letters);
-
-        linked::restore(tx, others).await?;
-    }
+    let recreated = recreate_letters(tx, operation, &touched, recreate).await?;
 
     // If the broker has delivered the dead letter again, it cannot be recreated and the row stays.
-    let kept = |item: &&TouchedRows| {
-        !recreate.contains(&item.ordinal) || recreated.contains(&item.ordinal)
-    };
-    let (withdrawn, put_in): (Vec<&TouchedRows>, Vec<&TouchedRows>) = touched
+    let (handed_over, inserted): (Vec<&TouchedRows>, Vec<&TouchedRows>) = touched
         .iter()
-        .filter(kept)
+        .filter(|item| !recreate.contains(&item.ordinal) || recreated.contains(&item.ordinal))
         .partition(|item| item.handed_over);
-    let keys = put_in.iter().map(|item| item.row_id).collect();
-    let taken = rows::remove(tx, "remove the requeued rows", table.wh_name(), keys).await?;
-    let taken = put_in.iter().filter(|item| taken.contains(&item.row_id));
-    let taken: BTreeSet<i32> = taken.map(|item| item.ordinal).collect();
 
-    if !recreated.is_subset(&taken) {
+    let removed = remove_requeued_rows(tx, table, &inserted).await?;
+    if !recreated.is_subset(&removed) {
         return Err(Error::bug(
             "a dead letter was recreated, but its row could not be removed",
         ));
     }
 
-    let items: Vec<i32> = taken.iter().copied().collect();
+    let ordinals: Vec<i32> = removed.iter().copied().collect();
     let columns: &[&str] = if edited { &DECIDED } else { &REPLAYED };
-    if restore_letters(tx, operation, &items, columns).await? != taken {
+    if restore_letters(tx, operation, &ordinals, columns).await? != removed {
         return Err(Error::bug(
             "a row was removed, but its dead letter could not be restored",
         ));
     }
 
-    let withdrawn: Vec<i32> = withdrawn.iter().map(|item| item.ordinal).collect();
-    let withdrawn = restore_letters(tx, operation, &withdrawn, &handed_over_columns()).await?;
-    let taken: BTreeSet<i32> = taken.union(&withdrawn).copied().collect();
-    let items: Vec<i32> = taken.iter().copied().collect();
-    let of_taken = || touched.iter().filter(|item| taken.contains(&item.ordinal));
-    let superseded: Vec<Uuid> = of_taken()
-        .flat_map(|item| item.superseded.iter().copied())
-        .collect();
+    let ordinals: Vec<i32> = handed_over.iter().map(|item| item.ordinal).collect();
+    let withdrawn = restore_letters(tx, operation, &ordinals, &handed_over_columns()).await?;
 
-    if !superseded.is_empty() {
-        dead_letters::lock(tx, &superseded, true).await?;
-        statement(NO_LONGER_SUPERSEDED)
-            .bind(operation)
-            .bind(items.clone())
-            .update(
-                tx,
-                "restore the older dead letters",
-                "wh_dead_letters",
-                &DECIDED,
-            )
-            .await?;
+    let reverted: BTreeSet<i32> = removed.union(&withdrawn).copied().collect();
+    restore_superseded(tx, operation, &touched, &reverted).await?;
+    if table == WorkTable::Inbox && replay::counts_observations(tx) {
+        restore_observations(tx, operation, &touched, &reverted).await?;
+    }
+    Ok(reverted)
+}
+
+/// Reinserts the dead letters of the items `ordinals`, and returns the items for which that worked.
+async fn recreate_letters(
+    tx: &mut AuditedTx<'_>,
+    operation: Uuid,
+    touched: &[TouchedRows],
+    ordinals: &[i32],
+) -> Result<BTreeSet<i32>> {
+    if ordinals.is_empty() {
+        return Ok(BTreeSet::new());
     }
 
-    if table == WorkTable::Inbox && replay::counts_observations(tx) {
-        replay::lock_observations(
-            tx,
-            &of_taken().map(|item| item.message_id).collect::<Vec<_>>(),
-        )
+    let messages: Vec<Uuid> = touched
+        .iter()
+        .filter(|item| ordinals.contains(&item.ordinal))
+        .map(|item| item.message_id)
+        .collect();
+    let others = linked::look(tx, &messages).await?;
+
+    let columns = Columns::Recorded(columns::of_images(tx, operation, ordinals).await?);
+    let items = without_overrides(ordinals.iter().copied());
+    let letters = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", operation, items)
+        .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
         .await?;
 
-        statement(UNOBSERVED)
-            .bind(operation)
-            .bind(items.clone())
-            .update(
-                tx,
-                "undo the observations",
-                "wh_message_deduplication",
-                &["observation_count"],
-            )
-            .await?;
+    linked::restore(tx, others).await?;
+    Ok(ordinals_of_letters(touched, &letters))
+}
+
+/// Deletes the work rows of `items`, and returns the items whose rows existed.
+async fn remove_requeued_rows(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    items: &[&TouchedRows],
+) -> Result<BTreeSet<i32>> {
+    let keys = items.iter().map(|item| item.row_id).collect();
+    let removed = rows::remove(tx, "remove the requeued rows", table.wh_name(), keys).await?;
+    Ok(items
+        .iter()
+        .filter(|item| removed.contains(&item.row_id))
+        .map(|item| item.ordinal)
+        .collect())
+}
+
+/// Restores the older dead letters that the `reverted` items gave up.
+async fn restore_superseded(
+    tx: &mut AuditedTx<'_>,
+    operation: Uuid,
+    touched: &[TouchedRows],
+    reverted: &BTreeSet<i32>,
+) -> Result<()> {
+    let superseded: Vec<Uuid> = touched
+        .iter()
+        .filter(|item| reverted.contains(&item.ordinal))
+        .flat_map(|item| item.superseded.iter().copied())
+        .collect();
+    if superseded.is_empty() {
+        return Ok(());
     }
 
-    Ok(taken)
+    let wait = true;
+    dead_letters::lock(tx, &superseded, wait).await?;
+
+    let doing = "restore the older dead letters";
+    let ordinals: Vec<i32> = reverted.iter().copied().collect();
+    about(NO_LONGER_SUPERSEDED, operation, &ordinals)
+        .update(tx, doing, "wh_dead_letters", &DECIDED)
+        .await?;
+    Ok(())
+}
+
+/// Restores the observation counts of the messages of the `reverted` items.
+async fn restore_observations(
+    tx: &mut AuditedTx<'_>,
+    operation: Uuid,
+    touched: &[TouchedRows],
+    reverted: &BTreeSet<i32>,
+) -> Result<()> {
+    let messages: Vec<Uuid> = touched
+        .iter()
+        .filter(|item| reverted.contains(&item.ordinal))
+        .map(|item| item.message_id)
+        .collect();
+    replay::lock_observations(tx, &messages).await?;
+
+    let doing = "undo the observations";
+    let ordinals: Vec<i32> = reverted.iter().copied().collect();
+    about(UNOBSERVED, operation, &ordinals)
+        .update(
+            tx,
+            doing,
+            "wh_message_deduplication",
+            &["observation_count"],
+        )
+        .await?;
+    Ok(())
 }
 
 /// The dead letter columns that a decision or note changes.
@@ -434,14 +492,12 @@ async fn restore_letters(
         return Ok(BTreeSet::new());
     }
 
-    let letters = rows::recorded(operation, items.iter().map(|&ordinal| (ordinal, json!({}))))
+    let letters = rows::recorded(operation, without_overrides(items.iter().copied()))
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
     let restored = ordinals_of_letters(&touched(tx, operation, items).await?, &letters);
-    let as_before = restored
-        .iter()
-        .map(|&ordinal| (ordinal, json!({})))
-        .collect();
+
+    let as_before = without_overrides(restored.iter().copied()).collect();
     result_check::check_dead_letters(tx, operation, as_before).await?;
     Ok(restored)
 }
@@ -453,6 +509,7 @@ pub async fn remove_imported(
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
     let touched = touched(tx, operation, items).await?;
-    let removed = remove_letters(tx, &touched, true).await?;
+    let may_be_collective = true;
+    let removed = remove_letters(tx, &touched, may_be_collective).await?;
     Ok(ordinals_of_letters(&touched, &removed))
 }

@@ -10,10 +10,9 @@ use uuid::Uuid;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{read, read_ids};
 use crate::store::postgres::session::Limits;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{statement, statement_if};
 use crate::store::service::health::instances;
 
 queries! {
@@ -26,7 +25,8 @@ queries! {
 
     // Returns a row if the service assigns work by its partition map.
     BY_MAP = ["
-        SELECT true FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'"],
+        SELECT true FROM wh_settings AS s
+        WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'"],
         needs: ["wh_settings"];
 
     // Sends all queued notifications, whoever queued them. One call is enough, because others send
@@ -36,7 +36,8 @@ queries! {
     // Notifies these instances when the transaction commits.
     // $1 payload  $2 instances
     INSTANCES = ["
-        SELECT pg_notify('wh_work_i_' || instance_id, $1) FROM unnest($2::uuid[]) AS instance (instance_id)"];
+        SELECT pg_notify('wh_work_i_' || instance_id, $1)
+        FROM unnest($2::uuid[]) AS instance (instance_id)"];
 }
 
 /// Wakes instances that look for due dead letters.
@@ -74,23 +75,25 @@ pub async fn work(
     table: WorkTable,
     streams: &[Option<Uuid>],
 ) -> Result<Notified> {
-    let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
-    let owned: Vec<Uuid> = owned.into_iter().collect();
+    let stream_ids: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
+    let stream_ids: Vec<Uuid> = stream_ids.into_iter().collect();
     let doing = "notify the stream owners";
-    let owners = statement(OWNERS).bind(table.name()).bind(&owned);
+    let owners = statement(OWNERS).bind(table.name()).bind(&stream_ids);
 
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().table("wh_partition_ownership");
-    let by_map = statement(if may_have_map { BY_MAP } else { NOTHING });
+    let by_map = statement_if(may_have_map, BY_MAP);
     let instances = instances::ask(tx).doing(instances::DOING);
     let [instances, owners, by_map] = tx.batch(doing, [instances, owners, by_map]).await?;
+
     let live: Vec<Uuid> = instances::live_among(read(instances::DOING, &instances)?).collect();
     if live.is_empty() {
         return Ok(Notified::Nobody);
     }
 
     let owners: Vec<Uuid> = read_ids(doing, &owners)?;
-    let all_owned = owners.len() == owned.len() && owners.iter().all(|owner| live.contains(owner));
+    let all_owned =
+        owners.len() == stream_ids.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
         return Ok(Notified::Owners);
     }

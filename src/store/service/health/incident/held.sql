@@ -1,5 +1,5 @@
 -- Counts the dead letters that pass the filter by the line of their notes that holds them, or else by the last line
--- (see held.rs). The lines of one decision differ only in their time, which comes first.
+-- (see holder.rs). The lines of one decision differ only in their time, which comes first.
 -- $20 limit
 , noted AS (
     SELECT left(coalesce(substring(d.operator_notes COLLATE "default" FROM '^(?:.*\n)?([^\n]*: (?:hold|promote): [^\n]*)'),
