@@ -129,7 +129,7 @@ fn projection_warnings(details: &Details) -> Vec<String> {
     let mut warnings = Vec::new();
     match details.cursor {
         Cursor::Past => {
-            warnings.push("its projection is already past this event and will rewind to it")
+            warnings.push("its projection is already past this event and will rewind to it");
         }
         Cursor::On => warnings.push("its projection's cursor is already at this event"),
         Cursor::Before | Cursor::Missing => {}

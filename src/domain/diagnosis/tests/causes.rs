@@ -11,10 +11,10 @@ fn assert_cause(table: WorkTable, expected: &str, change: impl FnOnce(&mut RowFa
 #[test]
 fn a_schedule_explains_why_a_row_waits() {
     assert_cause(Outbox, "retry-scheduled", |f| {
-        f.row.scheduled_for = Some(ahead(1))
+        f.row.scheduled_for = Some(ahead(1));
     });
     assert_cause(Outbox, "parked", |f| {
-        f.row.scheduled_for = Some(Instant::Infinity)
+        f.row.scheduled_for = Some(Instant::Infinity);
     });
     assert_cause(Outbox, "at-most-once", |f| {
         f.row.scheduled_for = Some(Instant::Infinity);
@@ -49,10 +49,10 @@ fn a_due_row_counts_as_unclaimed_after_the_usual_wait() {
     assert_eq!(cause_name(&row(Outbox, 0), &circumstances()), "not-blocked");
     assert_eq!(cause_name(&row(Outbox, 5), &circumstances()), "unclaimed");
     assert_cause(Outbox, "unclaimed-owned-by-another", |f| {
-        f.owner = owned_by(OWN, Some(ahead(1)))
+        f.owner = owned_by(OWN, Some(ahead(1)));
     });
     assert_cause(Perspective, "unclaimed-owned-by-another", |f| {
-        f.owner = owned_by(GONE, None)
+        f.owner = owned_by(GONE, None);
     });
 }
 
@@ -60,13 +60,13 @@ fn a_due_row_counts_as_unclaimed_after_the_usual_wait() {
 fn a_row_without_its_state_partition_or_event_is_never_claimable() {
     assert_cause(Inbox, "never-state-missing", |f| f.row.state_missing = true);
     assert_cause(Perspective, "never-no-partition", |f| {
-        f.row.partition_number = None
+        f.row.partition_number = None;
     });
     assert_cause(Perspective, "never-event-missing", |f| {
-        f.event = EventState::Missing
+        f.event = EventState::Missing;
     });
     assert_cause(Perspective, "never-event-unstamped", |f| {
-        f.event = EventState::Unstamped
+        f.event = EventState::Unstamped;
     });
 }
 
@@ -109,7 +109,7 @@ fn the_cause_is_unknown_if_no_rule_explains_the_wait() {
 fn an_unstamped_event_gets_a_grace_period() {
     let unstamped = |minutes| {
         with(row(Perspective, minutes), |f| {
-            f.event = EventState::Unstamped
+            f.event = EventState::Unstamped;
         })
     };
     assert_eq!(cause_name(&unstamped(0), &circumstances()), "not-blocked");
