@@ -86,53 +86,51 @@ pub struct Postponed {
 
 /// Lists the dead letters that operators hold, and the acknowledged checks.
 pub fn postponed(vitals: &Vitals) -> Vec<Postponed> {
-    let of = |command: Command| command.of(vitals.service.as_str());
-    let held = vitals
-        .dead_letters
-        .as_ref()
-        .and_then(|totals| totals.held_by_operators());
-    let held = held.map(|(count, oldest)| {
+    let service = vitals.service.as_str();
+    let mut postponed = Vec::new();
+
+    if let Some(totals) = &vitals.dead_letters
+        && let Some((count, oldest)) = totals.held_by_operators()
+    {
         let at_least = if vitals.parts.contains(&Part::DeadLetters) {
             "at least "
         } else {
             ""
         };
         let letters = counted(count, "dead letter", "dead letters");
-
-        Postponed {
+        postponed.push(Postponed {
             check: "dead-letters",
             acknowledged: false,
             text: format!("{at_least}{letters}, oldest {}", oldest.ago(vitals.now)),
-            command: of(command!("dlq list --status held-by-operator")),
-        }
-    });
+            command: command!("dlq list --status held-by-operator").of(service),
+        });
+    }
 
-    let acknowledged = vitals.findings.iter().filter_map(|finding| {
-        let (by, known) = finding.acknowledged.as_ref()?;
+    for finding in &vitals.findings {
+        let Some((record, terms)) = &finding.acknowledged else {
+            continue;
+        };
         let (text, command) = match &finding.need {
             Some(need) => (&need.text, &need.command),
             None => (&finding.message, &finding.command),
         };
-        let until = known.until.relative_to(vitals.now);
-        let text = format!("{text} (acknowledged by {}, expires {until})", by.actor);
-
-        Some(Postponed {
+        let until = terms.until.relative_to(vitals.now);
+        postponed.push(Postponed {
             check: finding.name,
             acknowledged: true,
-            text,
-            command: of(Command::new(command)),
-        })
-    });
+            text: format!("{text} (acknowledged by {}, expires {until})", record.actor),
+            command: Command::new(command).of(service),
+        });
+    }
 
-    held.into_iter().chain(acknowledged).collect()
+    postponed
 }
 
 /// Says what resolves by itself, provided that the service claims work.
 pub fn automatic(vitals: &Vitals) -> Option<String> {
-    vitals
-        .circumstances
-        .as_ref()
-        .filter(|circumstances| circumstances.standstill().is_none())?;
+    if vitals.circumstances.as_ref()?.standstill().is_some() {
+        return None;
+    }
 
     let streams = vitals
         .survey()
@@ -141,26 +139,27 @@ pub fn automatic(vitals: &Vitals) -> Option<String> {
         .dead_letters
         .as_ref()
         .map_or(0, |totals| totals.retried_automatically());
-    let parts = [
-        (streams, "stream", "streams"),
-        (letters, "dead letter", "dead letters"),
-    ];
-    let parts = parts.into_iter().filter(|(count, ..)| *count > 0);
-    let parts: Vec<String> = parts
-        .map(|(count, one, many)| counted(count, one, many))
-        .collect();
+
+    let mut parts = Vec::new();
+    if streams > 0 {
+        parts.push(counted(streams, "stream", "streams"));
+    }
+    if letters > 0 {
+        parts.push(counted(letters, "dead letter", "dead letters"));
+    }
+    if parts.is_empty() {
+        return None;
+    }
+
     let at_least = if vitals.parts.is_empty() {
         ""
     } else {
         "at least "
     };
-
-    (!parts.is_empty()).then(|| {
-        format!(
-            "{at_least}{} will be retried automatically",
-            parts.join(" and ")
-        )
-    })
+    Some(format!(
+        "{at_least}{} will be retried automatically",
+        parts.join(" and ")
+    ))
 }
 
 /// The checks that could not determine their state.
@@ -181,27 +180,17 @@ fn lacks_schema(finding: &Finding) -> bool {
 
 /// The needs followed by the checks without a result, as nested rows.
 pub fn rows(findings: &[Finding]) -> Rows {
-    let row = |finding: &Finding, text: &str, command: Command| NeedRow {
-        check: finding.name,
-        state: finding.state,
-        text: text.to_owned(),
-        command,
-        remedy: finding.need.as_ref().and_then(|need| need.remedy.clone()),
-    };
-
-    let needs = needs(findings);
-    let unknown = unknown(findings)
-        .chain(not_applicable(findings))
-        .filter(|finding| finding.need.is_none());
-    let unknown = unknown.map(|finding| {
-        let command = Command::new(&finding.command).of(finding.service.as_str());
-        row(finding, &finding.message, command)
-    });
-    let needs = needs
-        .into_iter()
-        .map(|need| row(need.finding, need.text, need.command));
-
-    Rows::of(COLUMNS, needs.chain(unknown))
+    let mut rows = Vec::new();
+    for need in needs(findings) {
+        rows.push(NeedRow::new(need.finding, need.text, need.command));
+    }
+    for finding in unknown(findings).chain(not_applicable(findings)) {
+        if finding.need.is_none() {
+            let command = Command::new(&finding.command).of(finding.service.as_str());
+            rows.push(NeedRow::new(finding, &finding.message, command));
+        }
+    }
+    Rows::of(COLUMNS, rows)
 }
 
 pub struct NeedRow {
@@ -210,6 +199,18 @@ pub struct NeedRow {
     text: String,
     command: Command,
     remedy: Option<String>,
+}
+
+impl NeedRow {
+    fn new(finding: &Finding, text: &str, command: Command) -> Self {
+        Self {
+            check: finding.name,
+            state: finding.state,
+            text: text.to_owned(),
+            command,
+            remedy: finding.need.as_ref().and_then(|need| need.remedy.clone()),
+        }
+    }
 }
 
 pub const COLUMNS: &[Field<NeedRow>] = &[

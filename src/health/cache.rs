@@ -49,8 +49,6 @@ impl CheckOptions {
             .sagas
             .known("which sagas exist")
             .map(|sagas| sagas.value.clone());
-        let invariants = Cached::from(context.invariants());
-        let definitions = Cached::from(sagas);
 
         Self {
             min_attempts,
@@ -61,8 +59,8 @@ impl CheckOptions {
             streams: 1,
             followers: false,
             dead_letters_by_hour: false,
-            definitions,
-            invariants,
+            definitions: Cached::from(sagas),
+            invariants: Cached::from(context.invariants()),
         }
     }
 }
@@ -82,15 +80,12 @@ pub struct ServiceCache {
 
 impl ServiceCache {
     pub fn new(options: CheckOptions) -> Self {
-        let sagas = Cached::Empty;
-        let states = Cached::Empty;
-        let circumstances = Cached::Empty;
         Self {
             options,
             parts: Vec::new(),
-            sagas,
-            states,
-            circumstances,
+            sagas: Cached::Empty,
+            states: Cached::Empty,
+            circumstances: Cached::Empty,
             streams: Cached::Empty,
             dead_letters: Cached::Empty,
         }
@@ -100,7 +95,7 @@ impl ServiceCache {
         if let Cached::Empty = self.sagas {
             self.sagas = Cached::from(match self.options.definitions.get() {
                 Ok(definitions) => SagaCounts::count(tx, definitions).await,
-                Err(why) => Err(why),
+                Err(error) => Err(error),
             });
         }
         self.sagas.get()
@@ -132,38 +127,33 @@ impl ServiceCache {
     }
 
     async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
-        // A part does not show that the rest hides nothing, and counting followers may scan all of
-        // it.
-        let whole = !self.parts.contains(&Part::Outbox);
-        let hidden = self
+        // Reading a part of the outbox cannot show that the rest has no hidden rows, and counting
+        // followers may scan all of it.
+        let is_complete = !self.parts.contains(&Part::Outbox);
+        let tables_with_hidden_rows = self
             .states(tx)
             .await?
             .iter()
-            .filter(|(_, counts)| counts.hidden > 0);
-        let hidden_in = whole.then(|| hidden.map(|(table, _)| *table).collect());
-        let limit = self.options.streams;
-        let count_followers = self.options.followers && whole;
+            .filter(|(_, counts)| counts.hidden > 0)
+            .map(|(table, _)| *table)
+            .collect();
         let filter = BlockedFilter {
-            hidden_in,
-            count_followers,
+            hidden_in: is_complete.then_some(tables_with_hidden_rows),
+            count_followers: self.options.followers && is_complete,
             ..BlockedFilter::default()
         };
-        let circumstances = self.circumstances(tx).await?;
 
+        let limit = self.options.streams;
+        let circumstances = self.circumstances(tx).await?;
         streams::blocked(tx, &filter, None, circumstances, limit).await
     }
 
     /// Fails with a schema error (7) if the service keeps no dead letters.
     pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
         if let Cached::Empty = self.dead_letters {
-            self.dead_letters = Cached::from(
-                totals::count(
-                    tx,
-                    self.options.new_within,
-                    self.options.dead_letters_by_hour,
-                )
-                .await,
-            );
+            let options = &self.options;
+            let totals = totals::count(tx, options.new_within, options.dead_letters_by_hour).await;
+            self.dead_letters = Cached::from(totals);
         }
         self.dead_letters.get()
     }
@@ -189,35 +179,39 @@ impl SagaCounts {
             kinds: definitions.len(),
             ..Self::default()
         };
-        let now = tx.now();
         for definition in definitions {
-            let name = &definition.name;
-            let failed = &mut counts.failed;
-            let listed = &mut counts.listed;
-            let stuck = &mut counts.stuck;
-            let read = sagas::each_in_savepoint(tx, definition, |saga| {
-                if definition.standing(&saga) == Standing::CompensationFailed {
-                    *listed += usize::from(failed.insert((name.clone(), saga.saga_id.clone())));
+            counts.add(tx, definition).await?;
+        }
+        Ok(counts)
+    }
+
+    async fn add(&mut self, tx: &mut ReadTx<'_>, definition: &Definition) -> Result<()> {
+        let now = tx.now();
+        let name = &definition.name;
+
+        let read = sagas::each_in_savepoint(tx, definition, |saga| {
+            if definition.standing(&saga) == Standing::CompensationFailed {
+                let is_new = self.failed.insert((name.clone(), saga.saga_id.clone()));
+                if is_new {
+                    self.listed += 1;
                 }
-                let judgement = definition.judge(&saga, now);
-                *stuck +=
-                    i64::from(judgement.is_some_and(|judgement| !judgement.reasons.is_empty()));
-            });
-            if let Err(error) = read.await? {
-                counts.unread.push(error.with_causes());
             }
-
-            let open = repairs::of_sagas(tx, name, None).await?;
-            let failed = open
-                .into_iter()
-                .filter(|repair| repair.state == State::CompensationFailed);
-
-            counts
-                .failed
-                .extend(failed.map(|repair| (name.clone(), repair.saga_id)));
+            if let Some(judgement) = definition.judge(&saga, now)
+                && !judgement.reasons.is_empty()
+            {
+                self.stuck += 1;
+            }
+        });
+        if let Err(error) = read.await? {
+            self.unread.push(error.with_causes());
         }
 
-        Ok(counts)
+        for repair in repairs::of_sagas(tx, name, None).await? {
+            if repair.state == State::CompensationFailed {
+                self.failed.insert((name.clone(), repair.saga_id));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -227,14 +221,22 @@ impl SagaCounts {
 pub enum Cached<T> {
     Empty,
     Loaded(T),
-    Failed(ExitStatus, String, Vec<String>),
+    Failed {
+        status: ExitStatus,
+        message: String,
+        hints: Vec<String>,
+    },
 }
 
 impl<T> From<Result<T>> for Cached<T> {
     fn from(result: Result<T>) -> Self {
         match result {
             Ok(value) => Self::Loaded(value),
-            Err(error) => Self::Failed(error.status(), error.with_causes(), error.hints().to_vec()),
+            Err(error) => Self::Failed {
+                status: error.status(),
+                message: error.with_causes(),
+                hints: error.hints().to_vec(),
+            },
         }
     }
 }
@@ -245,9 +247,14 @@ impl<T> Cached<T> {
         match self {
             Self::Loaded(value) => Ok(value),
             Self::Empty => Err(Error::bug("the data for a check was not loaded")),
-            Self::Failed(status, message, hints) => Err(hints
-                .iter()
-                .fold(Error::new(*status, message), |error, hint| error.hint(hint))),
+            Self::Failed {
+                status,
+                message,
+                hints,
+            } => {
+                let error = Error::new(*status, message);
+                Err(hints.iter().fold(error, |error, hint| error.hint(hint)))
+            }
         }
     }
 }

@@ -16,29 +16,29 @@ pub struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
 impl ThresholdOverrides {
     /// Parses `-w` and `-c`: `LABEL=RANGE`, or a bare range if only one check runs.
     pub fn parse(
-        chosen: &[&'static Probe],
+        selected: &[&'static Probe],
         warning: &[String],
         critical: &[String],
     ) -> Result<Self> {
-        let mut overrides = Self::default();
-        for (flag, texts) in [("-w", warning), ("-c", critical)] {
-            for text in texts {
-                let (measure, range) = read(chosen, text)
-                    .map_err(|problem| Error::usage(format!("{flag} {text}: {problem}")))?;
-                let thresholds = overrides.0.entry(measure.label).or_default();
-                let place = if flag == "-w" {
-                    &mut thresholds.warning
-                } else {
-                    &mut thresholds.critical
-                };
-                *place = Some(range);
-            }
+        let mut overrides: BTreeMap<&str, Thresholds> = BTreeMap::new();
+        let parse = |flag: &str, text: &str| {
+            parse_override(selected, text)
+                .map_err(|problem| Error::usage(format!("{flag} {text}: {problem}")))
+        };
+
+        for text in warning {
+            let (measure, range) = parse("-w", text)?;
+            overrides.entry(measure.label).or_default().warning = Some(range);
         }
-        Ok(overrides)
+        for text in critical {
+            let (measure, range) = parse("-c", text)?;
+            overrides.entry(measure.label).or_default().critical = Some(range);
+        }
+        Ok(Self(overrides))
     }
 
     /// The thresholds for a measure, falling back to its defaults.
-    fn of(&self, measure: &Measure) -> Thresholds {
+    fn for_measure(&self, measure: &Measure) -> Thresholds {
         let overrides = self.0.get(measure.label).cloned().unwrap_or_default();
         Thresholds {
             warning: overrides.warning.or_else(|| measure.warning.parse().ok()),
@@ -47,30 +47,25 @@ impl ThresholdOverrides {
     }
 }
 
-fn read(chosen: &[&'static Probe], text: &str) -> Result<(&'static Measure, Range), String> {
-    let mut measures = chosen.iter().flat_map(|probe| probe.measures);
-    let (measure, range) = match text.split_once('=') {
-        Some((label, range)) => match measures.find(|measure| measure.label == label) {
-            Some(measure) => (measure, range),
-            None => {
-                let known: Vec<&str> = chosen
-                    .iter()
-                    .flat_map(|probe| probe.measures)
-                    .map(|measure| measure.label)
-                    .collect();
-
-                return Err(format!(
-                    "none of the selected checks measures '{label}'; available: {}",
-                    known.join(", ")
-                ));
-            }
-        },
-        None => match chosen {
-            [probe] => (&probe.measures[0], text),
-            _ => return Err("use NAME=RANGE when running several checks".to_owned()),
-        },
+fn parse_override(
+    selected: &[&'static Probe],
+    text: &str,
+) -> Result<(&'static Measure, Range), String> {
+    let Some((label, range)) = text.split_once('=') else {
+        return match selected {
+            [check] => Ok((&check.measures[0], text.parse()?)),
+            _ => Err("use NAME=RANGE when running several checks".to_owned()),
+        };
     };
 
+    let measures = selected.iter().flat_map(|check| check.measures);
+    let Some(measure) = measures.clone().find(|measure| measure.label == label) else {
+        let available: Vec<&str> = measures.map(|measure| measure.label).collect();
+        return Err(format!(
+            "none of the selected checks measures '{label}'; available: {}",
+            available.join(", ")
+        ));
+    };
     Ok((measure, range.parse()?))
 }
 
@@ -100,57 +95,43 @@ impl Finding {
     /// Applies the thresholds to a reading. A check that failed is UNKNOWN.
     pub fn new(
         service: &str,
-        probe: &'static Probe,
+        check: &'static Probe,
         overrides: &ThresholdOverrides,
         reading: Result<Reading>,
     ) -> Self {
         let failed = reading.as_ref().err().map(Error::status);
-        let Reading {
-            values,
-            message,
-            command,
-            need,
-        } = reading.unwrap_or_else(|error| Reading {
-            values: probe.measures.iter().map(|_| Value::Unknown).collect(),
+        let reading = reading.unwrap_or_else(|error| Reading {
+            values: check.measures.iter().map(|_| Value::Unknown).collect(),
             message: error.with_causes(),
             command: "doctor".to_owned(),
             need: None,
         });
 
-        let measured: Vec<Measured> = probe
+        let measured: Vec<Measured> = check
             .measures
             .iter()
-            .zip(values)
+            .zip(reading.values)
             .map(|(measure, value)| Measured {
                 label: measure.label.to_owned(),
                 unit: measure.unit,
                 value,
-                thresholds: overrides.of(measure),
+                thresholds: overrides.for_measure(measure),
             })
             .collect();
-
-        let state = measured
-            .iter()
-            .map(Measured::state)
-            .max()
-            .unwrap_or_default();
-        let state = if failed.is_some() {
-            State::Unknown
-        } else {
-            state
+        let state = match failed {
+            Some(_) => State::Unknown,
+            None => worst_state(&measured),
         };
-        let service = service.to_owned();
-        let name = probe.name;
 
         Self {
             profile: None,
-            service,
-            name,
+            service: service.to_owned(),
+            name: check.name,
             state,
             measured,
-            message,
-            command,
-            need,
+            message: reading.message,
+            command: reading.command,
+            need: reading.need,
             failed,
             acknowledged: None,
             partial: false,
@@ -187,13 +168,7 @@ impl Finding {
                 .number()
                 .map_or(Value::Unknown, Value::AtLeast);
         }
-
-        self.state = self
-            .measured
-            .iter()
-            .map(Measured::state)
-            .max()
-            .unwrap_or_default();
+        self.state = worst_state(&self.measured);
 
         self.message = at_least(&self.message);
         if let Some(need) = &mut self.need {
@@ -211,11 +186,12 @@ impl Finding {
     }
 
     /// Makes the result UNKNOWN. The numbers stay, because they describe what is visible.
-    pub fn withdraw(&mut self, why: &str) {
+    pub fn withdraw(&mut self, reason: &str) {
         self.state = State::Unknown;
         self.need = None;
         self.acknowledged = None;
-        (self.message, self.command) = (why.to_owned(), "doctor".to_owned());
+        self.message = reason.to_owned();
+        self.command = "doctor".to_owned();
     }
 
     /// The state that counts toward the overall result. An acknowledged check counts as OK.
@@ -229,22 +205,36 @@ impl Finding {
 
     /// Applies this check's latest acknowledgement if it still holds.
     pub fn apply_acknowledgement(&mut self, latest: &[Acknowledgement], now: Instant) {
-        let own = latest
+        let Some(record) = latest
             .iter()
-            .find(|one| one.parameters["check"] == self.name);
-        let Some((one, known)) = own.and_then(|one| Some((one, recorded(one)?))) else {
+            .find(|record| record.parameters["check"] == self.name)
+        else {
             return;
         };
+        let Some(terms) = decode_terms(record) else {
+            return;
+        };
+        if self.state == State::Ok {
+            return;
+        }
 
-        if self.partial && self.state > State::Ok && now < known.until {
+        if self.partial && now < terms.until {
             // Only the whole count shows whether it has become worse since.
             self.leave_undecided();
             self.need = None;
             self.message.insert_str(0, "acknowledged; ");
-        } else if self.state > State::Ok && known.holds(now, self.state, &self.measured) {
-            self.acknowledged = Some((one.clone(), known));
+        } else if terms.holds(now, self.state, &self.measured) {
+            self.acknowledged = Some((record.clone(), terms));
         }
     }
+}
+
+fn worst_state(measured: &[Measured]) -> State {
+    measured
+        .iter()
+        .map(Measured::state)
+        .max()
+        .unwrap_or_default()
 }
 
 /// Marks a sentence as being about a part of the rows.
@@ -257,7 +247,7 @@ fn at_least(text: &str) -> String {
 }
 
 /// Decodes a recorded acknowledgement. An unreadable one yields `None` and silences nothing.
-fn recorded(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
+fn decode_terms(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
     let parameters = &acknowledgement.parameters;
     let time = |key: &str| parse_time(parameters[key].as_str()?, Instant::Infinity).ok();
     Some(Acknowledged {
@@ -272,7 +262,7 @@ fn recorded(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
 pub fn chosen(names: &[String]) -> Vec<&'static Probe> {
     PROBES
         .iter()
-        .filter(|probe| names.is_empty() || names.iter().any(|name| name == probe.name))
+        .filter(|check| names.is_empty() || names.iter().any(|name| name == check.name))
         .collect()
 }
 
@@ -281,12 +271,8 @@ mod tests {
     use super::*;
 
     fn names(names: &[&str]) -> Vec<&'static Probe> {
-        chosen(
-            &names
-                .iter()
-                .map(|name| (*name).to_owned())
-                .collect::<Vec<_>>(),
-        )
+        let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+        chosen(&names)
     }
 
     fn overrides(chosen: &[&'static Probe], warning: &str) -> Result<ThresholdOverrides> {
@@ -295,7 +281,7 @@ mod tests {
 
     #[test]
     fn default_ranges_parse_and_labels_are_unique() {
-        let measures: Vec<&Measure> = PROBES.iter().flat_map(|probe| probe.measures).collect();
+        let measures: Vec<&Measure> = PROBES.iter().flat_map(|check| check.measures).collect();
         for measure in &measures {
             for range in [measure.warning, measure.critical]
                 .into_iter()
@@ -309,26 +295,28 @@ mod tests {
             measures.iter().map(|measure| measure.label).collect();
         assert_eq!(labels.len(), measures.len());
 
-        for probe in PROBES {
+        for check in PROBES {
             assert_eq!(
-                probe.name, probe.measures[0].label,
-                "a range alone is about what has the name of the check"
+                check.name, check.measures[0].label,
+                "a bare range applies to the measure that has the name of the check"
             );
         }
     }
 
     #[test]
     fn a_bare_range_applies_only_to_a_single_check() {
-        let one = names(&["poison"]);
-        let bounds = overrides(&one, "5").unwrap().of(&one[0].measures[0]);
+        let poison = names(&["poison"]);
+        let bounds = overrides(&poison, "5")
+            .unwrap()
+            .for_measure(&poison[0].measures[0]);
         assert_eq!(bounds.warning.unwrap().to_string(), "5");
         assert_eq!(
             bounds.critical.unwrap().to_string(),
-            one[0].measures[0].critical
+            poison[0].measures[0].critical
         );
         assert!(overrides(&names(&[]), "5").is_err());
         assert!(overrides(&names(&["poison", "oldest"]), "oldest=5").is_ok());
-        assert!(overrides(&one, "oldest=5").is_err());
-        assert!(overrides(&one, "poison=x").is_err());
+        assert!(overrides(&poison, "oldest=5").is_err());
+        assert!(overrides(&poison, "poison=x").is_err());
     }
 }

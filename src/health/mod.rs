@@ -1,6 +1,6 @@
 //! The checks behind `check`, the overview, `watch` and `metrics`.
 //!
-//! To add a check, write a file in `probes` and list it in `PROBES`. It defines only its measures
+//! To add a check, write a file in `checks` and list it in `CHECKS`. It defines only its measures
 //! and their default ranges; everything else is shared.
 
 pub mod attention;

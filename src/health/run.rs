@@ -28,8 +28,8 @@ pub struct Round {
 
 /// Runs every check with its default thresholds on each service in scope.
 pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result<Vec<Round>> {
-    let probes: Vec<&'static Probe> = PROBES.iter().collect();
-    run_checks(store, options, &probes, &ThresholdOverrides::default()).await
+    let selected: Vec<&'static Probe> = PROBES.iter().collect();
+    run_checks(store, options, &selected, &ThresholdOverrides::default()).await
 }
 
 /// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN finding,
@@ -37,48 +37,27 @@ pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result
 pub async fn run_checks(
     store: &mut Store,
     options: &CheckOptions,
-    probes: &[&'static Probe],
+    selected: &[&'static Probe],
     overrides: &ThresholdOverrides,
 ) -> Result<Vec<Round>> {
-    let begun = store.read_each(async |tx| {
-        let mut round = Round {
-            service: tx.capabilities().service.clone(),
-            now: tx.now(),
-            cache: ServiceCache::new(options.clone()),
-            findings: Vec::new(),
-            remaining: probes.iter().copied().collect(),
-            finished: false,
-        };
-
-        // No result from a standby can be trusted without knowing its lag.
-        if tx.capabilities().standby && probes.iter().all(|probe| probe.name != standby::PROBE.name)
-        {
-            round.remaining.push_front(&standby::PROBE);
-        }
-
-        for part in [Part::Outbox, Part::DeadLetters] {
-            if probes.iter().any(|probe| probe.part() == Some(part))
-                && partial_reads::narrow(tx, part).await
-            {
-                round.cache.parts.push(part);
-            }
-        }
-
-        round.prefetch(tx).await;
-        round.run_remaining(tx, overrides).await;
-        Ok(round)
-    });
-    let mut rounds = begun.await?;
+    let mut rounds = store
+        .read_each(async |tx| {
+            let mut round = Round::begin(tx, options, selected).await;
+            round.prefetch(tx).await;
+            round.run_remaining(tx, overrides).await;
+            Ok(round)
+        })
+        .await?;
 
     for round in &mut rounds {
         let service = round.service.clone();
         // A failed check may have aborted the transaction, so the remaining checks get a new one.
         while !round.finished {
-            let resumed = store.read_of(&service, async |tx| {
+            let resume = async |tx: &mut ReadTx<'_>| {
                 round.run_remaining(tx, overrides).await;
                 Ok(())
-            });
-            resumed.await?;
+            };
+            store.read_of(&service, resume).await?;
         }
     }
 
@@ -86,22 +65,52 @@ pub async fn run_checks(
 }
 
 impl Round {
+    /// Queues the checks, and narrows the very large tables that they read.
+    async fn begin(
+        tx: &mut ReadTx<'_>,
+        options: &CheckOptions,
+        selected: &[&'static Probe],
+    ) -> Self {
+        let mut round = Self {
+            service: tx.capabilities().service.clone(),
+            now: tx.now(),
+            cache: ServiceCache::new(options.clone()),
+            findings: Vec::new(),
+            remaining: selected.iter().copied().collect(),
+            finished: false,
+        };
+
+        // No result from a standby can be trusted without knowing its lag.
+        let checks_lag = selected
+            .iter()
+            .any(|check| check.name == standby::CHECK.name);
+        if tx.capabilities().standby && !checks_lag {
+            round.remaining.push_front(&standby::CHECK);
+        }
+
+        for part in [Part::Outbox, Part::DeadLetters] {
+            let is_read = selected.iter().any(|check| check.part() == Some(part));
+            if is_read && partial_reads::narrow(tx, part).await {
+                round.cache.parts.push(part);
+            }
+        }
+        round
+    }
+
     /// Sends all queries that do not depend on another's result in one round trip.
     async fn prefetch(&self, tx: &mut ReadTx<'_>) {
-        let mut questions = vec![checks::ask_acknowledged(tx)];
-        questions.extend(
-            self.remaining
-                .iter()
-                .flat_map(|probe| (probe.prefetch)(tx, &self.cache.options)),
-        );
-        tx.foresee(questions).await;
+        let mut queries = vec![checks::ask_acknowledged(tx)];
+        for check in &self.remaining {
+            queries.extend((check.prefetch)(tx, &self.cache.options));
+        }
+        tx.foresee(queries).await;
     }
 
     /// Runs the remaining checks, then applies acknowledgements. Returns early if a check aborts
     /// the transaction.
     async fn run_remaining(&mut self, tx: &mut ReadTx<'_>, overrides: &ThresholdOverrides) {
-        while let Some(probe) = self.remaining.pop_front() {
-            let reading = (probe.run)(tx, &mut self.cache).await;
+        while let Some(check) = self.remaining.pop_front() {
+            let reading = (check.run)(tx, &mut self.cache).await;
             if reading
                 .as_ref()
                 .is_ok_and(|reading| reading.values.is_empty())
@@ -109,12 +118,11 @@ impl Round {
                 continue;
             }
 
-            let mut finding = Finding::new(&self.service, probe, overrides, reading);
-            if finding.failed.is_none()
-                && probe
-                    .part()
-                    .is_some_and(|part| self.cache.parts.contains(&part))
-            {
+            let mut finding = Finding::new(&self.service, check, overrides, reading);
+            let is_partial = check
+                .part()
+                .is_some_and(|part| self.cache.parts.contains(&part));
+            if is_partial && finding.failed.is_none() {
                 finding.make_lower_bound();
             }
 
@@ -125,42 +133,47 @@ impl Round {
         }
 
         self.finished = true;
+        self.apply_acknowledgements(tx).await;
+        self.withdraw_unfounded(tx);
+    }
+
+    async fn apply_acknowledgements(&mut self, tx: &mut ReadTx<'_>) {
         if self
             .findings
             .iter()
-            .any(|finding| finding.state != State::Ok)
+            .all(|finding| finding.state == State::Ok)
         {
-            // If the acknowledgements cannot be read, nothing is silenced.
-            if let Ok(known) = checks::acknowledged(tx).await {
-                self.findings
-                    .iter_mut()
-                    .for_each(|finding| finding.apply_acknowledgement(&known, tx.now()));
-            }
+            return;
         }
 
-        self.withdraw_unfounded(tx);
+        // If the acknowledgements cannot be read, nothing is silenced.
+        if let Ok(latest) = checks::acknowledged(tx).await {
+            for finding in &mut self.findings {
+                finding.apply_acknowledgement(&latest, tx.now());
+            }
+        }
     }
 
     /// Turns results into UNKNOWN if the session can't see enough to support them.
     fn withdraw_unfounded(&mut self, tx: &ReadTx<'_>) {
-        let seen = tx.capabilities();
-        let is_lag = |finding: &Finding| finding.name == standby::PROBE.name;
+        let capabilities = tx.capabilities();
+        let is_lag = |finding: &Finding| finding.name == standby::CHECK.name;
         let out_of_date = self
             .findings
             .iter()
             .any(|finding| is_lag(finding) && finding.state != State::Ok);
 
-        for finding in self
-            .findings
-            .iter_mut()
-            .filter(|finding| !is_lag(finding) && finding.failed.is_none())
-        {
-            let is_calm = finding.counts_as() == State::Ok;
-            if is_calm && seen.partial_view {
+        for finding in &mut self.findings {
+            if is_lag(finding) || finding.failed.is_some() {
+                continue;
+            }
+
+            let is_ok = finding.counts_as() == State::Ok;
+            if is_ok && capabilities.partial_view {
                 finding.withdraw("row-level security may hide rows from this role");
-            } else if is_calm && out_of_date {
+            } else if is_ok && out_of_date {
                 finding.withdraw("the standby may be out of date");
-            } else if !is_calm && seen.standby && finding.name == "roles" {
+            } else if !is_ok && capabilities.standby && finding.name == "roles" {
                 finding.withdraw("a standby can't see which instances hold a role");
             }
         }

@@ -43,7 +43,7 @@ pub struct DiagnosedLane {
 const FETCHED_STREAMS: i64 = 25;
 
 impl Vitals {
-    /// The options of the reports for people, which must all say the same.
+    /// The options that all reports for people share, so that they agree with each other.
     pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
         CheckOptions {
             streams: FETCHED_STREAMS,
@@ -65,9 +65,9 @@ impl Vitals {
     fn of(round: Round) -> Result<Self> {
         let cache = &round.cache;
         let mut errors = Vec::new();
-        let states = part(&cache.states, &mut errors);
-        let mut circumstances = part(&cache.circumstances, &mut errors);
-        let streams = part(&cache.streams, &mut errors);
+        let states = loaded(&cache.states, &mut errors);
+        let mut circumstances = loaded(&cache.circumstances, &mut errors);
+        let streams = loaded(&cache.streams, &mut errors);
         if let (Some(circumstances), Some(streams)) = (&mut circumstances, &streams) {
             circumstances.grouped.clone_from(&streams.grouped);
         }
@@ -75,26 +75,18 @@ impl Vitals {
         let dead_letters = match cache.dead_letters.get() {
             // It is not an error for a service to keep no dead letters.
             Err(error) if error.status() == ExitStatus::Schema => None,
-            _ => part(&cache.dead_letters, &mut errors),
+            _ => loaded(&cache.dead_letters, &mut errors),
         };
-        let nothing = states.is_none() && circumstances.is_none() && dead_letters.is_none();
-        if nothing && !errors.is_empty() {
+        let is_empty = states.is_none() && circumstances.is_none() && dead_letters.is_none();
+        if is_empty && !errors.is_empty() {
             return Err(errors.swap_remove(0));
         }
 
-        let parts = cache.parts.clone();
-        let Round {
-            service,
-            now,
-            findings,
-            ..
-        } = round;
-
         let mut vitals = Self {
-            service,
-            now,
-            findings,
-            parts,
+            service: round.service,
+            now: round.now,
+            findings: round.findings,
+            parts: round.cache.parts,
             states,
             circumstances,
             streams,
@@ -107,57 +99,60 @@ impl Vitals {
 
     /// Adds the cause to the `oldest` finding, because that check only measures the wait.
     fn explain_oldest_wait(&mut self) {
-        let oldest = WorkTable::ALL
-            .into_iter()
-            .filter_map(|table| Some((self.oldest_waiting(table)?, table)));
-        let (Some((since, table)), Some(circumstances)) = (oldest.min(), &self.circumstances)
-        else {
+        let Some(cause) = self.oldest_wait_cause() else {
             return;
         };
-
-        let is_behind = |lane: &Blocked| {
-            lane.place.table == table.wh_name()
-                && lane.oldest_follower_at.is_some_and(|first| first == since)
-        };
-        let live = circumstances
-            .instances
-            .iter()
-            .filter(|instance| instance.live)
-            .count();
-        let why = match (circumstances.standstill(), live) {
-            (_, 0) if self.standby().is_some() => return,
-            (Some(standstill), _) => standstill.to_owned(),
-            _ if self.lanes().iter().any(is_behind) => {
-                "they are blocked by another message in their stream".to_owned()
+        for finding in &mut self.findings {
+            if finding.name == "oldest"
+                && let Some(need) = &mut finding.need
+            {
+                need.text = format!("{}: {cause}", need.text);
             }
-            _ if self.parts.contains(&Part::Outbox) => return,
-            (None, _) => "the instances are not keeping up".to_owned(),
+        }
+    }
+
+    fn oldest_wait_cause(&self) -> Option<&'static str> {
+        let (since, table) = WorkTable::ALL
+            .into_iter()
+            .filter_map(|table| Some((self.oldest_waiting(table)?, table)))
+            .min()?;
+        let circumstances = self.circumstances.as_ref()?;
+
+        let any_live = circumstances.instances.iter().any(|instance| instance.live);
+        if !any_live && self.standby().is_some() {
+            return None;
+        }
+        if let Some(standstill) = circumstances.standstill() {
+            return Some(standstill);
+        }
+
+        let blocks_oldest = |lane: &Blocked| {
+            lane.place.table == table.wh_name() && lane.oldest_follower_at == Some(since)
         };
-
-        let needs = self
-            .findings
-            .iter_mut()
-            .filter(|finding| finding.name == "oldest");
-
-        needs
-            .filter_map(|finding| finding.need.as_mut())
-            .for_each(|need| need.text.push_str(&format!(": {why}")));
+        if self.lanes().iter().any(blocks_oldest) {
+            Some("they are blocked by another message in their stream")
+        } else if self.parts.contains(&Part::Outbox) {
+            None
+        } else {
+            Some("the instances are not keeping up")
+        }
     }
 
     /// Runs another query on this service. On failure, records the error and returns `None`.
     pub async fn ask<T>(
         &mut self,
         store: &mut Store,
-        question: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+        query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
-        let answer = store.read_of(&self.service, question).await;
-        answer.map_err(|error| self.errors.push(error)).ok()
+        let result = store.read_of(&self.service, query).await;
+        result.map_err(|error| self.errors.push(error)).ok()
     }
 
     /// Whether everything was checked, so that no findings really means nothing to do.
     pub fn is_complete(&self) -> bool {
-        let seen = self.states.is_some() && self.circumstances.is_some() && self.streams.is_some();
-        seen && unknown(&self.findings).next().is_none()
+        let is_loaded =
+            self.states.is_some() && self.circumstances.is_some() && self.streams.is_some();
+        is_loaded && unknown(&self.findings).next().is_none()
     }
 
     /// A table's row counts by state, or `None` if they could not be read.
@@ -240,6 +235,12 @@ impl Vitals {
 }
 
 /// Returns a cached value, or adds its error to `errors`.
-fn part<T: Clone>(seen: &Cached<T>, errors: &mut Vec<Error>) -> Option<T> {
-    seen.get().cloned().map_err(|error| errors.push(error)).ok()
+fn loaded<T: Clone>(cached: &Cached<T>, errors: &mut Vec<Error>) -> Option<T> {
+    match cached.get() {
+        Ok(value) => Some(value.clone()),
+        Err(error) => {
+            errors.push(error);
+            None
+        }
+    }
 }

@@ -10,14 +10,14 @@ use crate::domain::alert::{Alert, Event};
 use crate::settings::WebhookFormat;
 
 /// Teams accepts about 28 KB, which is the lowest limit.
-const BODY_BYTES: usize = 24_000;
+const MAX_BODY_BYTES: usize = 24_000;
 /// Escaping makes a text up to five times as long, and a Slack section holds 3,000 characters.
-const TEXT_CHARACTERS: usize = 500;
+const MAX_TEXT_CHARS: usize = 500;
 /// A Slack message has at most 50 blocks. Each problem takes two, and each note one.
-const MOST_ENTRIES: usize = 14;
-const MOST_TENANTS: usize = 5;
+const MAX_ENTRIES: usize = 14;
+const MAX_TENANTS: usize = 5;
 
-enum Block {
+enum MessageBlock {
     Text(String),
     Command(String),
 }
@@ -33,12 +33,12 @@ pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String
         WebhookFormat::Teams => teams(&title(&alert, event), &blocks(&alert, entries)),
         WebhookFormat::Json => plain_json(&alert, event, entries),
     };
-    let mut bodies = (0..=MOST_ENTRIES)
-        .rev()
-        .map(|entries| render(entries).to_string());
 
-    bodies
-        .find(|body| body.len() <= BODY_BYTES)
+    // Show as many entries as fit.
+    (0..=MAX_ENTRIES)
+        .rev()
+        .map(|entries| render(entries).to_string())
+        .find(|body| body.len() <= MAX_BODY_BYTES)
         .unwrap_or_default()
 }
 
@@ -46,145 +46,163 @@ fn title(alert: &Alert, event: Event) -> String {
     let subject = &alert.subject;
     let source = alert.source;
     let problems = counted(alert.problems.len(), "problem", "problems");
-    short(&match event {
-        Event::Problem => format!(
-            "{}: {problems} in {subject} (whizbang {source})",
-            alert.state().name()
-        ),
+    let state = alert.state().name();
+
+    let title = match event {
+        Event::Problem => format!("{state}: {problems} in {subject} (whizbang {source})"),
         Event::Worse => {
-            format!(
-                "{}, getting worse: {problems} in {subject} (whizbang {source})",
-                alert.state().name()
-            )
+            format!("{state}, getting worse: {problems} in {subject} (whizbang {source})")
         }
         Event::Resolved => {
             format!("Resolved: whizbang {source} no longer reports problems in {subject}")
         }
         Event::Report => format!("Report on {subject}: {problems} open"),
-    })
+    };
+    truncated(&title)
 }
 
 /// One line of limited length.
-fn short(text: &str) -> String {
+fn truncated(text: &str) -> String {
     let text = escape_terminal(text);
-    let ellipsis = text.chars().nth(TEXT_CHARACTERS).map(|_| '…');
-    text.chars().take(TEXT_CHARACTERS).chain(ellipsis).collect()
+    match text.char_indices().nth(MAX_TEXT_CHARS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.into_owned(),
+    }
 }
 
-fn blocks(alert: &Alert, entries: usize) -> Vec<Block> {
+fn blocks(alert: &Alert, entries: usize) -> Vec<MessageBlock> {
     let mut blocks = Vec::new();
     for problem in alert.problems.iter().take(entries) {
-        blocks.push(Block::Text(short(&format!(
-            "{}: {}",
-            problem.state.name(),
-            problem.text
-        ))));
-        blocks.extend(problem.command.as_deref().map(short).map(Block::Command));
+        let text = format!("{}: {}", problem.state.name(), problem.text);
+        blocks.push(MessageBlock::Text(truncated(&text)));
+        if let Some(command) = &problem.command {
+            blocks.push(MessageBlock::Command(truncated(command)));
+        }
     }
 
     if !alert.tenants.is_empty() {
-        let tenants: Vec<String> = alert
-            .tenants
-            .iter()
-            .take(MOST_TENANTS)
-            .map(|(name, count)| format!("{name} ({count})"))
-            .collect();
-
-        let more = if alert.tenants.len() > MOST_TENANTS {
-            " and others"
-        } else {
-            ""
-        };
-
-        blocks.push(Block::Text(short(&format!(
-            "Tenants with recent dead letters: {}{more}",
-            tenants.join(", ")
-        ))));
+        blocks.push(MessageBlock::Text(truncated(&tenant_summary(alert))));
+    }
+    for note in alert.notes.iter().take(entries) {
+        blocks.push(MessageBlock::Text(truncated(note)));
     }
 
-    blocks.extend(
-        alert
-            .notes
-            .iter()
-            .take(entries)
-            .map(|note| Block::Text(short(note))),
-    );
-
-    blocks.extend(match omitted(alert, entries) {
-        0 => None,
-        more => Some(Block::Text(format!(
-            "{more} more not shown. See the command's output."
-        ))),
-    });
-
+    let omitted = omitted(alert, entries);
+    if omitted > 0 {
+        let text = format!("{omitted} more not shown. See the command's output.");
+        blocks.push(MessageBlock::Text(text));
+    }
     blocks
+}
+
+fn tenant_summary(alert: &Alert) -> String {
+    let tenants: Vec<String> = alert
+        .tenants
+        .iter()
+        .take(MAX_TENANTS)
+        .map(|(name, count)| format!("{name} ({count})"))
+        .collect();
+    let more = if alert.tenants.len() > MAX_TENANTS {
+        " and others"
+    } else {
+        ""
+    };
+    format!(
+        "Tenants with recent dead letters: {}{more}",
+        tenants.join(", ")
+    )
 }
 
 fn omitted(alert: &Alert, entries: usize) -> usize {
     alert.problems.len().saturating_sub(entries) + alert.notes.len().saturating_sub(entries)
 }
 
-fn slack(title: &str, blocks: &[Block]) -> Value {
-    let escaped = |text: &str| {
-        text.replace('&', "&amp;")
-            .replace('<', "&lt;")
-            .replace('>', "&gt;")
-    };
-    let plain = |text: &str| json!({"type": "section", "text": {"type": "plain_text", "text": escaped(text), "emoji": false}});
-    let block = |block: &Block| match block {
-        // A backquote would end the code span. `verbatim` turns off automatic links and mentions.
-        Block::Command(command) if !command.contains('`') => {
-            json!({"type": "section", "text": {"type": "mrkdwn", "text": format!("`{}`", escaped(command)), "verbatim": true}})
-        }
-        Block::Text(text) | Block::Command(text) => plain(text),
-    };
+fn slack(title: &str, blocks: &[MessageBlock]) -> Value {
+    let mut sections = vec![slack_text(title)];
+    for block in blocks {
+        sections.push(match block {
+            // A backquote would end the code span.
+            MessageBlock::Command(command) if !command.contains('`') => slack_code(command),
+            MessageBlock::Text(text) | MessageBlock::Command(text) => slack_text(text),
+        });
+    }
+    json!({"text": slack_escape(title), "mrkdwn": false, "blocks": sections})
+}
 
-    let blocks: Vec<Value> = [plain(title)]
-        .into_iter()
-        .chain(blocks.iter().map(block))
-        .collect();
-    json!({"text": escaped(title), "mrkdwn": false, "blocks": blocks})
+fn slack_text(text: &str) -> Value {
+    json!({
+        "type": "section",
+        "text": {"type": "plain_text", "text": slack_escape(text), "emoji": false},
+    })
+}
+
+fn slack_code(code: &str) -> Value {
+    let text = format!("`{}`", slack_escape(code));
+    // `verbatim` turns off automatic links and mentions.
+    json!({
+        "type": "section",
+        "text": {"type": "mrkdwn", "text": text, "verbatim": true},
+    })
+}
+
+fn slack_escape(text: &str) -> String {
+    text.replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
+}
+
+fn teams(title: &str, blocks: &[MessageBlock]) -> Value {
+    let mut body = vec![teams_text(title, "weight", "Bolder")];
+    for block in blocks {
+        body.push(match block {
+            MessageBlock::Text(text) => teams_text(text, "fontType", "Default"),
+            MessageBlock::Command(command) => teams_text(command, "fontType", "Monospace"),
+        });
+    }
+
+    json!({
+        "type": "message",
+        "attachments": [{
+            "contentType": "application/vnd.microsoft.card.adaptive",
+            "content": {"type": "AdaptiveCard", "version": "1.4", "body": body},
+        }],
+    })
 }
 
 /// Unlike a `TextBlock`, a `TextRun` doesn't render Markdown.
-fn teams(title: &str, blocks: &[Block]) -> Value {
-    let run = |text: &str, key: &str, value: &str| json!({"type": "RichTextBlock", "inlines": [{"type": "TextRun", "text": text, key: value}]});
-    let block = |block: &Block| match block {
-        Block::Text(text) => run(text, "fontType", "Default"),
-        Block::Command(command) => run(command, "fontType", "Monospace"),
-    };
-    let body: Vec<Value> = [run(title, "weight", "Bolder")]
-        .into_iter()
-        .chain(blocks.iter().map(block))
-        .collect();
-
-    json!({"type": "message", "attachments": [{
-        "contentType": "application/vnd.microsoft.card.adaptive",
-        "content": {"type": "AdaptiveCard", "version": "1.4", "body": body},
-    }]})
+fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
+    json!({
+        "type": "RichTextBlock",
+        "inlines": [{"type": "TextRun", "text": text, style_key: style_value}],
+    })
 }
 
 fn plain_json(alert: &Alert, event: Event, entries: usize) -> Value {
     let problems = alert.problems.iter().take(entries).map(|problem| {
-        json!({"state": problem.state.word(), "text": short(&problem.text), "command": problem.command.as_deref().map(short)})
+        json!({
+            "state": problem.state.word(),
+            "text": truncated(&problem.text),
+            "command": problem.command.as_deref().map(truncated),
+        })
     });
     let tenants = alert
         .tenants
         .iter()
-        .take(MOST_TENANTS)
-        .map(|(name, count)| json!({"tenant": short(name), "dead_letters": count}));
+        .take(MAX_TENANTS)
+        .map(|(name, count)| json!({"tenant": truncated(name), "dead_letters": count}));
+    let notes = alert.notes.iter().take(entries).map(|note| truncated(note));
 
     json!({
         "kind": "notification",
         "version": 1,
         "event": <&str>::from(event),
         "source": alert.source,
-        "subject": short(&alert.subject),
+        "subject": truncated(&alert.subject),
         "state": alert.state().word(),
         "title": title(alert, event),
         "problems": problems.collect::<Vec<_>>(),
         "tenants": tenants.collect::<Vec<_>>(),
-        "notes": alert.notes.iter().take(entries).map(|note| short(note)).collect::<Vec<_>>(),
+        "notes": notes.collect::<Vec<_>>(),
         "omitted": omitted(alert, entries),
     })
 }
@@ -229,14 +247,10 @@ mod tests {
                 let message: Value = serde_json::from_str(&body).unwrap();
                 let blocks = message["blocks"].as_array().cloned().unwrap_or_default();
                 assert!(blocks.len() <= 50);
-                assert!(
-                    blocks.iter().all(|block| block["text"]["text"]
-                        .as_str()
-                        .unwrap()
-                        .chars()
-                        .count()
-                        <= 3000)
-                );
+                for block in blocks {
+                    let text = block["text"]["text"].as_str().unwrap();
+                    assert!(text.chars().count() <= 3000);
+                }
             }
         }
     }

@@ -21,120 +21,67 @@ use crate::session::launch::Launch;
 use crate::settings::{Webhook, configured_redactor, fleet_profiles};
 use crate::store::service::health::incident;
 
-/// The timeout for each visit to the database.
+/// The timeout for each connection to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for counting the affected tenants, which the message can do without.
 const TENANTS_TIMEOUT: Duration = Duration::from_secs(2);
 const TENANTS_PERIOD: Duration = Duration::from_secs(24 * 3600);
-const TENANTS: i64 = 20;
+const MAX_TENANTS: i64 = 20;
 
 /// A command's `--notify`.
 pub struct Request {
     pub webhook: String,
     pub source: &'static str,
-    /// Tells this job from others on the same database. Without one, every run posts.
+    /// Distinguishes this job from others on the same database. Without one, every run posts.
     pub job: Option<String>,
 }
 
+/// Posts the result of a command, unless the job has already posted the same problems.
 pub fn send(
     request: &Request,
     result: &Result<Conclusion>,
     launch: &Launch,
     console: &mut Console,
 ) {
-    let mut alert = match result {
-        Ok(Conclusion {
-            alert: Some(alert), ..
-        }) => Alert::clone(alert),
-        Ok(_) => return,
-        Err(error)
-            if matches!(
-                error.status(),
-                ExitStatus::Usage | ExitStatus::Interrupted | ExitStatus::Declined
-            ) =>
-        {
-            return;
-        }
-        Err(error) => failed(request, error, launch),
+    let Some(mut alert) = alert_for(request, result, launch) else {
+        return;
     };
-
-    let name = &request.webhook;
-    let is_down = result
-        .as_ref()
-        .is_err_and(|error| error.status() == ExitStatus::Unavailable);
     let mut notifier = Notifier {
+        webhook: &request.webhook,
         launch,
         console,
-        job: None,
-    };
-    let before = match &request.job {
-        None => None,
-        Some(_) if is_down => Some(Err(Error::new(
-            ExitStatus::Unavailable,
-            "the database is unavailable",
-        ))),
-        Some(job) => Some(notifier.recall(format!("{name} {} {job}", request.source))),
+        state_key: None,
     };
 
-    let (event, before, after) = match before {
-        None => (Some(Event::Report), Posted::default(), Posted::default()),
-        Some(Ok(before)) => {
-            let (event, after) = alert.news(&before);
-            (event, before, after)
-        }
-        Some(Err(error)) => {
-            let why = error.with_causes();
-            notifier.console.warn(&format!(
-                "problems are posted to {name} on every run, because whizbang can't record what it \
-                 sent: {why}"
-            ));
-            alert.notes.push(format!(
-                "This is posted on every run, because whizbang can't record that it was sent: {why}"
-            ));
-
-            (
-                alert.news(&Posted::default()).0,
-                Posted::default(),
-                Posted::default(),
-            )
+    let update = match &request.job {
+        None => AlertUpdate::untracked(Some(Event::Report)),
+        Some(job) => {
+            let previous = match result {
+                Err(error) if error.status() == ExitStatus::Unavailable => Err(Error::new(
+                    ExitStatus::Unavailable,
+                    "the database is unavailable",
+                )),
+                _ => notifier.load_state(request.source, job),
+            };
+            notifier.compare(&mut alert, previous)
         }
     };
+    notifier.deliver(alert, update);
+}
 
-    let remembered = match event.map(|event| notifier.post(name, alert, event, &before)) {
-        None => {
-            // Don't wait for an outage to reveal a typo.
-            if let Err(error) = Webhook::named(name, &launch.env) {
-                notifier.console.warn(&format!(
-                    "problems could not be posted to {name}: {}",
-                    error.with_causes()
-                ));
-            }
-            after
-        }
-        Some(Ok(())) => {
-            notifier.console.note(&format!("posted to {name}"));
-            after
-        }
-        Some(Err(Failure { error, not_before })) => {
-            notifier.console.warn(&format!(
-                "could not post to {name}: {}",
-                error.with_causes()
-            ));
-
-            // The next run still sees the old state, so it tries again.
-            Posted {
-                not_before,
-                ..before.clone()
-            }
-        }
-    };
-    if remembered != before {
-        notifier.remember(&remembered);
+/// `None` if there is nothing to post, or if the command was misused or stopped by the user.
+fn alert_for(request: &Request, result: &Result<Conclusion>, launch: &Launch) -> Option<Alert> {
+    match result {
+        Ok(conclusion) => conclusion.alert.as_deref().cloned(),
+        Err(error) => match error.status() {
+            ExitStatus::Usage | ExitStatus::Interrupted | ExitStatus::Declined => None,
+            _ => Some(failure_alert(request, error, launch)),
+        },
     }
 }
 
 /// The alert for a command that could not run.
-fn failed(request: &Request, error: &Error, launch: &Launch) -> Alert {
+fn failure_alert(request: &Request, error: &Error, launch: &Launch) -> Alert {
     let flags = &launch.globals.connection;
     let subject = flags
         .fleet
@@ -156,37 +103,54 @@ fn failed(request: &Request, error: &Error, launch: &Launch) -> Alert {
     }
 }
 
+/// What to post, and how that changes the record of what the job has posted.
+struct AlertUpdate {
+    /// `None` if there is no news.
+    event: Option<Event>,
+    previous: Posted,
+    next: Posted,
+}
+
+impl AlertUpdate {
+    /// An update for a run that keeps no state.
+    fn untracked(event: Option<Event>) -> Self {
+        Self {
+            event,
+            previous: Posted::default(),
+            next: Posted::default(),
+        }
+    }
+}
+
 struct Notifier<'n> {
+    webhook: &'n str,
     launch: &'n Launch,
     console: &'n mut Console,
     /// The key of the stored state, once that has been read.
-    job: Option<String>,
+    state_key: Option<String>,
 }
 
 impl Notifier<'_> {
-    fn recall(&mut self, job: String) -> Result<Posted> {
-        let fleet = self
-            .launch
-            .globals
-            .connection
-            .fleet
-            .as_deref()
-            .unwrap_or_default();
+    fn load_state(&mut self, source: &str, job: &str) -> Result<Posted> {
+        let webhook = self.webhook;
+        let flags = &self.launch.globals.connection;
+        let fleet = flags.fleet.as_deref().unwrap_or_default();
 
-        let (job, posted) = self.on_database(async |context| {
-            let job = format!("{job} {fleet} {}", context.settings.schemas.value.key());
-            let posted = context.store.notification_state(&job, None).await?;
-            Ok((job, posted))
+        let (key, posted) = self.on_database(async |context| {
+            let schemas = context.settings.schemas.value.key();
+            let key = format!("{webhook} {source} {job} {fleet} {schemas}");
+            let posted = context.store.notification_state(&key, None).await?;
+            Ok((key, posted))
         })?;
-        self.job = Some(job);
+        self.state_key = Some(key);
         Ok(posted)
     }
 
-    fn remember(&mut self, posted: &Posted) {
-        let Some(job) = &self.job else { return };
-        if let Err(error) = self
-            .on_database(async |context| context.store.notification_state(job, Some(posted)).await)
-        {
+    fn save_state(&mut self, posted: &Posted) {
+        let Some(key) = &self.state_key else { return };
+        let saved = self
+            .on_database(async |context| context.store.notification_state(key, Some(posted)).await);
+        if let Err(error) = saved {
             self.console.warn(&format!(
                 "the next run may post again, because this post can't be recorded: {}",
                 error.with_causes()
@@ -194,21 +158,88 @@ impl Notifier<'_> {
         }
     }
 
-    fn post(
-        &self,
-        name: &str,
-        mut alert: Alert,
-        event: Event,
-        before: &Posted,
-    ) -> Result<(), Failure> {
+    /// Works out what is new since the last post. If that post is unknown, every problem is new,
+    /// and the alert says why.
+    fn compare(&mut self, alert: &mut Alert, previous: Result<Posted>) -> AlertUpdate {
+        match previous {
+            Ok(previous) => {
+                let (event, next) = alert.news(&previous);
+                AlertUpdate {
+                    event,
+                    previous,
+                    next,
+                }
+            }
+            Err(error) => {
+                let webhook = self.webhook;
+                let cause = error.with_causes();
+                self.console.warn(&format!(
+                    "problems are posted to {webhook} on every run, because whizbang can't record \
+                     what it sent: {cause}"
+                ));
+                alert.notes.push(format!(
+                    "This is posted on every run, because whizbang can't record that it was sent: \
+                     {cause}"
+                ));
+
+                let (event, _) = alert.news(&Posted::default());
+                AlertUpdate::untracked(event)
+            }
+        }
+    }
+
+    /// Posts the alert if there is news, and stores the new state.
+    fn deliver(&mut self, alert: Alert, update: AlertUpdate) {
+        let AlertUpdate {
+            event,
+            previous,
+            mut next,
+        } = update;
+        let webhook = self.webhook;
+
+        match event {
+            None => self.validate_webhook(),
+            Some(event) => match self.post(alert, event, &previous) {
+                Ok(()) => self.console.note(&format!("posted to {webhook}")),
+                Err(Failure { error, not_before }) => {
+                    let cause = error.with_causes();
+                    self.console
+                        .warn(&format!("could not post to {webhook}: {cause}"));
+                    // The next run still sees the old state, so it tries again.
+                    next = Posted {
+                        not_before,
+                        ..previous.clone()
+                    };
+                }
+            },
+        }
+
+        if next != previous {
+            self.save_state(&next);
+        }
+    }
+
+    /// Checks the configuration even if there is nothing to post, so that a typo shows up before an
+    /// outage does.
+    fn validate_webhook(&mut self) {
+        if let Err(error) = Webhook::named(self.webhook, &self.launch.env) {
+            self.console.warn(&format!(
+                "problems could not be posted to {}: {}",
+                self.webhook,
+                error.with_causes()
+            ));
+        }
+    }
+
+    fn post(&self, mut alert: Alert, event: Event, previous: &Posted) -> Result<(), Failure> {
         let env = &self.launch.env;
-        let webhook = Webhook::named(name, env)?;
+        let webhook = Webhook::named(self.webhook, env)?;
+
         let about_dead_letters = alert
             .problems
             .iter()
             .flat_map(|problem| &problem.key)
             .any(|key| key.ends_with("dead-letters"));
-
         if about_dead_letters
             && alert.source == "check"
             && self.launch.globals.connection.fleet.is_none()
@@ -217,11 +248,10 @@ impl Notifier<'_> {
         }
 
         alert.redact(&configured_redactor(env).unwrap_or_default());
-        post::post(
-            &webhook.url(env)?,
-            &message::body(webhook.format(), &alert, event),
-            before.not_before,
-        )
+
+        let url = webhook.url(env)?;
+        let body = message::body(webhook.format(), &alert, event);
+        post::post(&url, &body, previous.not_before)
     }
 
     /// Connects again. A fleet keeps its state in the database of its first profile.
@@ -232,36 +262,33 @@ impl Notifier<'_> {
         };
         let flags = &mut launch.globals.connection;
         flags.timeout = Some(DATABASE_TIMEOUT);
-
         if let Some(fleet) = flags.fleet.take() {
             flags.profile = fleet_profiles(&fleet, &launch.env)?.into_iter().next();
         }
 
         // The command has already printed the warnings about the connection.
-        launch.run(
-            &mut Console::recording(self.console.layout().clone(), Vec::new()),
-            work,
-        )
+        let mut silent = Console::recording(self.console.layout().clone(), Vec::new());
+        launch.run(&mut silent, work)
     }
 }
 
 /// The tenants with the most recent dead letters.
 async fn tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
     context.store.limit_statements(TENANTS_TIMEOUT);
-    let found = context.store.read_each(async |tx| {
-        match Window::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
-            Some(window) => incident::affected(tx, &window, TENANTS).await,
-            None => Ok(Vec::new()),
-        }
-    });
+    let found = context
+        .store
+        .read_each(async |tx| {
+            match Window::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
+                Some(window) => incident::affected(tx, &window, MAX_TENANTS).await,
+                None => Ok(Vec::new()),
+            }
+        })
+        .await?;
 
-    let rows = found
-        .await?
+    Ok(found
         .into_iter()
         .flatten()
-        .filter(|row| row.customer.is_none());
-
-    Ok(rows
+        .filter(|row| row.customer.is_none())
         .filter_map(|row| Some((row.tenant?, row.not_recovered)))
         .collect())
 }

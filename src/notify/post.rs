@@ -12,11 +12,11 @@ use crate::input::blocking::interruptible;
 use crate::settings::Secret;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
-const ATTEMPTS: u32 = 3;
+const MAX_ATTEMPTS: u32 = 3;
 /// A longer `Retry-After` is left to a later run.
-const LONGEST_WAIT: i64 = 10;
+const MAX_WAIT_SECONDS: i64 = 10;
 /// Limits how long a webhook can silence the alerts.
-const LONGEST_PAUSE: i64 = 3600;
+const MAX_PAUSE_SECONDS: i64 = 3600;
 
 pub(super) struct Failure {
     pub error: Error,
@@ -34,13 +34,13 @@ impl From<Error> for Failure {
 }
 
 pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Result<(), Failure> {
-    let failed = |why: String| Error::new(ExitStatus::Failed, why);
+    let failed = |message: String| Error::new(ExitStatus::Failed, message);
     let agent = agent();
-    for _ in 0..ATTEMPTS {
+    for _ in 0..MAX_ATTEMPTS {
         let wait = not_before
             .map_or(0, |time| time - Utc::now().timestamp())
             .max(0);
-        if wait > LONGEST_WAIT {
+        if wait > MAX_WAIT_SECONDS {
             break;
         }
 
@@ -50,22 +50,21 @@ pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Res
                 .post(url.reveal())
                 .content_type("application/json; charset=utf-8")
                 .send(body)
-        });
-        let response = response.map_err(|error| failed(describe(&error)))?;
+        })
+        .map_err(|error| failed(describe(&error)))?;
         if response.status().is_success() {
             return Ok(());
         }
 
-        // The body is not shown, because it may repeat the URL.
         let retry_after = response
             .headers()
             .get("retry-after")
             .and_then(|value| retry_time(value.to_str().ok()?));
-
-        not_before = Some(
-            retry_after
-                .ok_or_else(|| failed(format!("the webhook answered {}", response.status())))?,
-        );
+        if retry_after.is_none() {
+            // The body is not shown, because it may repeat the URL.
+            return Err(failed(format!("the webhook answered {}", response.status())).into());
+        }
+        not_before = retry_after;
     }
 
     Err(Failure {
@@ -101,7 +100,7 @@ fn retry_time(value: &str) -> Option<i64> {
         Ok(seconds) => now + i64::from(seconds),
         Err(_) => DateTime::parse_from_rfc2822(value).ok()?.timestamp(),
     };
-    Some(time.min(now + LONGEST_PAUSE))
+    Some(time.min(now + MAX_PAUSE_SECONDS))
 }
 
 fn describe(error: &ureq::Error) -> String {

@@ -27,7 +27,7 @@ pub struct Bar {
     /// The rows counted in the group's service.
     total: i64,
     /// The count of the largest group shown.
-    greatest: i64,
+    max_count: i64,
 }
 
 /// The report of a histogram. `doc` says what one row is.
@@ -61,7 +61,7 @@ const COLUMNS: &[Field<InService<Bar>>] = &[
     .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
     Column::new("bar", "the count relative to the largest group")
         .drawn()
-        .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.greatest))),
+        .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.max_count))),
     Column::new("oldest", "time of the group's oldest row").shows(|bar| bar.group.oldest.into()),
     Column::new("newest", "time of the group's newest row").shows(|bar| bar.group.newest.into()),
     Column::new(
@@ -88,17 +88,39 @@ const SUMMARY: &[(&str, &str)] = &[
     ("total", "total number of rows in all groups"),
 ];
 
+/// How to list the rows of one group.
+pub struct GroupListCommand {
+    /// The command without the group's key, such as `dlq list`.
+    pub command: String,
+    /// The flag that takes the group's key, if there is one.
+    pub flag: Option<&'static str>,
+}
+
+impl GroupListCommand {
+    /// The command for the first group that has a key.
+    fn for_first_group(&self, bars: &[InService<Bar>]) -> Option<Command> {
+        let flag = self.flag?;
+        let (service, key) = bars
+            .iter()
+            .find_map(|bar| Some((&bar.service, bar.group.key.as_ref()?)))?;
+
+        // `--where` takes its path and value as a single argument.
+        let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
+            Some((flag, path)) => format!("{flag} {}", quote(&format!("{path}={key}"))),
+            None => format!("{flag} {}", quote(key)),
+        };
+        Some(Command::new(format!("{} {condition}", self.command)).of(service.as_str()))
+    }
+}
+
 /// Prints one histogram per schema.
-///
-/// `list` is the command that lists the rows of a group, and the flag that takes the group's key,
-/// if there is one.
 pub fn print(
     context: &mut Context<'_>,
     kind: &Kind<InService<Bar>>,
     by: &str,
     filter: &MessageFilter,
     histograms: Vec<(String, Histogram)>,
-    list: (String, Option<&str>),
+    list: &GroupListCommand,
 ) -> Result<ExitStatus> {
     let total: i64 = histograms
         .iter()
@@ -113,84 +135,60 @@ pub fn print(
         ("groups".to_owned(), json!(groups)),
         ("total".to_owned(), json!(total)),
     ]);
-    let without_key = histograms
-        .iter()
-        .flat_map(|(_, histogram)| &histogram.groups)
-        .find(|group| group.key.is_none());
-    let without_tenant = without_key
-        .filter(|_| by == "tenant")
-        .map(|group| group.count);
-    let shown = || {
-        histograms
-            .iter()
-            .flat_map(|(_, histogram)| &histogram.groups)
-    };
-    let greatest = shown().map(|group| group.count).max().unwrap_or(0);
 
-    let first = histograms.iter().find_map(|(service, histogram)| {
-        let key = histogram
-            .groups
-            .iter()
-            .find_map(|group| group.key.clone())?;
-        Some((service.clone(), key))
-    });
+    let bars = bars(histograms);
+    let status = context.emit(kind, &bars, &summary)?;
 
-    let (shown_groups, shown_rows) = shown().fold((0, 0), |(groups, rows), group| {
-        (groups + 1, rows + group.count)
-    });
-    let rows: Vec<_> = histograms
-        .into_iter()
-        .flat_map(|(service, histogram)| {
-            let total = histogram.total;
-            histogram.groups.into_iter().map(move |group| {
-                InService::new(
-                    &service,
-                    Bar {
-                        group,
-                        total,
-                        greatest,
-                    },
-                )
-            })
-        })
-        .collect();
-    let status = context.emit(kind, &rows, &summary)?;
-
-    if shown_groups < groups {
-        context.console.mention_more_groups(format!(
-            "{} (rows: {})",
-            groups - shown_groups,
-            total - shown_rows
-        ));
+    let hidden_groups = groups - bars.len() as i64;
+    if hidden_groups > 0 {
+        let hidden_rows = total - bars.iter().map(|bar| bar.group.count).sum::<i64>();
+        context
+            .console
+            .mention_more_groups(format!("{hidden_groups} (rows: {hidden_rows})"));
     }
-
-    if let Some(count) = without_tenant {
+    if by == "tenant"
+        && let Some(bar) = bars.iter().find(|bar| bar.group.key.is_none())
+    {
         context.console.note(&format!(
             "`-` stands for {} with an unknown tenant",
-            counted(count, "message", "messages")
+            counted(bar.group.count, "message", "messages")
         ));
     }
-
-    if let Some(note) = filter.note_when_nothing_found().filter(|_| total == 0) {
+    if total == 0
+        && let Some(note) = filter.note_when_nothing_found()
+    {
         context.console.note(note);
     }
-
-    filter
-        .local_times()
-        .iter()
-        .for_each(|note| context.console.note(note));
-
-    if let ((list, Some(flag)), Some((service, key))) = (list, first) {
-        // `--where` takes its path and value as a single argument.
-        let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
-            Some((flag, path)) => format!("{flag} {}", quote(&format!("{path}={key}"))),
-            None => format!("{flag} {}", quote(&key)),
-        };
-        let command = Command::new(format!("{list} {condition}")).of(service.as_str());
+    for note in filter.local_times() {
+        context.console.note(&note);
+    }
+    if let Some(command) = list.for_first_group(&bars) {
         next_steps::print(context.console, &[("list one group", command)]);
     }
 
     Ok(status)
+}
+
+fn bars(histograms: Vec<(String, Histogram)>) -> Vec<InService<Bar>> {
+    let max_count = histograms
+        .iter()
+        .flat_map(|(_, histogram)| &histogram.groups)
+        .map(|group| group.count)
+        .max()
+        .unwrap_or(0);
+
+    let mut bars = Vec::new();
+    for (service, histogram) in histograms {
+        for group in histogram.groups {
+            let bar = Bar {
+                group,
+                total: histogram.total,
+                max_count,
+            };
+            bars.push(InService::new(&service, bar));
+        }
+    }
+    bars
 }
 
 /// A share between 0 and 1. Counts stay far below 2^53, where a float starts to lose precision.

@@ -18,7 +18,7 @@ use crate::store::{Decoded, ReadTx, Store, Unreadable};
 const CHUNK: u64 = 500;
 /// The same limit for lists where [`List::keep`] drops most rows. It stays small because rows are
 /// judged while the transaction is open.
-const LARGEST_PORTION: u64 = 1_000;
+const MAX_CHUNK: u64 = 1_000;
 
 // Flags of every list.
 #[derive(Args, Clone, Debug)]
@@ -93,7 +93,7 @@ pub trait List {
 
     /// Whether a cursor belongs to the requested sort order. Only lists with several orders need
     /// this.
-    fn in_order(&self, _place: &Self::Key) -> bool {
+    fn in_order(&self, _key: &Self::Key) -> bool {
         true
     }
 
@@ -146,62 +146,91 @@ pub async fn run<L: List>(
     list: &mut L,
     flags: &PageFlags,
 ) -> Result<ExitStatus> {
-    let mut after = flags
-        .after
-        .as_ref()
-        .map(Cursor::decode::<L::Key>)
-        .transpose()
-        .map_err(|error| {
-            Error::usage(error.to_string()).hint("use a cursor printed by this same list")
-        })?;
+    let mut pager = Pager {
+        after: decode_cursor(list, flags)?,
+        shown: context.console.layout().shown(list.kind())?,
+        prefix: context.cursor_prefix(),
+        chunk: flags.limit.min(CHUNK),
+    };
+    let PrintedPage {
+        page,
+        warnings,
+        steps,
+    } = print_page(context, list, &mut pager, flags.limit).await?;
 
-    if after
-        .as_ref()
-        .is_some_and(|(place, _)| !list.in_order(place))
+    for warning in warnings {
+        context.console.warn(&warning);
+    }
+    for note in list.notes() {
+        context.console.note(&note);
+    }
+    if page.count == 0
+        && let Some(note) = list.note_when_empty()
     {
+        context.console.note(note);
+    }
+    context.console.offer_next(&page);
+    next_steps::print(context.console, &steps);
+
+    Ok(flags.status(context, page.count))
+}
+
+fn decode_cursor<L: List>(list: &L, flags: &PageFlags) -> Result<Option<(L::Key, String)>> {
+    let Some(cursor) = &flags.after else {
+        return Ok(None);
+    };
+
+    let (key, owner) = cursor.decode::<L::Key>().map_err(|error| {
+        Error::usage(error.to_string()).hint("use a cursor printed by this same list")
+    })?;
+    if !list.in_order(&key) {
         return Err(
             Error::usage("the cursor was created with a different sort order")
                 .hint("use the same --sort as for the previous page"),
         );
     }
+    Ok(Some((key, owner)))
+}
 
-    let shown = context.console.layout().shown(list.kind())?;
-    let prefix = context.cursor_prefix();
+/// A page that has been printed, with what remains to be said about it on standard error.
+struct PrintedPage {
+    page: Page,
+    warnings: Vec<String>,
+    steps: Vec<Step>,
+}
 
-    // The first page is fetched before the report begins, so that the server's clock is known.
-    let mut portion = flags.limit.min(CHUNK);
-    let mut rows = fetch(
-        &mut context.store,
-        list,
-        after.as_ref(),
-        &prefix,
-        portion,
-        &shown,
-    )
-    .await?;
-
+async fn print_page<L: List>(
+    context: &mut Context<'_>,
+    list: &mut L,
+    pager: &mut Pager<L::Key>,
+    limit: u64,
+) -> Result<PrintedPage> {
+    // The first chunk is fetched before the report begins, so that the server's clock is known.
+    let mut rows = pager.fetch(&mut context.store, list).await?;
     context.adopt_server_clock();
+
     let Context { console, store, .. } = context;
     let mut writer = console.report(list.kind())?;
     let mut next = None;
-    let mut odd_rows = Vec::new();
+    let mut warnings = Vec::new();
     let mut steps = Vec::new();
-    'pages: loop {
-        let last_page = (rows.len() as u64) <= portion;
-        // When most rows are dropped, fetch larger portions: the server may have to scan all rows
-        // for each one.
+    'chunks: loop {
+        let is_last_chunk = rows.len() as u64 <= pager.chunk;
+        // When most rows are dropped, fetch larger chunks: the server may have to scan all rows for
+        // each one.
         if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
-            portion = (portion * 8).min(LARGEST_PORTION);
+            pager.chunk = (pager.chunk * 8).min(MAX_CHUNK);
         }
 
         for (service, row) in rows {
-            if list.keep(&row) && writer.count() == flags.limit {
-                next = after.map(|(key, service)| Cursor::encode(&key, &service).to_string());
-                break 'pages;
+            let keep = list.keep(&row);
+            if keep && writer.count() == limit {
+                next = pager.cursor();
+                break 'chunks;
             }
 
-            let (key, owner) = &*after.insert((list.key(&row), format!("{prefix}{service}")));
-            if !list.keep(&row) {
+            let (key, owner) = pager.advance(list.key(&row), &service);
+            if !keep {
                 continue;
             }
             if writer.count() == 0 {
@@ -210,49 +239,36 @@ pub async fn run<L: List>(
 
             list.note_shown(&row);
             writer.place(key, owner);
-            let known = list.known(&row);
+            let known_cells = list.known(&row);
             let written = match list.line(row) {
                 Decoded::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
-                Decoded::Unreadable(odd) => {
-                    odd_rows.push(odd.to_string());
-                    writer.cells(placeholder(list.kind(), &odd, &service, known))
+                Decoded::Unreadable(unreadable) => {
+                    warnings.push(unreadable.to_string());
+                    writer.cells(placeholder(list.kind(), &unreadable, &service, known_cells))
                 }
             };
-
             written.map_err(output_failure)?;
         }
 
-        if last_page {
+        if is_last_chunk {
             break;
         }
-
-        rows = fetch(store, list, after.as_ref(), &prefix, portion, &shown).await?;
+        rows = pager.fetch(store, list).await?;
     }
 
     let page = Page {
-        limit: flags.limit,
+        limit,
         count: writer.count(),
         next,
     };
     writer
         .finish(Some(&page), &with_left_out(list.summary(), store))
         .map_err(output_failure)?;
-
-    for warning in odd_rows {
-        console.warn(&warning);
-    }
-
-    for note in list.notes() {
-        console.note(&note);
-    }
-
-    if let Some(note) = list.note_when_empty().filter(|_| page.count == 0) {
-        console.note(note);
-    }
-
-    console.offer_next(&page);
-    next_steps::print(console, &steps);
-    Ok(flags.status(context, page.count))
+    Ok(PrintedPage {
+        page,
+        warnings,
+        steps,
+    })
 }
 
 /// Visits every row of a list, without printing any.
@@ -261,18 +277,24 @@ pub async fn for_each<L: List>(
     list: &mut L,
     mut visit: impl FnMut(&L::Row),
 ) -> Result<()> {
-    let shown = context.console.layout().shown(list.kind())?;
-    let mut after = None;
+    let mut pager = Pager {
+        after: None,
+        shown: context.console.layout().shown(list.kind())?,
+        prefix: String::new(),
+        chunk: CHUNK,
+    };
+
     loop {
-        let rows = fetch(&mut context.store, list, after.as_ref(), "", CHUNK, &shown).await?;
-        rows.iter()
-            .map(|(_, row)| row)
-            .filter(|row| list.keep(row))
-            .for_each(&mut visit);
+        let rows = pager.fetch(&mut context.store, list).await?;
+        for (_, row) in &rows {
+            if list.keep(row) {
+                visit(row);
+            }
+        }
 
         match rows.last() {
             Some((service, row)) if rows.len() as u64 > CHUNK => {
-                after = Some((list.key(row), service.clone()))
+                pager.advance(list.key(row), service);
             }
             _ => return Ok(()),
         }
@@ -282,16 +304,16 @@ pub async fn for_each<L: List>(
 /// The cells of a row that could not be read: its service, its id and what else is known.
 pub fn placeholder<R>(
     kind: &Kind<R>,
-    odd: &Unreadable,
+    unreadable: &Unreadable,
     service: &str,
     mut known: Vec<(&'static str, Cell)>,
 ) -> Vec<Cell> {
     let mut cell = |column: &Column| match column.key {
         "service" => Cell::text(service),
-        "error" => Cell::Text(format!("(this row could not be read: {})", odd.why)),
+        "error" => Cell::Text(format!("(this row could not be read: {})", unreadable.why)),
         key => match known.iter().position(|(column, _)| *column == key) {
-            Some(place) => known.swap_remove(place).1,
-            None if key == kind.id => odd.id.into(),
+            Some(index) => known.swap_remove(index).1,
+            None if key == kind.id => unreadable.id.into(),
             None => Cell::None,
         },
     };
@@ -302,52 +324,70 @@ pub fn placeholder<R>(
         .collect()
 }
 
-/// Fetches one page across all services in scope, with one extra row if more follow.
-async fn fetch<L: List>(
-    store: &mut Store,
-    list: &mut L,
-    after: Option<&(L::Key, String)>,
-    prefix: &str,
-    portion: u64,
-    shown: &Shown,
-) -> Result<Vec<(String, L::Row)>> {
-    let wanted = i64::try_from(portion + 1).unwrap_or(i64::MAX);
-    if !list.needs_service() {
-        let after = after.map(|(key, _)| After {
-            key: key.clone(),
-            inclusive: false,
-        });
-        let rows = store
-            .read_bare(async |tx| list.page(tx, after.as_ref(), wanted, shown).await)
+/// Reads a list in chunks, each in a transaction of its own.
+struct Pager<K> {
+    /// The key of the last row that was read, and the prefixed name of its service.
+    after: Option<(K, String)>,
+    shown: Shown,
+    /// Goes before the name of a service in a cursor.
+    prefix: String,
+    /// The number of rows to fetch at a time.
+    chunk: u64,
+}
+
+impl<K: Position> Pager<K> {
+    fn advance(&mut self, key: K, service: &str) -> &(K, String) {
+        self.after
+            .insert((key, format!("{}{service}", self.prefix)))
+    }
+
+    fn cursor(&self) -> Option<String> {
+        let (key, owner) = self.after.as_ref()?;
+        Some(Cursor::encode(key, owner).to_string())
+    }
+
+    /// Fetches the next chunk across all services in scope, with one extra row if more follow.
+    async fn fetch<L: List<Key = K>>(
+        &self,
+        store: &mut Store,
+        list: &mut L,
+    ) -> Result<Vec<(String, L::Row)>> {
+        let limit = i64::try_from(self.chunk + 1).unwrap_or(i64::MAX);
+
+        if !list.needs_service() {
+            let after = self.after.as_ref().map(|(key, _)| After {
+                key: key.clone(),
+                inclusive: false,
+            });
+            let rows = store
+                .read_bare(async |tx| list.page(tx, after.as_ref(), limit, &self.shown).await)
+                .await?;
+            return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
+        }
+
+        let pages = store
+            .read_each(async |tx| {
+                let service = list.home(tx.capabilities());
+                let after = self.after.as_ref().map(|(key, owner)| After {
+                    key: key.clone(),
+                    inclusive: format!("{}{service}", self.prefix) > *owner,
+                });
+                let rows = list.page(tx, after.as_ref(), limit, &self.shown).await?;
+                Ok((service, rows))
+            })
             .await?;
 
-        return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
-    }
-
-    let pages = store
-        .read_each(async |tx| {
-            let service = list.home(tx.capabilities());
-            let after = after.map(|(key, last)| After {
-                key: key.clone(),
-                inclusive: format!("{prefix}{service}") > *last,
+        let mut rows = Vec::new();
+        for (service, page) in pages {
+            rows.extend(page.into_iter().map(|row| (service.clone(), row)));
+        }
+        if store.scope().several() {
+            rows.sort_by_cached_key(|(service, row)| (list.key(row), service.clone()));
+            rows.dedup_by(|(service, row), (previous_service, previous)| {
+                service == previous_service && list.key(row) == list.key(previous)
             });
-            let rows = list.page(tx, after.as_ref(), wanted, shown).await?;
-
-            Ok(rows
-                .into_iter()
-                .map(|row| (service.clone(), row))
-                .collect::<Vec<_>>())
-        })
-        .await?;
-    let mut rows: Vec<_> = pages.into_iter().flatten().collect();
-
-    if store.scope().several() {
-        rows.sort_by_cached_key(|(service, row)| (list.key(row), service.clone()));
-        rows.dedup_by(|(service, row), (other, before)| {
-            service == other && list.key(row) == list.key(before)
-        });
-        rows.truncate(usize::try_from(wanted).unwrap_or(usize::MAX));
+            rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+        }
+        Ok(rows)
     }
-
-    Ok(rows)
 }

@@ -3,7 +3,7 @@
 use crate::invocation::suggest::Command;
 use crate::output::terminal::Console;
 
-/// A command with a label that says what it is for, such as `look closer`.
+/// A command with a label that says what it is for, such as `inspect`.
 pub type Step = (&'static str, Command);
 
 /// Prints the steps on standard error if the report is a table.
@@ -12,18 +12,10 @@ pub fn print(console: &mut Console, steps: &[Step]) {
         return;
     }
 
-    let width = steps
-        .iter()
-        .map(|(label, _)| label.len())
-        .max()
-        .unwrap_or_default()
-        + 1;
-
+    let longest_label = steps.iter().map(|(label, _)| label.len()).max();
+    let width = longest_label.unwrap_or_default() + ":".len();
     for (label, command) in steps {
-        console.suggest(&format!(
-            "{:width$} {}",
-            format!("{label}:"),
-            command.line()
-        ));
+        let label = format!("{label}:");
+        console.suggest(&format!("{label:width$} {}", command.line()));
     }
 }

@@ -18,10 +18,8 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
     let found = context
         .store
         .read_each(async |tx| {
-            Ok((
-                tx.capabilities().service.clone(),
-                other_ids::find(tx, ids).await?,
-            ))
+            let others = other_ids::find(tx, ids).await?;
+            Ok((tx.capabilities().service.clone(), others))
         })
         .await?;
 

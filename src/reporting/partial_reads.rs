@@ -1,11 +1,11 @@
-//! Decides how much of very large tables a report reads, and tells what it left out.
+//! Decides how much of very large tables a report reads, and says what it left out.
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::Depth;
 
 /// The bound that keeps a report well under a second.
-const ROWS: i32 = 200_000;
+const DEFAULT_QUICK_ROWS: i32 = 200_000;
 
 /// People get an answer at once. Scripts get a complete one, unless they give `--quick`.
 pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
@@ -18,7 +18,7 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
         .var("WHIZBANG_QUICK_ROWS")
         .map(str::parse::<i32>)
     {
-        None => ROWS,
+        None => DEFAULT_QUICK_ROWS,
         Some(Ok(rows)) if rows >= 10 => rows,
         Some(_) => {
             return Err(Error::config(
@@ -58,12 +58,13 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
 /// The sentence that says what was left out, if anything was.
 pub fn warning(context: &Context<'_>) -> Option<String> {
     let left_out = context.store.left_out().join("; ");
-    (!left_out.is_empty()).then(|| {
-        format!(
-            "skipped for speed: {left_out}. Counts are lower bounds; use `--thorough` to read \
-             everything"
-        )
-    })
+    if left_out.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "skipped for speed: {left_out}. Counts are lower bounds; use `--thorough` to read \
+         everything"
+    ))
 }
 
 /// Warns of what was left out, and returns whether there was anything.

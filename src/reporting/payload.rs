@@ -35,9 +35,11 @@ pub struct Payload {
 impl PayloadFlags {
     /// How to show bodies. `None` if they were not asked for, and so are not fetched.
     pub fn wanted(&self, context: &Context<'_>) -> Result<Option<Payload>> {
-        (self.payload || self.raw)
-            .then(|| Payload::new(context, self.raw))
-            .transpose()
+        if self.payload || self.raw {
+            Payload::new(context, self.raw).map(Some)
+        } else {
+            Ok(None)
+        }
     }
 }
 
@@ -94,8 +96,8 @@ impl Payload {
             // The JSON is nested too deeply for the parser. Keys cannot be told from values, so
             // nothing is shown.
             Err(_) => Cell::text(
-                "[redacted: nested too deeply to check for sensitive values; use `--raw` to show \
-                 it]",
+                "[redacted: nested too deeply to check for sensitive values; \
+                 use `--raw` to show it]",
             ),
         }
     }

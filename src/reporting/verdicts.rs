@@ -4,6 +4,7 @@
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
+use crate::domain::signature::signature;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::output::format::{Cell, Column, Lookup, WordAt};
@@ -20,14 +21,14 @@ pub struct Judged {
 }
 
 /// Judges work rows, with one result for each in the same order. Nothing is queried unless
-/// `wanted`.
+/// `needs_verdicts`.
 pub async fn judged_rows(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
-    wanted: bool,
+    needs_verdicts: bool,
     rows: &[&WorkRow],
 ) -> Result<Vec<Judged>> {
-    if !wanted {
+    if !needs_verdicts {
         return Ok(vec![Judged::default(); rows.len()]);
     }
 
@@ -48,16 +49,18 @@ pub async fn judged_rows(
 pub async fn judged_letters(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
-    wanted: bool,
+    needs_verdicts: bool,
     letters: &[Decoded<DeadLetter>],
 ) -> Result<Vec<Option<Judgement>>> {
-    if !wanted {
+    if !needs_verdicts {
         return Ok(vec![None; letters.len()]);
     }
 
-    let read = letters.iter().filter_map(Decoded::as_read);
-    let mut subjects: Vec<Subject<'_>> =
-        read.map(|letter| Subject::of_letter(letter, tx)).collect();
+    let mut subjects: Vec<Subject<'_>> = letters
+        .iter()
+        .filter_map(Decoded::as_read)
+        .map(|letter| Subject::of_letter(letter, tx))
+        .collect();
     let mut judgements = judge(tx, &filter.judge, &mut subjects).await?.into_iter();
 
     Ok(letters
@@ -88,6 +91,13 @@ pub fn rule_cell(judgement: Option<&Judgement>) -> Cell {
 
 pub fn attempts_used_up_cell(judgement: Option<&Judgement>) -> Cell {
     judgement.map(|judgement| judgement.attempts_used_up).into()
+}
+
+pub fn signature_cell(error: Option<&str>) -> Cell {
+    error
+        .and_then(signature)
+        .map(|signature| signature.to_string())
+        .into()
 }
 
 pub const VERDICT: Column = Column::new(

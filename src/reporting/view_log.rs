@@ -36,44 +36,56 @@ impl LookFlags {
         let ticket = self
             .ticket
             .as_ref()
-            .or(settings.ticket.as_ref().map(|known| &known.value));
+            .or(settings.ticket.as_ref().map(|setting| &setting.value));
         let reason = self
             .reason
             .as_ref()
-            .or(settings.reason.as_ref().map(|known| &known.value));
+            .or(settings.reason.as_ref().map(|setting| &setting.value));
 
         ActionReason {
             reason: reason
-                .and_then(|text| line(text))
+                .and_then(|text| single_line(text))
                 .unwrap_or_else(|| "not given".to_owned()),
-            ticket: ticket.and_then(|text| line(text)),
+            ticket: ticket.and_then(|text| single_line(text)),
         }
     }
 }
 
 /// The text as one plain line. `None` if it is empty or only dots, like the `..` in a pasted
 /// command.
-fn line(text: &str) -> Option<String> {
+fn single_line(text: &str) -> Option<String> {
     let text = text.trim();
-    (!text.chars().all(|letter| letter == '.')).then(|| escape_terminal(text).into_owned())
+    if text.chars().all(|c| c == '.') {
+        return None;
+    }
+    Some(escape_terminal(text).into_owned())
 }
 
 /// The messages whose bodies are about to be shown, by service.
 #[derive(Debug, Default)]
-pub struct ViewedMessages(BTreeMap<String, (u64, BTreeSet<Uuid>)>);
+pub struct ViewedMessages {
+    by_service: BTreeMap<String, ServiceView>,
+}
+
+#[derive(Debug, Default)]
+struct ServiceView {
+    messages: u64,
+    ids: BTreeSet<Uuid>,
+}
 
 impl ViewedMessages {
     /// Adds a message under every id that somebody might later use to ask who saw it.
     pub fn add(&mut self, service: &str, ids: impl IntoIterator<Item = Uuid>) {
-        let (messages, known) = self.0.entry(service.to_owned()).or_default();
-        *messages += 1;
-        known.extend(ids);
+        let view = self.by_service.entry(service.to_owned()).or_default();
+        view.messages += 1;
+        view.ids.extend(ids);
     }
 
     /// Records one view for each service.
     pub async fn record(self, context: &mut Context<'_>, why: &ActionReason) {
-        for (service, (messages, ids)) in self.0 {
-            record(context, why, &service, json!({"ids": ids}), Some(messages)).await;
+        for (service, view) in self.by_service {
+            let selection = json!({"ids": view.ids});
+            record(context, why, &service, selection, Some(view.messages)).await;
         }
     }
 }
@@ -106,7 +118,6 @@ pub async fn record(
         .first()
         .map(|hint| format!("; {hint}"))
         .unwrap_or_default();
-
     context.console.warn(&format!(
         "this view was not recorded in the audit log: {}{hint}",
         error.with_causes()
@@ -137,18 +148,14 @@ pub fn count(selection: &Value) -> String {
 
 /// Says which messages a recorded view covered.
 pub fn describe_selection(selection: &Value) -> String {
+    let count = count(selection);
+    let filter = &selection["filter"];
     match selection["ids"].as_array() {
         Some(ids) => {
             let ids: Vec<&str> = ids.iter().filter_map(Value::as_str).collect();
-            format!("{}: {}", count(selection), ids.join(", "))
+            format!("{count}: {}", ids.join(", "))
         }
-        None if selection["filter"] == json!({}) => {
-            format!("{}: every dead letter", count(selection))
-        }
-        None => format!(
-            "{}: every dead letter that matches {}",
-            count(selection),
-            selection["filter"]
-        ),
+        None if *filter == json!({}) => format!("{count}: every dead letter"),
+        None => format!("{count}: every dead letter that matches {filter}"),
     }
 }

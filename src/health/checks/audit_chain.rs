@@ -10,9 +10,11 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::audit::{self, Record};
 
+/// How many of the latest records are verified.
 const TAIL: i32 = 200;
+const COMMAND: &str = "audit verify";
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "audit-chain",
     measures: &[Measure::count("audit-chain", "", "0")],
     prefetch: |tx, _| audit::ask_about_end(tx, TAIL),
@@ -30,31 +32,29 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         return Ok(broken_at(end + 1, Break::Head));
     }
 
-    match follow(before, &records).and_then(|chain| chain.finish(end, &head.hash)) {
-        Err((sequence, found)) => return Ok(broken_at(sequence, found)),
-        Ok(()) if records.is_empty() => {
-            return Ok(Reading::new(
-                [Value::Known(0.0)],
-                "the audit log is empty".to_owned(),
-                VERIFY,
-            ));
-        }
-        Ok(()) => {}
+    if let Err((sequence, kind)) =
+        follow(before, &records).and_then(|chain| chain.finish(end, &head.hash))
+    {
+        return Ok(broken_at(sequence, kind));
+    }
+    if records.is_empty() {
+        return Ok(intact("the audit log is empty".to_owned()));
     }
 
-    let compared = match audit::difference_at_end(tx, TAIL).await? {
-        Some(Some(found)) => {
+    let verdict = match audit::difference_at_end(tx, TAIL).await? {
+        Some(Some(difference)) => {
             return Ok(broken(format!(
                 "entry {} doesn't match the data it records",
-                found.sequence
+                difference.sequence
             )));
         }
         Some(None) => "intact and match the data they record",
         None => "intact, but were not compared with the data they record before the timeout",
     };
-    let message = format!("entries {} to {end} of {end} are {compared}", before + 1);
-
-    Ok(Reading::new([Value::Known(0.0)], message, VERIFY))
+    let first = before + 1;
+    Ok(intact(format!(
+        "entries {first} to {end} of {end} are {verdict}"
+    )))
 }
 
 /// Verifies the records that follow record `before`, trusting the chain up to that point.
@@ -63,18 +63,21 @@ fn follow(before: i64, records: &[Record]) -> Result<Chain, (i64, Break)> {
         Some(first) if before > 0 => Chain::after(before, &first.previous_hash),
         _ => Chain::default(),
     };
-    records
-        .iter()
-        .try_for_each(|record| chain.follow(&record.link()))?;
+    for record in records {
+        chain.follow(&record.link())?;
+    }
     Ok(chain)
 }
 
-const VERIFY: &str = "audit verify";
+fn intact(message: String) -> Reading {
+    Reading::new([Value::Known(0.0)], message, COMMAND)
+}
 
-fn broken_at(sequence: i64, found: Break) -> Reading {
-    broken(format!("broken at entry {sequence}: {found}"))
+fn broken_at(sequence: i64, kind: Break) -> Reading {
+    broken(format!("broken at entry {sequence}: {kind}"))
 }
 
 fn broken(message: String) -> Reading {
-    Reading::new([Value::Known(1.0)], message, VERIFY).need("the audit log was tampered with", None)
+    Reading::new([Value::Known(1.0)], message, COMMAND)
+        .with_advice("the audit log was tampered with", None)
 }

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "backlog",
     measures: &[Measure::count("backlog", "10000", "100000")],
     prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
@@ -16,13 +16,14 @@ pub(in crate::health) const PROBE: Probe = Probe {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let states = cache.states(tx).await?;
-    let of = |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
-    let waiting = of(WorkState::Waiting);
-    let retrying = of(WorkState::Retrying);
-    let scheduled = of(WorkState::Scheduled);
+    let count =
+        |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
+    let waiting = count(WorkState::Waiting);
+    let retrying = count(WorkState::Retrying);
+    let scheduled = count(WorkState::Scheduled);
+
     let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
     let need = format!("{backlog} messages are waiting");
-
-    Ok(Reading::new([Value::count(backlog)], message, "overview").need(need, Some("watch")))
+    Ok(Reading::new([Value::count(backlog)], message, "overview").with_advice(need, Some("watch")))
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::{Measure, Probe, Reading, ServiceCache, counted, of_sagas};
+use super::{Measure, Probe, Reading, ServiceCache, counted, saga_reading};
 use crate::error::Result;
 use crate::invocation::suggest::quote;
 use crate::store::ReadTx;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "compensation-failed",
     measures: &[Measure::count("compensation-failed", "", "0")],
     prefetch: |_, _| Vec::new(),
@@ -15,18 +15,18 @@ pub(in crate::health) const PROBE: Probe = Probe {
 };
 
 /// The most sagas to list by name. An alert read on a phone has no room for more.
-const NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let sagas = cache.sagas(tx).await?;
-    let all = sagas.failed.len();
-    let count = i64::try_from(all).unwrap_or(i64::MAX);
+    let total = sagas.failed.len();
+    let count = i64::try_from(total).unwrap_or(i64::MAX);
     let failed = counted(count, "compensation failed", "compensations failed");
-    let message = format!("{failed}{}", named(&sagas.failed));
+    let message = format!("{failed}{}", name_list(&sagas.failed));
 
     let command = match sagas.failed.first() {
         None => "saga list".to_owned(),
-        Some(_) if all > 1 && sagas.listed == all => {
+        Some(_) if total > 1 && sagas.listed == total => {
             "saga list --standing compensation-failed".to_owned()
         }
         // Ids are arbitrary text, and this command gets pasted into a shell.
@@ -35,24 +35,24 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         }
         Some(_) => "finding list --state open".to_owned(),
     };
-    let reading = of_sagas(sagas, count, message, command);
+    let reading = saga_reading(sagas, count, message, command);
 
     Ok(if count == 0 {
         reading
     } else {
-        reading.need(failed, None)
+        reading.with_advice(failed, None)
     })
 }
 
 /// `: checkout 17, checkout 18 and 5 more`.
-fn named(sagas: &BTreeSet<(String, String)>) -> String {
+fn name_list(sagas: &BTreeSet<(String, String)>) -> String {
     let names: Vec<String> = sagas
         .iter()
-        .take(NAMED)
+        .take(MAX_NAMED)
         .map(|(saga, id)| format!("{saga} {id}"))
         .collect();
 
-    match sagas.len().saturating_sub(NAMED) {
+    match sagas.len().saturating_sub(MAX_NAMED) {
         _ if names.is_empty() => String::new(),
         0 => format!(": {}", names.join(", ")),
         more => format!(": {} and {more} more", names.join(", ")),
@@ -66,11 +66,8 @@ mod tests {
     #[test]
     fn the_first_sagas_are_named_and_the_rest_counted() {
         let name = |count: u32| {
-            named(
-                &(1..=count)
-                    .map(|id| ("checkout".to_owned(), id.to_string()))
-                    .collect(),
-            )
+            let sagas = (1..=count).map(|id| ("checkout".to_owned(), id.to_string()));
+            name_list(&sagas.collect())
         };
         assert_eq!(name(0), "");
         assert_eq!(name(3), ": checkout 1, checkout 2, checkout 3");

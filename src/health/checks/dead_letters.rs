@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::totals;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "dead-letters",
     measures: &[Measure::count("dead-letters", "0", "100")],
     prefetch: |tx, options| {
@@ -42,7 +42,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
                 "dead letter needs a decision",
                 "dead letters need a decision",
             );
-            reading.need(need, Some("dlq groups --status needs-decision"))
+            reading.with_advice(need, Some("dlq groups --status needs-decision"))
         }
     })
 }

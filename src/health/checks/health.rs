@@ -10,7 +10,7 @@ use crate::store::service::streams;
 use crate::store::{ReadTx, Statement};
 
 /// A macro, because the functions of a [`Probe`] can't capture the topic.
-macro_rules! probe {
+macro_rules! topic_check {
     ($topic:expr, warning: $warning:literal, critical: $critical:literal) => {
         Probe {
             name: $topic.name(),
@@ -21,12 +21,13 @@ macro_rules! probe {
     };
 }
 
-pub(super) const PARTITION_MAP: Probe = probe!(Topic::PartitionMap, warning: "", critical: "0");
-pub(super) const ROLES: Probe = probe!(Topic::Roles, warning: "0", critical: "");
-pub(super) const SCHEDULES: Probe = probe!(Topic::Schedules, warning: "0", critical: "");
-pub(super) const EVENT_BODIES: Probe = probe!(Topic::EventBodies, warning: "0", critical: "");
-pub(super) const REWINDS: Probe = probe!(Topic::Rewinds, warning: "0", critical: "");
-pub(super) const MAINTENANCE: Probe = probe!(Topic::Maintenance, warning: "0", critical: "");
+pub(super) const PARTITION_MAP: Probe =
+    topic_check!(Topic::PartitionMap, warning: "", critical: "0");
+pub(super) const ROLES: Probe = topic_check!(Topic::Roles, warning: "0", critical: "");
+pub(super) const SCHEDULES: Probe = topic_check!(Topic::Schedules, warning: "0", critical: "");
+pub(super) const EVENT_BODIES: Probe = topic_check!(Topic::EventBodies, warning: "0", critical: "");
+pub(super) const REWINDS: Probe = topic_check!(Topic::Rewinds, warning: "0", critical: "");
+pub(super) const MAINTENANCE: Probe = topic_check!(Topic::Maintenance, warning: "0", critical: "");
 
 fn extent(options: &CheckOptions) -> Extent {
     if options.named {
@@ -37,31 +38,29 @@ fn extent(options: &CheckOptions) -> Extent {
 }
 
 fn prefetch(tx: &ReadTx<'_>, options: &CheckOptions, topic: Topic) -> Vec<Statement> {
-    streams::ask_circumstances(tx)
-        .into_iter()
-        .chain(health::ask(tx, topic, extent(options)))
-        .collect()
+    let mut queries = Vec::from(streams::ask_circumstances(tx));
+    queries.extend(health::ask(tx, topic, extent(options)));
+    queries
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Result<Reading> {
     let named = cache.options.named;
     let extent = extent(&cache.options);
-    let around = match cache.circumstances(tx).await {
+    let circumstances = match cache.circumstances(tx).await {
         // The `instances` check already reports this error.
         Err(_) if !named => return Ok(Reading::nothing()),
-        around => around?,
-    };
-    let Some(symptoms) = health::symptoms(tx, topic, extent, around).await? else {
-        let skipped = "not checked, because the schema lacks this feature or the role lacks grants"
-            .to_owned();
-        return Ok(if named {
-            Reading::new([Value::Unknown], skipped, "doctor")
-        } else {
-            Reading::nothing()
-        });
+        circumstances => circumstances?,
     };
 
-    Ok(match topic.diagnose(&symptoms, around) {
+    let Some(symptoms) = health::symptoms(tx, topic, extent, circumstances).await? else {
+        if !named {
+            return Ok(Reading::nothing());
+        }
+        let message = "not checked, because the schema lacks this feature or the role lacks grants";
+        return Ok(Reading::new([Value::Unknown], message.to_owned(), "doctor"));
+    };
+
+    Ok(match topic.diagnose(&symptoms, circumstances) {
         Some(problem) => Reading::of_problem([Value::count(problem.count)], problem),
         None if symptoms.partial => {
             let all_clear = topic.all_clear();

@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "instances",
     measures: &[
         Measure::count("instances", "", "1:"),
@@ -19,16 +19,9 @@ pub(in crate::health) const PROBE: Probe = Probe {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let circumstances = cache.circumstances(tx).await?;
-    let count = |live: bool| {
-        circumstances
-            .instances
-            .iter()
-            .filter(|instance| instance.live == live)
-            .count()
-    };
-    let count = |live: bool| i64::try_from(count(live)).unwrap_or(i64::MAX);
-    let live = count(true);
-    let gone = count(false);
+    let instances = &circumstances.instances;
+    let live = instances.iter().filter(|instance| instance.live).count() as i64;
+    let gone = instances.len() as i64 - live;
 
     // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a
     // recent heartbeat.
@@ -39,10 +32,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     }
 
     if let Some(problem) = circumstances.all_instances_idle() {
-        return Ok(Reading::of_problem(
-            [live, gone, problem.count].map(Value::count),
-            problem,
-        ));
+        let values = [live, gone, problem.count].map(Value::count);
+        return Ok(Reading::of_problem(values, problem));
     }
 
     let alive = counted(live, "instance is running", "instances are running");
@@ -51,8 +42,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         message = format!("{message}; {stopped}");
     }
 
-    Ok(
-        Reading::new([live, gone, 0].map(Value::count), message, "doctor")
-            .need("no instance is running, so no messages are processed", None),
-    )
+    let reading = Reading::new([live, gone, 0].map(Value::count), message, "doctor");
+    Ok(reading.with_advice("no instance is running, so no messages are processed", None))
 }

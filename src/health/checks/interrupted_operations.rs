@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "interrupted-operations",
     measures: &[Measure::count("interrupted-operations", "0", "")],
     prefetch: |tx, _| vec![checks::ask_interrupted(tx)],
@@ -19,27 +19,25 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let values = [Value::count(count)];
     let Some(last) = found.first() else {
         // There are usually none, so only say so if this check was requested by name.
-        return Ok(if cache.options.named {
-            Reading::new(
-                values,
-                "no interrupted operations".to_owned(),
-                "operation list",
-            )
-        } else {
-            Reading::nothing()
-        });
+        if !cache.options.named {
+            return Ok(Reading::nothing());
+        }
+        let message = "no interrupted operations".to_owned();
+        return Ok(Reading::new(values, message, "operation list"));
     };
 
-    let left = counted(last.pending, "message remaining", "messages remaining");
     let since = last.last_at.ago(tx.now());
-    let message = match count {
-        1 => format!("{} was interrupted {since}, {left}", last.action),
-        count => format!("{count} operations were interrupted, most recently {since}"),
+    let (message, command) = if count == 1 {
+        let remaining = counted(last.pending, "message remaining", "messages remaining");
+        (
+            format!("{} was interrupted {since}, {remaining}", last.action),
+            format!("operation resume {}", last.operation_id),
+        )
+    } else {
+        (
+            format!("{count} operations were interrupted, most recently {since}"),
+            "operation list".to_owned(),
+        )
     };
-    let command = match count {
-        1 => format!("operation resume {}", last.operation_id),
-        _ => "operation list".to_owned(),
-    };
-
-    Ok(Reading::new(values, message.clone(), command).need(message, None))
+    Ok(Reading::new(values, message.clone(), command).with_advice(message, None))
 }

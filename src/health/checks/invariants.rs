@@ -2,6 +2,7 @@
 //! not run here.
 
 use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::base::instant::Instant;
 use crate::domain::check::Value;
 use crate::domain::invariant::{Invariant, Query, Severity, Verdict};
 use crate::error::Result;
@@ -9,7 +10,7 @@ use crate::store::ReadTx;
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::health::invariants;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "invariants",
     // Stale results prove nothing. The limit is 25 hours so that a nightly job has time to finish.
     measures: &[
@@ -30,85 +31,125 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         return Ok(Reading::nothing());
     }
 
-    let applies = |one: &&Invariant| match one.query {
-        Query::BuiltIn(built_in) => invariants::applies(built_in, tx.capabilities()),
-        Query::Configured(_) => true,
-    };
-    let last = |one: &Invariant| checks.iter().find(|check| check.invariant == one.name);
-    let known = |check: &LastCheck| check.verdict != Verdict::Unknown.name();
-    let mut never = 0;
-    let mut unknown = 0;
-    let mut critical_unknown = false;
-    let mut oldest = None;
-
-    for one in cache.invariants()?.iter().filter(applies) {
-        let check = last(one);
-        never += i64::from(check.is_none());
-        unknown += i64::from(check.is_some_and(|check| !known(check)));
-        critical_unknown |= one.severity == Severity::Critical && !check.is_some_and(known);
-
-        oldest = oldest
-            .into_iter()
-            .chain(check.map(|check| check.checked_at))
-            .min();
+    let mut coverage = InvariantCoverage::default();
+    for invariant in cache.invariants()? {
+        let applies = match invariant.query {
+            Query::BuiltIn(built_in) => invariants::applies(built_in, tx.capabilities()),
+            Query::Configured(_) => true,
+        };
+        if applies {
+            let last_check = checks
+                .iter()
+                .find(|check| check.invariant == invariant.name);
+            coverage.add(invariant, last_check);
+        }
     }
 
-    let (open, critical) = checks.iter().fold((0, 0), |(open, critical), one| {
-        (open + one.open, critical + one.critical)
-    });
+    let open: i64 = checks.iter().map(|check| check.open).sum();
+    let critical: i64 = checks.iter().map(|check| check.critical).sum();
+    let now = tx.now();
 
-    // An unchecked invariant may be violated too, which makes the count a lower bound.
-    let value = |partly: bool| {
-        if partly {
-            Value::at_least
-        } else {
-            Value::count
-        }
-    };
-
-    let age = oldest.and_then(|oldest| Some(tx.now().since(oldest)?.as_secs_f64().floor()));
-    let mut message = format!(
-        "{}, {critical} of them critical",
-        counted(open, "open finding", "open findings")
-    );
-    let mut mention = |count: i64, one: &str, many: &str| {
-        if count > 0 {
-            message = format!("{message}; {}", counted(count, one, many));
-        }
-    };
-    mention(
-        never,
-        "invariant was never checked",
-        "invariants were never checked",
-    );
-    mention(unknown, "could not be checked", "could not be checked");
-
-    if let Some(oldest) = oldest {
-        message = format!("{message}; checked {}", oldest.relative_to(tx.now()));
-    }
-
-    let command = if open > 0 {
-        "finding list --state open"
+    // An unchecked invariant may be violated too, so the count is then a lower bound.
+    let open_findings = if coverage.is_complete() {
+        Value::count(open)
     } else {
-        "invariant check"
+        Value::at_least(open)
     };
-    let values = [
-        value(never + unknown > 0)(open),
-        value(critical_unknown)(critical),
-        age.map_or(Value::Unknown, Value::Known),
-    ];
-    let reading = Reading::new(values, message, command);
+    let critical_findings = if coverage.misses_critical {
+        Value::at_least(critical)
+    } else {
+        Value::count(critical)
+    };
+    let values = [open_findings, critical_findings, coverage.age(now)];
+    let message = format!(
+        "{}, {critical} of them critical{}",
+        counted(open, "open finding", "open findings"),
+        coverage.describe(now)
+    );
 
-    Ok(match (open, never + unknown) {
-        (0, 0) => reading.need("the invariants have not been checked recently", None),
-        (0, _) => reading,
-        (open, _) => {
-            let found = counted(
-                open,
-                "invariant finding is open",
-                "invariant findings are open",
-            );
-            reading.need(found, None)
+    if open > 0 {
+        let need = counted(
+            open,
+            "invariant finding is open",
+            "invariant findings are open",
+        );
+        return Ok(
+            Reading::new(values, message, "finding list --state open").with_advice(need, None)
+        );
+    }
+
+    let reading = Reading::new(values, message, "invariant check");
+    if coverage.is_complete() {
+        Ok(reading.with_advice("the invariants have not been checked recently", None))
+    } else {
+        Ok(reading)
+    }
+}
+
+/// How well the recorded checks cover the invariants that apply to a service.
+#[derive(Default)]
+struct InvariantCoverage {
+    never_checked: i64,
+    /// The number of invariants whose last check had no result.
+    unknown: i64,
+    /// Whether a critical invariant is among those that were never checked or are unknown.
+    misses_critical: bool,
+    oldest_check: Option<Instant>,
+}
+
+impl InvariantCoverage {
+    fn add(&mut self, invariant: &Invariant, last_check: Option<&LastCheck>) {
+        let is_critical = invariant.severity == Severity::Critical;
+        let Some(check) = last_check else {
+            self.never_checked += 1;
+            self.misses_critical |= is_critical;
+            return;
+        };
+
+        if check.verdict == Verdict::Unknown.name() {
+            self.unknown += 1;
+            self.misses_critical |= is_critical;
         }
-    })
+        if self
+            .oldest_check
+            .is_none_or(|oldest| check.checked_at < oldest)
+        {
+            self.oldest_check = Some(check.checked_at);
+        }
+    }
+
+    fn is_complete(&self) -> bool {
+        self.never_checked == 0 && self.unknown == 0
+    }
+
+    /// The age of the oldest check in whole seconds.
+    fn age(&self, now: Instant) -> Value {
+        match self.oldest_check.and_then(|oldest| now.since(oldest)) {
+            Some(age) => Value::Known(age.as_secs_f64().floor()),
+            None => Value::Unknown,
+        }
+    }
+
+    /// Clauses to append to the message, each starting with a semicolon.
+    fn describe(&self, now: Instant) -> String {
+        let mut clauses = Vec::new();
+        if self.never_checked > 0 {
+            clauses.push(counted(
+                self.never_checked,
+                "invariant was never checked",
+                "invariants were never checked",
+            ));
+        }
+        if self.unknown > 0 {
+            clauses.push(counted(
+                self.unknown,
+                "could not be checked",
+                "could not be checked",
+            ));
+        }
+        if let Some(oldest) = self.oldest_check {
+            clauses.push(format!("checked {}", oldest.relative_to(now)));
+        }
+        clauses.iter().map(|clause| format!("; {clause}")).collect()
+    }
 }

@@ -8,14 +8,15 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::sagas::library;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "library-sagas",
     measures: &[Measure::count("library-sagas", "0", "100")],
     prefetch: |tx, options| {
-        is_wanted(options)
-            .then(|| library::ask_read_models(tx))
-            .into_iter()
-            .collect()
+        if is_wanted(options) {
+            vec![library::ask_read_models(tx)]
+        } else {
+            Vec::new()
+        }
     },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -23,7 +24,7 @@ pub(in crate::health) const PROBE: Probe = Probe {
 const COMMAND: &str = "saga stuck --source library";
 
 fn is_wanted(options: &CheckOptions) -> bool {
-    options.named || options.for_people && options.library_sagas
+    options.named || (options.for_people && options.library_sagas)
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
@@ -41,8 +42,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     }
 
     let configured = options.definitions.get().map_or(&[][..], Vec::as_slice);
-    let found =
-        library::definitions(tx, configured, (!options.named).then_some(library::QUICK)).await??;
+    let timeout = if options.named {
+        None
+    } else {
+        Some(library::QUICK)
+    };
+    let found = library::definitions(tx, configured, timeout).await??;
     if found.definitions.is_empty() && !options.named {
         return Ok(Reading::nothing());
     }
@@ -53,15 +58,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         "library saga is stuck",
         "library sagas are stuck",
     );
-    let unreadable = found
-        .unreadable
-        .first()
-        .filter(|_| options.named)
-        .map(|table| format!("this role can't read {table}"));
+    let unreadable = match found.unreadable.first() {
+        Some(table) if options.named => Some(format!("this role can't read {table}")),
+        _ => None,
+    };
     let reading = match sagas.unread.first().or(unreadable.as_ref()) {
-        Some(why) => Reading::new(
+        Some(reason) => Reading::new(
             [Value::at_least(sagas.stuck)],
-            format!("at least {message} ({why})"),
+            format!("at least {message} ({reason})"),
             COMMAND,
         ),
         None => Reading::new([Value::count(sagas.stuck)], message.clone(), COMMAND),
@@ -70,6 +74,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     Ok(if sagas.stuck == 0 {
         reading
     } else {
-        reading.need(message, None)
+        reading.with_advice(message, None)
     })
 }

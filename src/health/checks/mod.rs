@@ -31,22 +31,22 @@ use crate::store::{ReadTx, Statement};
 
 /// Every check, in the order in which they are run and shown.
 pub const PROBES: &[Probe] = &[
-    standby::PROBE,
-    dead_letters::PROBE,
-    oldest::PROBE,
-    poison::PROBE,
-    blocked_streams::PROBE,
-    backlog::PROBE,
-    parked_overdue::PROBE,
-    compensation_failed::PROBE,
-    stuck_sagas::PROBE,
-    library_sagas::PROBE,
-    pending_approvals::PROBE,
-    interrupted_operations::PROBE,
-    runner::PROBE,
-    invariants::PROBE,
-    instances::PROBE,
-    audit_chain::PROBE,
+    standby::CHECK,
+    dead_letters::CHECK,
+    oldest::CHECK,
+    poison::CHECK,
+    blocked_streams::CHECK,
+    backlog::CHECK,
+    parked_overdue::CHECK,
+    compensation_failed::CHECK,
+    stuck_sagas::CHECK,
+    library_sagas::CHECK,
+    pending_approvals::CHECK,
+    interrupted_operations::CHECK,
+    runner::CHECK,
+    invariants::CHECK,
+    instances::CHECK,
+    audit_chain::CHECK,
     health::PARTITION_MAP,
     health::ROLES,
     health::SCHEDULES,
@@ -63,11 +63,12 @@ pub struct Probe {
     /// The queries it will run, so that those of all checks can be sent together.
     pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Statement>,
     /// Returns one value per measure, in the same order.
-    pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> ProbeFuture<'l>,
+    pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> CheckFuture<'l>,
 }
 
 impl Probe {
-    /// What the check reads of a very large table. Its numbers can only grow with the rest.
+    /// The part of a very large table that the check may read instead of the whole. Its numbers are
+    /// then lower bounds.
     pub fn part(&self) -> Option<Part> {
         match self.name {
             "dead-letters" => Some(Part::DeadLetters),
@@ -77,7 +78,7 @@ impl Probe {
     }
 }
 
-pub type ProbeFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
+pub type CheckFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
 
 /// A number that a check measures.
 pub struct Measure {
@@ -166,7 +167,7 @@ impl Reading {
     }
 
     /// Sets what needs attention. `command` defaults to the check's own.
-    fn need(self, text: impl Into<String>, command: Option<&str>) -> Self {
+    fn with_advice(self, text: impl Into<String>, command: Option<&str>) -> Self {
         let command = command.unwrap_or(&self.command).to_owned();
         Self {
             need: Some(Need {
@@ -180,16 +181,16 @@ impl Reading {
 }
 
 /// Reports a count of sagas, as a lower bound if some could not be read.
-fn of_sagas(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
+fn saga_reading(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
     match sagas.unread.first() {
         _ if sagas.kinds == 0 => Reading::new(
             [Value::count(0)],
             "no sagas are configured".to_owned(),
             "config show",
         ),
-        Some(why) => Reading::new(
+        Some(reason) => Reading::new(
             [Value::at_least(count)],
-            format!("at least {message} ({why})"),
+            format!("at least {message} ({reason})"),
             command,
         ),
         None => Reading::new([Value::count(count)], message, command),

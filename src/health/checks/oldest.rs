@@ -8,12 +8,14 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "oldest",
     measures: &[Measure::age("oldest", "300", "1800")],
     prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
+
+const COMMAND: &str = "overview";
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
@@ -29,28 +31,27 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         ));
     };
 
+    let age = now.since(since);
+
     // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
-    let age = match now.since(since) {
+    let value = match age {
         Some(age) => Value::Known(age.as_secs_f64().floor()),
         None if since < now => Value::Unknown,
         None => Value::Known(0.0),
     };
-    let message = match now.since(since) {
+    let message = match age {
         Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
         None => format!("the oldest waiting {table} row is dated {since}"),
     };
-    let waited = now
-        .since(since)
-        .map_or_else(|| "for an unknown time".to_owned(), coarse);
-    let place = if table == WorkTable::Perspective {
+
+    let waited = age.map_or_else(|| "for an unknown time".to_owned(), coarse);
+    let queue = if table == WorkTable::Perspective {
         "projection"
     } else {
         table.name()
     };
-    let need = format!("{place} messages have waited {waited}");
+    let need = format!("{queue} messages have waited {waited}");
     let explain = format!("stream blocked --oldest --table {}", table.name());
 
-    Ok(Reading::new([age], message, COMMAND).need(need, Some(&explain)))
+    Ok(Reading::new([value], message, COMMAND).with_advice(need, Some(&explain)))
 }
-
-const COMMAND: &str = "overview";

@@ -1,4 +1,4 @@
-//! Rows that we parked, whose time has passed, and that are still unclaimed.
+//! Rows that whizbang parked, whose time has passed, and that are still unclaimed.
 
 use super::{Measure, Probe, Reading, ServiceCache, counted};
 use crate::domain::check::Value;
@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "parked-overdue",
     measures: &[Measure::count("parked-overdue", "0", "100")],
     prefetch: |tx, _| vec![checks::ask_parked_overdue(tx)],
@@ -16,6 +16,7 @@ pub(in crate::health) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
     let found = checks::parked_overdue(tx).await?;
+
     let mut message = counted(
         found.rows,
         "parked row is overdue",
@@ -34,5 +35,5 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         "parked message is overdue",
         "parked messages are overdue",
     );
-    Ok(Reading::new([Value::count(found.rows)], message, command).need(need, None))
+    Ok(Reading::new([Value::count(found.rows)], message, command).with_advice(need, None))
 }

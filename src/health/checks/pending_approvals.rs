@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "pending-approvals",
     measures: &[
         Measure::count("pending-approvals", "0", ""),
@@ -19,6 +19,7 @@ pub(in crate::health) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
     let found = checks::approvals(tx).await?;
+
     let mut message = counted(
         found.waiting,
         "operation is waiting for approval",
@@ -27,7 +28,6 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     if let Some(since) = found.since {
         message = format!("{message}, the oldest planned {}", since.relative_to(now));
     }
-
     if let Some(actor) = &found.broken_by {
         let broken = counted(
             found.broken,
@@ -57,10 +57,6 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         ),
     };
 
-    Ok(Reading::new(
-        [Value::count(found.waiting), Value::count(found.broken)],
-        message,
-        command,
-    )
-    .need(need, None))
+    let values = [found.waiting, found.broken].map(Value::count);
+    Ok(Reading::new(values, message, command).with_advice(need, None))
 }

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "poison",
     measures: &[Measure::count("poison", "0", "100")],
     prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
@@ -18,6 +18,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let min_attempts = cache.options.min_attempts;
     let states = cache.states(tx).await?;
     let count = states.values().map(|counts| counts.poison).sum();
+
     let candidates = counted(count, "poison candidate", "poison candidates");
     let message = format!("{candidates} with {min_attempts} or more attempts");
     let command = match min_attempts {
@@ -26,5 +27,5 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     };
     let need = counted(count, "message keeps failing", "messages keep failing");
 
-    Ok(Reading::new([Value::count(count)], message, command).need(need, None))
+    Ok(Reading::new([Value::count(count)], message, command).with_advice(need, None))
 }

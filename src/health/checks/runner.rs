@@ -6,9 +6,9 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::requests;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "runner",
-    // Requests wait normally for a runner that cron starts.
+    // Waiting requests have no threshold, because they are normal for a runner that cron starts.
     measures: &[
         Measure::count("runner", "1:", ""),
         Measure::count("requests-waiting", "", ""),
@@ -31,7 +31,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     );
 
     Ok(if runners.alive == 0 {
-        reading.need(message, None)
+        reading.with_advice(message, None)
     } else {
         reading
     })

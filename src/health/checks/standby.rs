@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::health::visibility;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "standby",
     measures: &[
         Measure::age("standby", MAX_LAG_SECONDS, ""),
@@ -19,17 +19,16 @@ pub(in crate::health) const PROBE: Probe = Probe {
 
 async fn run(tx: &mut ReadTx<'_>, named: bool) -> Result<Reading> {
     let Some(standby) = visibility::standby(tx).await? else {
-        let primary = Reading::new(
-            [0, 0].map(Value::count),
-            "this server is a primary".to_owned(),
-            "doctor",
-        );
-        return Ok(if named { primary } else { Reading::nothing() });
+        if !named {
+            return Ok(Reading::nothing());
+        }
+        let message = "this server is a primary".to_owned();
+        return Ok(Reading::new([0, 0].map(Value::count), message, "doctor"));
     };
 
     let values = [
         standby.lag_seconds.map_or(Value::Unknown, Value::count),
         Value::count(standby.paused.into()),
     ];
-    Ok(Reading::new(values, standby.to_string(), "doctor").need(standby.to_string(), None))
+    Ok(Reading::new(values, standby.to_string(), "doctor").with_advice(standby.to_string(), None))
 }

@@ -1,11 +1,11 @@
 //! Sagas that do not finish.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted, of_sagas};
+use super::{Measure, Probe, Reading, ServiceCache, counted, saga_reading};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::sagas::library;
 
-pub(in crate::health) const PROBE: Probe = Probe {
+pub(in crate::health) const CHECK: Probe = Probe {
     name: "stuck-sagas",
     measures: &[Measure::count("stuck-sagas", "0", "100")],
     prefetch: |_, _| Vec::new(),
@@ -16,7 +16,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let lists_library = cache.options.library_sagas;
     let sagas = cache.sagas(tx).await?;
     let message = counted(sagas.stuck, "saga is stuck", "sagas are stuck");
-    let reading = of_sagas(sagas, sagas.stuck, message.clone(), "saga stuck".to_owned());
+    let reading = saga_reading(sagas, sagas.stuck, message.clone(), "saga stuck".to_owned());
     if sagas.stuck == 0 {
         return Ok(reading);
     }
@@ -24,8 +24,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     // The library's sagas have their own check, so the list must leave them out to match this
     // count.
     let may_have_library = lists_library && !library::read_models(tx).await?.is_empty();
-    Ok(reading.need(
-        message,
-        may_have_library.then_some("saga stuck --source configured"),
-    ))
+    let command = may_have_library.then_some("saga stuck --source configured");
+    Ok(reading.with_advice(message, command))
 }
