@@ -16,6 +16,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
 use crate::reporting::histogram::ratio;
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::service::work_rows::backlog::{self, Scheduled, WaitReason};
 
 #[derive(Args, Clone, Copy, Debug)]
@@ -23,14 +24,14 @@ pub struct Backlog {}
 
 impl Backlog {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let read = async |tx: &mut crate::store::ReadTx<'_>| {
-            Ok(InService::new(
-                tx.capabilities().service.clone(),
-                Schedule(backlog::scheduled(tx).await?),
-            ))
+        let read = async |tx: &mut ReadTx<'_>| {
+            let service = tx.capabilities().service.clone();
+            let schedule = Schedule(backlog::scheduled(tx).await?);
+            Ok(InService::new(service, schedule))
         };
         let services = context.store.read_each(read).await?;
-        let all: i64 = services.iter().map(|schedule| schedule.count()).sum();
+
+        let total: i64 = services.iter().map(|schedule| schedule.count()).sum();
         let parked: i64 = services
             .iter()
             .map(|schedule| schedule.waiting(WaitReason::Parked).count())
@@ -43,7 +44,6 @@ impl Backlog {
             } else {
                 "at least "
             };
-
             context.console.note(&format!(
                 "{at_least}{} won't run until unparked; run {} to see the blocked streams",
                 counted(parked, "parked message", "parked messages"),
@@ -51,23 +51,23 @@ impl Backlog {
             ));
         }
 
-        Ok(context.status_of_list(u64::try_from(all).unwrap_or(0)))
+        Ok(context.status_of_list(u64::try_from(total).unwrap_or(0)))
     }
 }
 
 /// Counts of scheduled rows, which the report slices by table, time and reason.
 pub struct Schedule(Vec<Scheduled>);
 
-struct TableRow {
+struct BacklogTableRow {
     table: WorkTable,
     schedule: Schedule,
 }
 
-struct BucketRow {
+struct BacklogBucketRow {
     bucket: usize,
     schedule: Schedule,
     /// The count of the fullest bucket, which scales the bars.
-    greatest: i64,
+    max_count: i64,
 }
 
 struct DelayRow {
@@ -106,40 +106,40 @@ impl Schedule {
         self.0.iter().map(|row| row.latest).max()
     }
 
-    fn tables(&self) -> [TableRow; 3] {
-        WorkTable::ALL.map(|table| TableRow {
+    fn tables(&self) -> [BacklogTableRow; 3] {
+        WorkTable::ALL.map(|table| BacklogTableRow {
             table,
             schedule: self.in_table(table),
         })
     }
 
-    /// One line per time bucket, up to the last one that has rows.
-    fn spread(&self) -> Vec<BucketRow> {
+    /// One row per time bucket, up to the last bucket that has messages.
+    fn spread(&self) -> Vec<BacklogBucketRow> {
         let timed = self.timed();
         let Some(last) = timed.0.iter().filter_map(|row| row.bucket).max() else {
             return Vec::new();
         };
 
         let in_bucket = |bucket: usize| timed.filter(|row| row.bucket == Some(bucket));
-        let greatest = (0..=last)
+        let max_count = (0..=last)
             .map(|bucket| in_bucket(bucket).count())
             .max()
             .unwrap_or(0);
 
         (0..=last)
-            .map(|bucket| BucketRow {
+            .map(|bucket| BacklogBucketRow {
                 bucket,
                 schedule: in_bucket(bucket),
-                greatest,
+                max_count,
             })
             .collect()
     }
 
-    /// One line per back-off delay in use, and one for rows that the back-off rule does not
+    /// One row per back-off delay in use, and one for messages that the back-off rule does not
     /// explain.
     fn delays(&self) -> Vec<DelayRow> {
         let settled = i32::try_from(SETTLED_AT).unwrap_or(i32::MAX);
-        let mut lines = Vec::new();
+        let mut rows = Vec::new();
         for tries in 0..=settled {
             let schedule =
                 self.filter(|row| row.waits == WaitReason::BackOff && row.tries == tries);
@@ -149,25 +149,24 @@ impl Schedule {
                 exact(delay(tries))
             );
 
-            lines.push(DelayRow {
+            rows.push(DelayRow {
                 why,
                 delay: Some(delay(tries)),
                 schedule,
             });
         }
 
-        let why = "scheduled by the service or an operator".to_owned();
-        lines.push(DelayRow {
-            why,
+        rows.push(DelayRow {
+            why: "scheduled by the service or an operator".to_owned(),
             delay: None,
             schedule: self.waiting(WaitReason::Planned),
         });
-        lines.retain(|line| line.schedule.count() > 0);
-        lines
+        rows.retain(|row| row.schedule.count() > 0);
+        rows
     }
 }
 
-const TABLES: &[Field<TableRow>] = &[
+const TABLES: &[Field<BacklogTableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
     Column::new(
         "scheduled",
@@ -203,7 +202,7 @@ const TABLES: &[Field<TableRow>] = &[
     .shows(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
 ];
 
-const SPREAD: &[Field<BucketRow>] = &[
+const SPREAD: &[Field<BacklogBucketRow>] = &[
     Column::new("due_in", "time until the messages are due")
         .shows(|row| ahead_name(row.bucket).into()),
     Column::new("count", "number of messages due in this period")
@@ -211,7 +210,7 @@ const SPREAD: &[Field<BucketRow>] = &[
         .shows(|row| row.schedule.count().into()),
     Column::new("bar", "the count, as a bar")
         .drawn()
-        .shows(|row| Cell::Bar(ratio(row.schedule.count(), row.greatest))),
+        .shows(|row| Cell::Bar(ratio(row.schedule.count(), row.max_count))),
     Column::new("outbox", "number in the outbox")
         .right()
         .shows(|row| row.schedule.in_table(WorkTable::Outbox).count().into()),

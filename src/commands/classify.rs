@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::Read;
+use std::sync::Arc;
 
 use clap::{Args, ValueEnum};
 use uuid::Uuid;
@@ -20,7 +21,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::flags::named_value::NamedValue;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 use crate::reporting::next_steps::{self, Step};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
@@ -70,7 +71,13 @@ pub struct Classify {
 #[command(next_help_heading = "Additional context")]
 struct ErrorFacts {
     /// Failure reason reported by the service, by name or number
-    #[arg(long, value_name = "REASON", requires = "stdin", value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
+    #[arg(
+        long,
+        value_name = "REASON",
+        requires = "stdin",
+        value_parser = NamedValue::<FailureReason>::new(FailureReason::names()),
+        hide_possible_values = true
+    )]
     failure_reason: Option<FailureReason>,
     /// Message type, or the name of the projection
     #[arg(long = "type", value_name = "TYPE", requires = "stdin")]
@@ -94,34 +101,42 @@ enum BreakerState {
     Open,
 }
 
-struct Explained {
-    place: Place,
+struct ClassifiedMessage {
+    location: MessageLocation,
     classification: Classification,
-}
-
-impl Place {
-    /// Suggests the command that shows what happens to the message next.
-    fn next(&self) -> Vec<Step> {
-        let (service, step) = match self {
-            Self::Row(service, _, id) => (
-                service,
-                ("see why it is blocked", command!("stream blocked {id}")),
-            ),
-            Self::Letter(service, id) => (
-                service,
-                ("see what a replay would do", command!("dlq show {id}")),
-            ),
-        };
-
-        vec![(step.0, step.1.of(service.as_str()))]
-    }
 }
 
 /// Identifies the work row or dead letter that was judged.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Place {
-    Row(String, &'static str, Uuid),
-    Letter(String, Uuid),
+enum MessageLocation {
+    WorkRow {
+        service: String,
+        table: &'static str,
+        id: Uuid,
+    },
+    DeadLetter {
+        service: String,
+        id: Uuid,
+    },
+}
+
+impl MessageLocation {
+    fn service(&self) -> &str {
+        match self {
+            Self::WorkRow { service, .. } | Self::DeadLetter { service, .. } => service,
+        }
+    }
+
+    /// Suggests the command that shows what happens to the message next.
+    fn next_step(&self) -> Step {
+        let (label, command) = match self {
+            Self::WorkRow { id, .. } => ("see why it is blocked", command!("stream blocked {id}")),
+            Self::DeadLetter { id, .. } => {
+                ("see what a replay would do", command!("dlq show {id}"))
+            }
+        };
+        (label, command.of(self.service()))
+    }
 }
 
 impl Classify {
@@ -140,22 +155,23 @@ impl Classify {
 
         // Reject a malformed time before any work is done. Only the syntax matters here, so any
         // clock will do.
-        self.times(Instant::from_unix_micros(0))?;
+        self.deadline_and_breaker(Instant::from_unix_micros(0))?;
+
         if self.stdin {
-            self.of_stdin(context)
+            self.classify_stdin(context)
         } else {
-            self.of_ids(context).await
+            self.classify_ids(context).await
         }
     }
 
-    fn times(&self, now: Instant) -> Result<(Option<Instant>, Option<Breaker>)> {
+    fn deadline_and_breaker(&self, now: Instant) -> Result<(Option<Instant>, Option<Breaker>)> {
         let time = |flag: &str, text: &Option<String>| {
-            let parse = |text: &String| parse_time(text, now);
-            text.as_ref()
-                .map(parse)
+            text.as_deref()
+                .map(|text| parse_time(text, now))
                 .transpose()
                 .map_err(|problem| Error::usage(format!("{flag}: {problem}")))
         };
+
         let until = time("--breaker-until", &self.breaker_until)?;
         let breaker = match self.breaker {
             None if until.is_none() => None,
@@ -167,7 +183,7 @@ impl Classify {
         Ok((time("--deadline", &self.deadline)?, breaker))
     }
 
-    fn of_stdin(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    fn classify_stdin(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut bytes = Vec::new();
         context
             .console
@@ -183,7 +199,7 @@ impl Classify {
             .char_indices()
             .nth(MAX_JUDGED_CHARS)
             .map_or(text.len(), |(end, _)| end);
-        let (deadline, breaker) = self.times(context.now())?;
+        let (deadline, breaker) = self.deadline_and_breaker(context.now())?;
         let case = Case {
             message_type: self.facts.message_type.as_deref(),
             reason: self.facts.failure_reason,
@@ -211,11 +227,11 @@ impl Classify {
         context.emit(&KIND, &[row], &Summary::new())
     }
 
-    async fn of_ids(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let named = IdArgs {
+    async fn classify_ids(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let ids = IdArgs {
             ids: self.ids.clone(),
-        }
-        .read(context.console)?;
+        };
+        let named = ids.read(context.console)?;
         let mut unknown: Vec<String> = named
             .malformed
             .iter()
@@ -227,18 +243,7 @@ impl Classify {
         let mut steps: Vec<Step> = Vec::new();
 
         for id in named.ids {
-            let mut found = self.explain(context, id).await?;
-            if found.is_none() {
-                for message in of_operation(context, id).await? {
-                    let more = self.explain(context, message).await?;
-                    found = found
-                        .into_iter()
-                        .chain(more)
-                        .reduce(|all, more| [all, more].into_iter().flatten().collect());
-                }
-            }
-
-            let Some(found) = found else {
+            let Some(found) = self.classify_id(context, id).await? else {
                 unknown.push(other_ids::instead(context, id).await?);
                 continue;
             };
@@ -250,128 +255,151 @@ impl Classify {
                 ));
             }
 
-            if steps.is_empty() {
-                steps = found
-                    .first()
-                    .map(|row| row.place.next())
-                    .unwrap_or_default();
+            if steps.is_empty()
+                && let Some(first) = found.first()
+            {
+                steps.push(first.location.next_step());
             }
-
-            rows.extend(
-                found
-                    .into_iter()
-                    .filter(|row| seen.insert(row.place.clone()))
-                    .map(|row| row.classification),
-            );
+            for message in found {
+                if seen.insert(message.location) {
+                    rows.push(message.classification);
+                }
+            }
         }
 
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        unknown
-            .iter()
-            .for_each(|warning| context.console.warn(warning));
+        for warning in &unknown {
+            context.console.warn(warning);
+        }
         next_steps::print(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
+    }
+
+    /// Classifies the message with this id, or else the messages of the operation with this id.
+    async fn classify_id(
+        &self,
+        context: &mut Context<'_>,
+        id: Uuid,
+    ) -> Result<Option<Vec<ClassifiedMessage>>> {
+        let mut found = self.classify_message(context, id).await?;
+        if found.is_none() {
+            for message_id in of_operation(context, id).await? {
+                if let Some(more) = self.classify_message(context, message_id).await? {
+                    found.get_or_insert_default().extend(more);
+                }
+            }
+        }
+        Ok(found)
     }
 
     /// Judges a message's work rows and dead letters, or the one dead letter with this id, in each
     /// service.
     ///
     /// Returns `None` if no service knows the id.
-    async fn explain(&self, context: &mut Context<'_>, id: Uuid) -> Result<Option<Vec<Explained>>> {
-        let judge = std::sync::Arc::clone(context.settings.judge.shown());
-        let found = context
+    async fn classify_message(
+        &self,
+        context: &mut Context<'_>,
+        id: Uuid,
+    ) -> Result<Option<Vec<ClassifiedMessage>>> {
+        let judge = Arc::clone(context.settings.judge.shown());
+        let per_service = context
             .store
-            .read_each(async |tx| {
-                let trace = messages::trace(tx, id).await?;
-                if !trace.found() {
-                    return Ok(None);
-                }
-
-                let letters = trace.dead.iter().map(|incarnation| &incarnation.letter);
-                let (work, dead): (&[WorkRow], Vec<&DeadLetter>) =
-                    match letters.clone().find(|letter| letter.dead_letter_id == id) {
-                        Some(letter) => (&[], vec![letter]),
-                        None => (&trace.work, letters.collect()),
-                    };
-                let arrivals = trace
-                    .deduplication
-                    .and_then(|known| known.observation_count);
-
-                self.judged(tx, &judge, work, &dead, arrivals)
-                    .await
-                    .map(Some)
-            })
+            .read_each(async |tx| self.classify_in_service(tx, &judge, id).await)
             .await?;
-
         context.adopt_server_clock();
-        let mut known = found.into_iter().flatten().peekable();
-        Ok(known.peek().is_some().then(|| known.flatten().collect()))
+
+        if per_service.iter().all(Option::is_none) {
+            return Ok(None);
+        }
+        Ok(Some(per_service.into_iter().flatten().flatten().collect()))
     }
 
-    async fn judged(
+    async fn classify_in_service(
+        &self,
+        tx: &mut ReadTx<'_>,
+        judge: &Judge,
+        id: Uuid,
+    ) -> Result<Option<Vec<ClassifiedMessage>>> {
+        let trace = messages::trace(tx, id).await?;
+        if !trace.found() {
+            return Ok(None);
+        }
+
+        let letters = trace.dead.iter().map(|incarnation| &incarnation.letter);
+        let (work, dead): (&[WorkRow], Vec<&DeadLetter>) =
+            match letters.clone().find(|letter| letter.dead_letter_id == id) {
+                Some(letter) => (&[], vec![letter]),
+                None => (&trace.work, letters.collect()),
+            };
+        let arrivals = trace
+            .deduplication
+            .and_then(|entry| entry.observation_count);
+
+        self.judge_all(tx, judge, work, &dead, arrivals)
+            .await
+            .map(Some)
+    }
+
+    async fn judge_all(
         &self,
         tx: &mut ReadTx<'_>,
         judge: &Judge,
         work: &[WorkRow],
         dead: &[&DeadLetter],
         arrivals: Option<i32>,
-    ) -> Result<Vec<Explained>> {
-        let (deadline, breaker) = self.times(tx.now())?;
-        let service = tx.capabilities().service.clone();
-        let home = tx.capabilities().dead_letter_home().to_owned();
-        let rows = work.iter().map(|row| {
-            (
-                Place::Row(service.clone(), row.table.name(), row.message_id),
-                Subject::of_row(row, tx),
-            )
-        });
+    ) -> Result<Vec<ClassifiedMessage>> {
+        let (deadline, breaker) = self.deadline_and_breaker(tx.now())?;
 
-        let letters = dead.iter().map(|letter| {
-            (
-                Place::Letter(home.clone(), letter.dead_letter_id),
-                Subject::of_letter(letter, tx),
-            )
-        });
-        let (places, mut subjects): (Vec<Place>, Vec<Subject<'_>>) = rows.chain(letters).unzip();
+        let mut locations = Vec::new();
+        let mut subjects = Vec::new();
+        for row in work {
+            locations.push(MessageLocation::WorkRow {
+                service: tx.capabilities().service.clone(),
+                table: row.table.name(),
+                id: row.message_id,
+            });
+            subjects.push(Subject::of_row(row, tx));
+        }
+        for letter in dead {
+            locations.push(MessageLocation::DeadLetter {
+                service: tx.capabilities().dead_letter_home().to_owned(),
+                id: letter.dead_letter_id,
+            });
+            subjects.push(Subject::of_letter(letter, tx));
+        }
         note_guarantees(tx, judge, &mut subjects).await?;
 
-        let messages: Vec<Uuid> = subjects.iter().map(|subject| subject.message_id).collect();
-        let deaths = deaths(tx, &messages).await?;
-        let explain = |(place, mut subject): (Place, Subject<'_>)| {
-            let own = subject.dead_letter_id;
+        let message_ids: Vec<Uuid> = subjects.iter().map(|subject| subject.message_id).collect();
+        let deaths = deaths(tx, &message_ids).await?;
+
+        let mut classified = Vec::new();
+        for (location, subject) in locations.into_iter().zip(subjects) {
             let before = deaths.before(
                 subject.table,
                 subject.message_id,
-                own,
+                subject.dead_letter_id,
                 subject.case.signature,
             );
-
-            subject.case = Case {
+            let case = Case {
                 before,
                 deadline,
                 breaker,
                 ..subject.case
             };
-
-            let home = match &place {
-                Place::Row(service, ..) | Place::Letter(service, _) => service.clone(),
-            };
             let classification = Classification {
-                service: Some(home),
+                service: Some(location.service().to_owned()),
                 table: Some(table_name(subject.table)),
                 message_id: Some(subject.message_id),
-                dead_letter_id: own,
+                dead_letter_id: subject.dead_letter_id,
                 arrivals,
-                ..Classification::of(judge, &subject.case)
+                ..Classification::of(judge, &case)
             };
-
-            Explained {
-                place,
+            classified.push(ClassifiedMessage {
+                location,
                 classification,
-            }
-        };
-
-        Ok(places.into_iter().zip(subjects).map(explain).collect())
+            });
+        }
+        Ok(classified)
     }
 }
 
@@ -442,7 +470,34 @@ fn breaker_name(breaker: Breaker) -> &'static str {
     }
 }
 
-const TRIED: &[Field<TriedRule>] = &[
+fn verdict_name_cell(judgement: Option<&Judgement>) -> Cell {
+    judgement.map(|judgement| judgement.verdict.name()).into()
+}
+
+fn rule_explanation(tried: &TriedRule) -> &str {
+    match &tried.judgement {
+        Some(judgement) => &judgement.why,
+        None => &tried.about,
+    }
+}
+
+fn exceptions_cell(row: &Classification) -> Cell {
+    if row.exceptions.is_empty() {
+        Cell::None
+    } else {
+        row.exceptions.clone().into()
+    }
+}
+
+fn rules_cell(row: &Classification) -> Cell {
+    if row.rules.is_empty() {
+        Cell::None
+    } else {
+        Rows::of(TRIED_RULES, &row.rules).into()
+    }
+}
+
+const TRIED_RULES: &[Field<TriedRule>] = &[
     Column::new(
         "rule",
         "rule name; rules are listed in evaluation order, up to the one that matched",
@@ -453,27 +508,15 @@ const TRIED: &[Field<TriedRule>] = &[
         "whether the rule comes from the configuration",
     )
     .shows(|tried| tried.configured.into()),
-    Column::new("verdict", "the rule's verdict; null if it did not match").shows(|tried| {
-        tried
-            .judgement
-            .as_ref()
-            .map(|judgement| judgement.verdict.name())
-            .into()
-    }),
+    Column::new("verdict", "the rule's verdict; null if it did not match")
+        .shows(|tried| verdict_name_cell(tried.judgement.as_ref())),
     Column::new(
         "about",
         "why the rule matched, or what it covers; for a configured rule, the condition that did \
          not match",
     )
     .whole()
-    .shows(|tried| {
-        tried
-            .judgement
-            .as_ref()
-            .map_or(&tried.about, |judgement| &judgement.why)
-            .as_str()
-            .into()
-    }),
+    .shows(|tried| rule_explanation(tried).into()),
 ];
 
 pub static KIND: Kind<Classification> = Kind {
@@ -486,12 +529,7 @@ pub static KIND: Kind<Classification> = Kind {
             "verdict",
             "retry, compensate, quarantine, probe or page; null if nothing has failed",
         )
-        .shows(|row| {
-            row.judgement
-                .as_ref()
-                .map(|judgement| judgement.verdict.name())
-                .into()
-        }),
+        .shows(|row| verdict_name_cell(row.judgement.as_ref())),
         Column::new("rule", "the rule that matched").shows(|row| rule_cell(row.judgement.as_ref())),
         Column::new("why", "why the rule matched").shows(|row| row.why().into()),
         Column::new(
@@ -519,11 +557,7 @@ pub static KIND: Kind<Classification> = Kind {
             "exceptions",
             "exception types in the error text, innermost first",
         )
-        .shows(|row| {
-            (!row.exceptions.is_empty())
-                .then(|| row.exceptions.clone())
-                .into()
-        }),
+        .shows(exceptions_cell),
         Column::new("signature", "error signature").shows(|row| row.signature.clone().into()),
         Column::new("error", "first line of the error").shows(|row| row.error.clone().into()),
         Column::new(
@@ -563,11 +597,7 @@ pub static KIND: Kind<Classification> = Kind {
             .shows(|row| row.deadline.into()),
         Column::new("breaker", "closed, half-open or open, if specified")
             .shows(|row| row.breaker.map(breaker_name).into()),
-        Column::nested("rules", "the rules that were evaluated", &TRIED).shows(|row| {
-            (!row.rules.is_empty())
-                .then(|| Rows::of(TRIED, &row.rules))
-                .into()
-        }),
+        Column::nested("rules", "the rules that were evaluated", &TRIED_RULES).shows(rules_cell),
     ],
     id: "message_id",
     shape: Shape::Record,

@@ -58,13 +58,13 @@ impl Connect {
             )
             .hint("use `--name` to name the new profile"));
         }
-
         if !self.yes && !console.interactive() {
             return Err(Error::usage("`connect` needs a terminal for its prompts")
                 .hint("pass `--name NAME --yes`"));
         }
 
         console.layout().shown(&KIND)?;
+
         let connection = self.choose_connection(console, env)?;
         let mut profile = NewProfile {
             name: self
@@ -77,15 +77,8 @@ impl Connect {
             schema: None,
             environment: None,
         };
-
-        while self.name.is_none() && !self.yes {
-            profile.name = terminal::ask("Profile name", Some(&profile.connection.profile_name()))?;
-            match profile.added_to_configuration(env) {
-                Err(error) if error.status() == ExitStatus::Usage => {
-                    console.warn(&error.to_string())
-                }
-                _ => break,
-            }
+        if self.name.is_none() && !self.yes {
+            prompt_for_name(&mut profile, console, env)?;
         }
 
         // Fail before connecting if the profile can't be saved.
@@ -98,7 +91,7 @@ impl Connect {
         } else {
             Scope::Named(flags.schemas.clone())
         };
-        let services = services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
+        let services = list_services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
         profile.schema = Some(self.choose_schema(services)?);
         profile.environment = self.choose_environment(&profile.connection)?;
 
@@ -109,17 +102,13 @@ impl Connect {
             command!("overview --profile {}", profile.name)
         };
 
-        console.emit(
-            &KIND,
-            &[Saved {
-                profile,
-                target: target.to_string(),
-                file,
-                is_default,
-            }],
-            None,
-            &Summary::new(),
-        )?;
+        let saved = Saved {
+            profile,
+            target: target.to_string(),
+            file,
+            is_default,
+        };
+        console.emit(&KIND, &[saved], None, &Summary::new())?;
 
         if console.layout().is_for_people() {
             console.suggest(&format!("see what needs attention: {}", overview.line()));
@@ -131,61 +120,57 @@ impl Connect {
     fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<Candidate> {
         let found = discover(&self.path, self.environment.as_deref(), env)?;
         let mut candidates = found.candidates;
-        candidates.retain(|one| {
+        candidates.retain(|candidate| {
             self.connection
                 .as_ref()
-                .is_none_or(|name| name.eq_ignore_ascii_case(&one.name))
+                .is_none_or(|name| name.eq_ignore_ascii_case(&candidate.name))
         });
 
         // A skipped string may be the one that the service really uses.
-        found
-            .skipped
-            .iter()
-            .for_each(|error| console.note(&format!("skipped: {}", error.with_causes())));
+        for error in &found.skipped {
+            console.note(&format!("skipped: {}", error.with_causes()));
+        }
 
-        if self.yes && candidates.iter().any(|one| one.is_effective) {
-            candidates.retain(|one| one.is_effective);
+        if self.yes && candidates.iter().any(|candidate| candidate.is_effective) {
+            candidates.retain(|candidate| candidate.is_effective);
         }
 
         let labels: Vec<String> = candidates
             .iter()
-            .map(|one| format!("{} in {} ({})", one.name, one.place, one.server))
+            .map(|candidate| {
+                format!(
+                    "{} in {} ({})",
+                    candidate.name, candidate.place, candidate.server
+                )
+            })
             .collect();
         let chosen = match labels.len() {
-            0 => {
-                let named = self
-                    .connection
-                    .as_ref()
-                    .map(|name| format!(" named {name}"))
-                    .unwrap_or_default();
-
-                return Err(Error::new(
-                    ExitStatus::Empty,
-                    format!(
-                        "found no PostgreSQL connection string{named} in {}",
-                        self.path.display()
-                    ),
-                )
-                .hint(
-                    "pass the folder that contains appsettings.json, or set \
-                     ConnectionStrings__NAME",
-                ));
-            }
+            0 => return Err(self.no_connection_error()),
             1 => 0,
             _ if self.yes => {
-                return Err(Error::usage(format!(
-                    "found several connection strings: {}",
-                    labels.join(", ")
-                ))
-                .hint(
-                    "pass the path of its project or file, or choose a name with `--connection \
-                     NAME`",
+                let message = format!("found several connection strings: {}", labels.join(", "));
+                return Err(Error::usage(message).hint(
+                    "pass the path of its project or file, or choose a name with \
+                     `--connection NAME`",
                 ));
             }
             _ => terminal::choose("Connection string", &labels)?,
         };
 
         Ok(candidates.swap_remove(chosen))
+    }
+
+    fn no_connection_error(&self) -> Error {
+        let named = match &self.connection {
+            Some(name) => format!(" named {name}"),
+            None => String::new(),
+        };
+        let message = format!(
+            "found no PostgreSQL connection string{named} in {}",
+            self.path.display()
+        );
+        Error::new(ExitStatus::Empty, message)
+            .hint("pass the folder that contains appsettings.json, or set ConnectionStrings__NAME")
     }
 
     fn choose_schema(&self, mut services: Vec<String>) -> Result<String> {
@@ -205,49 +190,60 @@ impl Connect {
     }
 
     fn choose_environment(&self, connection: &Candidate) -> Result<Option<String>> {
+        if let Some(environment) = &self.environment {
+            return Ok(Some(environment.clone()));
+        }
+
         let guess = connection.looks_like_production();
-        let is_production = match (&self.environment, self.yes) {
-            (Some(environment), _) => return Ok(Some(environment.clone())),
-            (None, true) => guess,
-            (None, false) => terminal::confirm_or(
+        let is_production = if self.yes {
+            guess
+        } else {
+            terminal::confirm_or(
                 "Is this production? Changes then need extra confirmation.",
                 guess,
-            )?,
+            )?
         };
-
         Ok(is_production.then(|| "production".to_owned()))
     }
 }
 
+/// Prompts for a profile name until it gets one that the configuration accepts.
+fn prompt_for_name(profile: &mut NewProfile, console: &mut Console, env: &Env) -> Result<()> {
+    loop {
+        profile.name = terminal::ask("Profile name", Some(&profile.connection.profile_name()))?;
+        match profile.added_to_configuration(env) {
+            Err(error) if error.status() == ExitStatus::Usage => console.warn(&error.to_string()),
+            _ => return Ok(()),
+        }
+    }
+}
+
 /// Connects, and returns the service that commands would use, or all of them if there is a choice.
-/// It is never empty.
-fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<Vec<String>> {
+/// The list is never empty.
+fn list_services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<Vec<String>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
-        .build();
-    let runtime = runtime.map_err(|error| {
-        Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
-    })?;
+        .build()
+        .map_err(|error| {
+            Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
+        })?;
 
-    let mut store = Store::new(
-        target.clone(),
-        Limits {
-            connect: timeout,
-            statement: TIMEOUT,
-            lock: TIMEOUT,
-        },
-        scope,
-    );
+    let limits = Limits {
+        connect: timeout,
+        statement: TIMEOUT,
+        lock: TIMEOUT,
+    };
+    let mut store = Store::new(target.clone(), limits, scope);
 
     runtime.block_on(async {
-        let found = store
+        let capabilities = store
             .read_bare(async |tx| Ok(tx.capabilities().clone()))
             .await?;
-        let services = if found.service.is_empty()
-            && found.services.len() > 1
-            && *store.scope() == Scope::Only
-        {
-            Ok(found.services)
+        let has_choice = capabilities.service.is_empty()
+            && capabilities.services.len() > 1
+            && *store.scope() == Scope::Only;
+        let services = if has_choice {
+            Ok(capabilities.services)
         } else {
             store
                 .read(async |tx| Ok(vec![tx.capabilities().service.clone()]))

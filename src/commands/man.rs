@@ -1,6 +1,6 @@
 //! `whizbang man`: the manual pages, made from the command line's own definition.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap_mangen::roff::{Roff, bold, roman};
@@ -25,37 +25,39 @@ impl Man {
     pub fn run(&self, console: &mut Console, program: clap::Command) -> Result<ExitStatus> {
         let name = page_name(&program, &self.command);
         let pages = pages(program)?;
-        let Some(folder) = &self.dir else {
-            let page = pages
-                .into_iter()
-                .find(|page| Some(&page.name) == name.as_ref())
-                .ok_or_else(|| {
-                    Error::usage(format!("unknown command '{}'", self.command.join(" ")))
-                        .hint(format!("run {} to list all commands", command!("help all")))
-                })?;
-            console.print(&page.text)?;
 
+        if let Some(folder) = &self.dir {
+            write_pages(folder, &pages)?;
+            console.note(&format!(
+                "{} pages written to {}",
+                pages.len(),
+                folder.display()
+            ));
             return Ok(ExitStatus::Ok);
-        };
-
-        let failure = |cause| {
-            let message = format!("could not write the manual pages to {}", folder.display());
-            Error::new(ExitStatus::Failed, message).because(cause)
-        };
-        std::fs::create_dir_all(folder).map_err(failure)?;
-
-        for page in &pages {
-            std::fs::write(folder.join(&page.name), &page.text).map_err(failure)?;
         }
 
-        console.note(&format!(
-            "{} pages written to {}",
-            pages.len(),
-            folder.display()
-        ));
-
+        let Some(page) = pages.iter().find(|page| Some(&page.name) == name.as_ref()) else {
+            return Err(
+                Error::usage(format!("unknown command '{}'", self.command.join(" ")))
+                    .hint(format!("run {} to list all commands", command!("help all"))),
+            );
+        };
+        console.print(&page.text)?;
         Ok(ExitStatus::Ok)
     }
+}
+
+fn write_pages(folder: &Path, pages: &[Page]) -> Result<()> {
+    let failure = |cause| {
+        let message = format!("could not write the manual pages to {}", folder.display());
+        Error::new(ExitStatus::Failed, message).because(cause)
+    };
+
+    std::fs::create_dir_all(folder).map_err(failure)?;
+    for page in pages {
+        std::fs::write(folder.join(&page.name), &page.text).map_err(failure)?;
+    }
+    Ok(())
 }
 
 /// The file name of a command's page, resolving aliases.
@@ -88,17 +90,17 @@ pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
         main.text.push_str(&environment());
     }
 
-    pages.sort_by(|one, other| one.name.cmp(&other.name));
+    pages.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(pages)
 }
 
 /// Renders the pages of a command's subcommands, then its own.
 fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
-    for below in command
+    for subcommand in command
         .get_subcommands()
-        .filter(|below| !below.is_hide_set())
+        .filter(|subcommand| !subcommand.is_hide_set())
     {
-        render(below, pages)?;
+        render(subcommand, pages)?;
     }
 
     let bug = |cause: anyhow::Error| Error::bug("could not render a manual page").because(cause);

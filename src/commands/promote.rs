@@ -27,13 +27,23 @@ use crate::session::context::Context;
 pub struct Promote {
     // Must come before the flattened flags, whose help heading carries over to later fields.
     /// Failure reason to record [default: the message's own reason, or max-attempts-exceeded]
-    #[arg(long, value_name = "REASON", value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
+    #[arg(
+        long,
+        value_name = "REASON",
+        value_parser = NamedValue::<FailureReason>::new(FailureReason::names()),
+        hide_possible_values = true
+    )]
     failure_reason: Option<FailureReason>,
     /// Service build (generation) to record [default: the generation of the newest dead letter]
     #[arg(long, value_name = "TEXT")]
     generation: Option<String>,
     /// The service's maximum number of attempts
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(1_i32)
+    )]
     max_attempts: i32,
     /// Give up on the messages so they are never retried, instead of holding them for a decision
     #[arg(long, conflicts_with = "let_service_recover")]
@@ -59,23 +69,7 @@ pub struct Promote {
 impl Promote {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
-        let generation = self.generation.as_deref().map(str::trim);
-        if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
-            return Err(
-                Error::usage("the generation is empty or contains control characters").hint(
-                    format!(
-                        "use the value that the service records; {} lists the generations in use",
-                        command!("dlq histogram --by generation")
-                    ),
-                ),
-            );
-        }
-
-        let fate = match (self.give_up, self.let_service_recover) {
-            (true, _) => Fate::GiveUp,
-            (_, true) => Fate::Service,
-            _ => Fate::Hold,
-        };
+        let options = self.options()?;
 
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
             context.console.warn(
@@ -85,15 +79,6 @@ impl Promote {
         }
 
         let author = Author::of(context, Action::Promote, &self.change)?;
-        let failure_reason = self.failure_reason;
-        let max_attempts = self.max_attempts;
-        let options = PromoteOptions {
-            failure_reason,
-            generation: generation.map(str::to_owned),
-            max_attempts,
-            fate,
-            with_followers: self.with_followers,
-        };
         let verb = Promoting::new(author, options, self.guards);
 
         if self.report && !context.console.layout().is_for_people() {
@@ -113,7 +98,9 @@ impl Promote {
             self.selection.run(context, &verb, &self.change).await?
         };
 
-        if let Some(operation) = conclusion.made.filter(|_| self.report) {
+        if self.report
+            && let Some(operation) = conclusion.made
+        {
             let report = Report::of(operation, &self.change).run(context).await;
             report.map_err(|error| {
                 let message = format!(
@@ -124,5 +111,33 @@ impl Promote {
         }
 
         Ok(conclusion)
+    }
+
+    fn options(&self) -> Result<PromoteOptions> {
+        let generation = self.generation.as_deref().map(str::trim);
+        if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
+            let hint = format!(
+                "use the value that the service records; {} lists the generations in use",
+                command!("dlq histogram --by generation")
+            );
+            return Err(
+                Error::usage("the generation is empty or contains control characters").hint(hint),
+            );
+        }
+
+        let fate = if self.give_up {
+            Fate::GiveUp
+        } else if self.let_service_recover {
+            Fate::Service
+        } else {
+            Fate::Hold
+        };
+        Ok(PromoteOptions {
+            failure_reason: self.failure_reason,
+            generation: generation.map(str::to_owned),
+            max_attempts: self.max_attempts,
+            fate,
+            with_followers: self.with_followers,
+        })
     }
 }

@@ -54,11 +54,11 @@ impl Replay {
         }
 
         let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
-        if let Some(operation) = conclusion.made.filter(|_| self.follow) {
-            conclusion.status = worst([
-                conclusion.status,
-                Watch::first_try(operation).run(context).await?,
-            ]);
+        if self.follow
+            && let Some(operation) = conclusion.made
+        {
+            let outcome = Watch::first_try(operation).run(context).await?;
+            conclusion.status = worst([conclusion.status, outcome]);
         }
 
         Ok(conclusion)

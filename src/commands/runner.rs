@@ -1,5 +1,5 @@
-//! The arguments of `whizbang runner`. It executes command lines, so the rest is in
-//! `run/runner.rs`.
+//! The arguments of `whizbang runner`. It executes command lines, so the rest is in the `cli`
+//! module.
 
 use std::time::Duration;
 
@@ -13,7 +13,13 @@ pub struct Runner {
     #[arg(long)]
     pub once: bool,
     /// Time between cron runs, at most 1h; requesters wait this long for the next run
-    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_interval, requires = "once")]
+    #[arg(
+        long,
+        value_name = "DURATION",
+        default_value = "1m",
+        value_parser = parse_interval,
+        requires = "once"
+    )]
     pub interval: Duration,
 }
 
@@ -21,8 +27,8 @@ pub struct Runner {
 /// surprise.
 fn parse_interval(text: &str) -> Result<Duration, String> {
     let interval = parse_duration(text).map_err(|problem| problem.to_string())?;
-    (1..=3600)
-        .contains(&interval.as_secs())
-        .then_some(interval)
-        .ok_or("it must be between 1s and 1h".to_owned())
+    if !(1..=3600).contains(&interval.as_secs()) {
+        return Err("it must be between 1s and 1h".to_owned());
+    }
+    Ok(interval)
 }

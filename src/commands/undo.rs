@@ -18,7 +18,7 @@ use crate::flags::reason::ChangeFlags;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::{Members, Operation};
 use crate::store::operator::undo::{LastChange, last_change};
 
 // Shared with `operation undo`, where the id is required.
@@ -31,7 +31,13 @@ pub struct Undo {
     #[arg(long, help_heading = "Guards")]
     reset_attempts: bool,
     /// The service's maximum number of attempts; used to warn about messages that have none left
-    #[arg(long, help_heading = "Guards", value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
+    #[arg(
+        long,
+        help_heading = "Guards",
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(1_i32)
+    )]
     max_attempts: i32,
     #[command(flatten)]
     rerun: RerunGuard,
@@ -43,8 +49,8 @@ pub struct Undo {
     change: ChangeFlags,
 }
 
-// Accepted so that old scripts keep working. An undo restores each row as it was, which no longer
-// needs an override.
+// Accepted so that old scripts keep working. An undo restores each row as it was, which needs no
+// override.
 #[derive(Args, Clone, Copy, Debug)]
 struct ObsoleteFlags {
     /// No effect; the attempt count is kept by default
@@ -60,70 +66,41 @@ struct ObsoleteFlags {
 
 impl Undo {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let LastChange { id, is_older } = match self.id {
+        let target = match self.id {
             Some(id) => LastChange {
                 id,
                 is_older: false,
             },
             None => find_last(context).await?,
         };
-        let found = find(context, id).await?;
+        let id = target.id;
+        let operation = find(context, id).await?;
 
-        let earlier = |error: Error| match self.id {
+        let (method, action) = check(id, &operation).map_err(|error| match self.id {
             Some(_) => error,
             None => error.hint(format!(
                 "to undo an earlier change, pass its id from {}",
                 command!("audit list")
             )),
-        };
-        let (method, action) = check(id, &found).map_err(earlier)?;
-        let what = format!(
-            "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
-            action = found.action,
-            done = items(found.tally().done),
-            when = found.ran_at.ago(context.now()),
-            actor = found.ran_by,
-            reason = found.reason,
-        );
+        })?;
+        self.announce(context, target, &operation)?;
 
-        if is_older && self.change.yes {
-            let error = Error::new(
-                ExitStatus::Declined,
-                "your last change was already undone; nothing was changed",
-            );
-
-            return Err(error.hint(format!(
-                "run {} to undo the previous change: {what}",
-                command!("undo {id}")
-            )));
-        }
-
-        if is_older {
-            context.console.warn(&format!(
-                "your last change was already undone, so this undoes an older one: {what}"
-            ))
-        } else {
-            context.console.note(&format!("undoing: {what}"))
-        }
-
-        context.store.aim_at(&found.service)?;
-        let reset_attempts = self.reset_attempts;
-        let max_attempts = self.max_attempts;
+        context.store.aim_at(&operation.service)?;
         let verb = Undoing::new(Options {
             operation: id,
             action,
             method,
-            reset_attempts,
-            max_attempts,
+            reset_attempts: self.reset_attempts,
+            max_attempts: self.max_attempts,
             rerun: self.rerun,
             checks_earlier_letters: true,
         });
-
         let members = Members::DoneBy {
             operation: id,
             by_message: method.by_message(),
         };
         let chosen = Chosen::new(members, json!({"operation": id}));
+
         let mut conclusion =
             changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         if let Some(previewed) = &mut conclusion.previewed {
@@ -131,6 +108,42 @@ impl Undo {
         }
 
         Ok(conclusion)
+    }
+
+    /// Says which change is about to be undone. With `--yes`, refuses to pick an older change by
+    /// default.
+    fn announce(
+        &self,
+        context: &mut Context<'_>,
+        target: LastChange,
+        operation: &Operation,
+    ) -> Result<()> {
+        let LastChange { id, is_older } = target;
+        let description = format!(
+            "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
+            action = operation.action,
+            done = items(operation.tally().done),
+            when = operation.ran_at.ago(context.now()),
+            actor = operation.ran_by,
+            reason = operation.reason,
+        );
+
+        if is_older && self.change.yes {
+            let message = "your last change was already undone; nothing was changed";
+            return Err(Error::new(ExitStatus::Declined, message).hint(format!(
+                "run {} to undo the previous change: {description}",
+                command!("undo {id}")
+            )));
+        }
+
+        if is_older {
+            context.console.warn(&format!(
+                "your last change was already undone, so this undoes an older one: {description}"
+            ));
+        } else {
+            context.console.note(&format!("undoing: {description}"));
+        }
+        Ok(())
     }
 }
 

@@ -28,7 +28,7 @@ impl Export {
             context.console.layout_mut().format = Format::Ndjson;
         }
 
-        let first = context
+        let mut records = context
             .store
             .read_bare(async |tx| audit::records(tx, 0, since.as_ref(), CHUNK).await)
             .await?;
@@ -36,11 +36,11 @@ impl Export {
 
         let Context { console, store, .. } = context;
         let mut writer = console.report(&KIND)?;
-        let mut records = first;
         while let Some(last) = records.last().map(|record| record.sequence) {
             for record in records {
                 writer.row(&KIND, &record).map_err(output_failure)?;
             }
+
             records = store
                 .read_bare(async |tx| audit::records(tx, last, since.as_ref(), CHUNK).await)
                 .await?;

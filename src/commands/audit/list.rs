@@ -1,5 +1,5 @@
-//! `whizbang audit list`: who changed what, when and why. It needs only our own schema, not a
-//! service.
+//! `whizbang audit list`: who changed what, when and why. It needs only the `whizbang_operator`
+//! schema, not a service.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -55,7 +55,11 @@ struct FilterFlags {
     #[arg(id = "actor", long = "actor", value_name = "GLOB")]
     actor: Option<String>,
     /// Changes of this kind, such as `replay`
-    #[arg(long = "action", value_name = "ACTION", value_parser = PossibleValuesParser::new(Action::ALL.iter().map(|action| action.name())))]
+    #[arg(
+        long = "action",
+        value_name = "ACTION",
+        value_parser = PossibleValuesParser::new(Action::ALL.iter().map(|action| action.name()))
+    )]
     actions: Vec<String>,
     /// Changes to this message, dead letter, stream or operation
     #[arg(long, value_name = "ID", value_parser = parse_uuid)]
@@ -64,7 +68,13 @@ struct FilterFlags {
     #[arg(long, value_name = "GLOB")]
     ticket: Option<Glob>,
     /// Changes in this state
-    #[arg(long = "state", value_name = "STATE", value_parser = ["awaiting-approval", "planned", "running", "settled", "refused", "failed", "cancelled"])]
+    #[arg(
+        long = "state",
+        value_name = "STATE",
+        value_parser = [
+            "awaiting-approval", "planned", "running", "settled", "refused", "failed", "cancelled",
+        ]
+    )]
     states: Vec<String>,
     /// Include unattended runs that changed nothing (hidden in table output)
     #[arg(long)]
@@ -74,16 +84,12 @@ struct FilterFlags {
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let flags = self.filter;
-        let services = match context.store.scope() {
-            Scope::Named(services) => services.clone(),
-            Scope::Only | Scope::All => Vec::new(),
-        };
         let actor = flags.actor.map(|glob| glob.parse()).transpose();
         let is_specific =
             flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
         let hides_idle = context.console.layout().is_for_people() && !flags.all && !is_specific;
         let filter = OperationFilter {
-            services,
+            services: named_services(context),
             since: bound("--since", flags.since)?,
             until: bound("--until", flags.until)?,
             actor: actor.map_err(|problem| Error::usage(format!("--actor: {problem}")))?,
@@ -95,7 +101,7 @@ impl List {
             fair_to_actors: false,
         };
 
-        let hidden = OperationFilter {
+        let idle_filter = OperationFilter {
             idle: Some(true),
             ..filter.clone()
         };
@@ -107,9 +113,10 @@ impl List {
             "No matching changes in the audit log.",
         );
         let status = listing::run(context, &mut changes, &self.page).await?;
-        let first_hidden =
-            async |tx: &mut ReadTx<'_>| audit::list(tx, &hidden, TimeOrder::Newest, None, 1).await;
 
+        let first_hidden = async |tx: &mut ReadTx<'_>| {
+            audit::list(tx, &idle_filter, TimeOrder::Newest, None, 1).await
+        };
         if hides_idle && !context.store.read_bare(first_hidden).await?.is_empty() {
             context
                 .console
@@ -130,12 +137,8 @@ pub async fn operations(
     states: Vec<String>,
     page: &PageFlags,
 ) -> Result<ExitStatus> {
-    let services = match context.store.scope() {
-        Scope::Named(services) => services.clone(),
-        Scope::Only | Scope::All => Vec::new(),
-    };
     let filter = OperationFilter {
-        services,
+        services: named_services(context),
         states,
         ..OperationFilter::default()
     };
@@ -150,13 +153,21 @@ pub async fn operations(
     Ok(status)
 }
 
+/// The services to filter by. An empty list matches every service.
+fn named_services(context: &Context<'_>) -> Vec<String> {
+    match context.store.scope() {
+        Scope::Named(services) => services.clone(),
+        Scope::Only | Scope::All => Vec::new(),
+    }
+}
+
 /// Suggests how to continue or cancel an unfinished operation.
 pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
-    let end = ("cancel", command!("operation cancel {id}"));
+    let cancel = ("cancel", command!("operation cancel {id}"));
     match state {
-        "running" => [("resume", command!("operation resume {id}")), end],
-        "planned" => [("apply", command!("operation apply {id}")), end],
-        _ => [("approve", command!("operation approve {id}")), end],
+        "running" => [("resume", command!("operation resume {id}")), cancel],
+        "planned" => [("apply", command!("operation apply {id}")), cancel],
+        _ => [("approve", command!("operation approve {id}")), cancel],
     }
 }
 
@@ -181,13 +192,11 @@ impl Operations {
         order: TimeOrder,
         empty_note: &'static str,
     ) -> Self {
-        let wide = context.console.layout().wide;
-        let actor = context.actor().ok().map(|actor| actor.name);
         Self {
             filter,
             order,
-            wide,
-            actor,
+            wide: context.console.layout().wide,
+            actor: context.actor().ok().map(|actor| actor.name),
             showed_own: false,
             unfinished: None,
             empty_note,
@@ -217,71 +226,59 @@ pub(in crate::commands) fn counts(row: &Operation) -> String {
         (row.failed, "failed"),
         (row.pending, "not done"),
     ];
-    let some = counts.iter().filter(|(count, _)| *count > 0);
-    let some: Vec<String> = some
-        .map(|(count, what)| format!("{count} {what}"))
+    let parts: Vec<String> = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, label)| format!("{count} {label}"))
         .collect();
 
-    if some.is_empty() {
+    if parts.is_empty() {
         "nothing to do".to_owned()
     } else {
-        some.join(", ")
+        parts.join(", ")
     }
 }
 
 /// The lines below a row: the reason, any error, whether it was undone, and how to see more.
 fn details(row: &Operation) -> Vec<String> {
-    let ticket = row
-        .ticket
-        .as_ref()
-        .map(|ticket| format!(" ({ticket})"))
-        .unwrap_or_default();
-    let items = (row.state != "settled" && row.matched > 0).then(|| counts(row));
-    let error = row
-        .error
-        .as_deref()
-        .map(|error| format!("error: {}", first_line(error)));
-    let undoes = row.parameters["operation"]
-        .as_str()
-        .filter(|_| row.action == Action::Undo.name());
-    let undoes = undoes.map(|operation| format!("undoes {operation}"));
+    let mut lines = vec![match &row.ticket {
+        Some(ticket) => format!("{} ({ticket})", row.reason),
+        None => row.reason.clone(),
+    }];
 
-    let undone = row.undone.map(|undone| {
-        if undone >= row.done {
-            "later undone".to_owned()
-        } else {
-            format!("{undone} of {} later undone", row.done)
-        }
-    });
+    if row.action == Action::Reconcile.name()
+        && let Some(repair) = row.parameters["repair"].as_str()
+    {
+        lines.push(format!("repair: {repair}"));
+    }
+    if row.state != "settled" && row.matched > 0 {
+        lines.push(counts(row));
+    }
+    if let Some(error) = &row.error {
+        lines.push(format!("error: {}", first_line(error)));
+    }
+    if row.action == Action::Undo.name()
+        && let Some(operation) = row.parameters["operation"].as_str()
+    {
+        lines.push(format!("undoes {operation}"));
+    }
+    match row.undone {
+        Some(undone) if undone >= row.done => lines.push("later undone".to_owned()),
+        Some(undone) => lines.push(format!("{undone} of {} later undone", row.done)),
+        None => {}
+    }
 
-    let repair = row.parameters["repair"]
-        .as_str()
-        .filter(|_| row.action == Action::Reconcile.name());
-    let repair = repair.map(|repair| format!("repair: {repair}"));
-    let more = command!("audit show {}", row.operation_id).line();
-    let reason = format!("{}{ticket}", row.reason);
-
-    [
-        Some(reason),
-        repair,
-        items,
-        error,
-        undoes,
-        undone,
-        Some(more),
-    ]
-    .into_iter()
-    .flatten()
-    .collect()
+    lines.push(command!("audit show {}", row.operation_id).line());
+    lines
 }
 
 /// The time at which an operation ran, and its id.
-type Place = TimePlace<(Instant, Uuid)>;
+type OperationCursor = TimePlace<(Instant, Uuid)>;
 
 impl listing::List for Operations {
     type Row = Operation;
     type Line = OperationLine;
-    type Key = Place;
+    type Key = OperationCursor;
 
     fn kind(&self) -> &'static Kind<InService<OperationLine>> {
         &KIND
@@ -298,41 +295,36 @@ impl listing::List for Operations {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&After<OperationCursor>>,
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Operation>> {
-        audit::list(
-            tx,
-            &self.filter,
-            self.order,
-            after.map(|after| *after.key.key()),
-            limit,
-        )
-        .await
+        let after = after.map(|after| *after.key.key());
+        audit::list(tx, &self.filter, self.order, after, limit).await
     }
 
-    fn key(&self, row: &Operation) -> Place {
-        Place::of(self.order, (row.ran_at(), row.operation_id))
+    fn key(&self, row: &Operation) -> OperationCursor {
+        OperationCursor::of(self.order, (row.ran_at(), row.operation_id))
     }
 
-    fn in_order(&self, place: &Place) -> bool {
-        place.order() == self.order
+    fn in_order(&self, cursor: &OperationCursor) -> bool {
+        cursor.order() == self.order
     }
 
     fn note_shown(&mut self, row: &Operation) {
         self.showed_own |=
             row.action != Action::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
-        let unfinished = &mut self.unfinished;
-        let first = unfinished
+
+        let takes_precedence = self
+            .unfinished
             .as_ref()
             .is_none_or(|(_, state)| row.state == "running" && state != "running");
-        let open = matches!(
+        let is_open = matches!(
             row.state.as_str(),
             "awaiting-approval" | "planned" | "running"
         );
-        if first && open && row.pending > 0 {
-            *unfinished = Some((row.operation_id, row.state.clone()));
+        if takes_precedence && is_open && row.pending > 0 {
+            self.unfinished = Some((row.operation_id, row.state.clone()));
         }
     }
 

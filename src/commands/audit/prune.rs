@@ -24,8 +24,8 @@ use crate::store::operator::retention::{self, Part, PartKey, PrunedPart};
 use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
 
 /// Limits per transaction, which keep both the transaction and its audit record short.
-const IMAGES: i64 = 10_000;
-const PARTS: usize = 100;
+const MAX_IMAGES: i64 = 10_000;
+const MAX_PARTS: usize = 100;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -46,12 +46,12 @@ pub struct Prune {
     change: ChangeFlags,
 }
 
-struct Plan {
+struct PrunePlan {
     service: String,
     /// The parts to prune in chronological order, each with its number of deletable images.
     parts: Vec<(Part, i64)>,
     /// The number of images that must be kept, by reason.
-    stay: BTreeMap<String, i64>,
+    kept: BTreeMap<String, i64>,
 }
 
 impl Prune {
@@ -59,41 +59,23 @@ impl Prune {
     /// its own operation.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let step = OneStep::new(context, Action::Prune, &self.change)?;
-        let older_than = match self.older_than {
-            None => {
-                let set = context
-                    .settings
-                    .retention_items
-                    .known("how long saved rows are kept")?;
-                set.as_ref().map(|set| set.value)
-            }
-            given => given,
-        };
-        let Some(older_than) = older_than else {
-            return Err(Error::usage("no retention period is set").hint(
-                "pass `--older-than 180d`, or set items = \"180d\" under [retention] in the \
-                 configuration file",
-            ));
-        };
-        if older_than < LEAST_RETENTION {
-            return Err(Error::usage("saved rows must be kept for at least one day"));
-        }
+        let older_than = self.retention_period(context)?;
 
         let plan = context
             .store
             .read(async |tx| read_plan(tx, older_than).await)
             .await?;
 
-        for (why, images) in &plan.stay {
-            context.console.note(&format!(
-                "keeping the saved rows of {}: {why}",
-                counted(*images, "item", "items")
-            ));
+        for (reason, images) in &plan.kept {
+            let items = counted(*images, "item", "items");
+            context
+                .console
+                .note(&format!("keeping the saved rows of {items}: {reason}"));
         }
 
         let age = json!({"older_than_seconds": older_than.as_secs()});
         step.service(&plan.service)
-            .items(planned(&plan.parts))
+            .items(planned_outcomes(&plan.parts))
             .selection(age.clone())
             .parameters(age)
             .run(context, async |context, request| {
@@ -101,12 +83,37 @@ impl Prune {
             })
             .await
     }
+
+    fn retention_period(&self, context: &Context<'_>) -> Result<Duration> {
+        let period = match self.older_than {
+            Some(period) => period,
+            None => configured_retention(context)?,
+        };
+        if period < LEAST_RETENTION {
+            return Err(Error::usage("saved rows must be kept for at least one day"));
+        }
+        Ok(period)
+    }
+}
+
+fn configured_retention(context: &Context<'_>) -> Result<Duration> {
+    let setting = context
+        .settings
+        .retention_items
+        .known("how long saved rows are kept")?;
+    let Some(setting) = setting.as_ref() else {
+        return Err(Error::usage("no retention period is set").hint(
+            "pass `--older-than 180d`, or set items = \"180d\" under [retention] in the \
+             configuration file",
+        ));
+    };
+    Ok(setting.value)
 }
 
 async fn prune(
     context: &mut Context<'_>,
     request: &Request,
-    plan: &Plan,
+    plan: &PrunePlan,
     older_than: Duration,
 ) -> Result<Conclusion> {
     let mut done: Vec<PrunedPart> = Vec::new();
@@ -124,7 +131,7 @@ async fn prune(
 
         let work = async |tx: &mut AuditedTx<'_>| {
             let pruned = retention::prune(tx, older_than, &batch).await?;
-            let outcomes = outcomes_of(&pruned);
+            let outcomes = pruned_outcomes(&pruned);
             done.extend(pruned);
             Ok(outcomes)
         };
@@ -146,66 +153,54 @@ async fn prune(
         operations.push(settled.operation_id);
     }
 
-    let operation_id = operations.last().copied().unwrap_or(request.operation_id);
-    let conclusion = OneStep::report(
-        context,
-        Action::Prune,
-        &Settled {
-            operation_id,
-            outcomes: outcomes_of(&done),
-        },
-    )?;
+    let settled = Settled {
+        operation_id: operations.last().copied().unwrap_or(request.operation_id),
+        outcomes: pruned_outcomes(&done),
+    };
+    let conclusion = OneStep::report(context, Action::Prune, &settled)?;
 
-    if operations.len() > 1 {
-        let all = operations
-            .iter()
-            .map(Uuid::to_string)
-            .collect::<Vec<_>>()
-            .join(" ");
-
-        context
-            .console
-            .note(&format!("pruned in {} operations: {all}", operations.len()));
+    if operations.is_empty() {
+        return Ok(context.status_of_list(0).into());
     }
-
-    Ok(if operations.is_empty() {
-        context.status_of_list(0).into()
-    } else {
-        conclusion
-    })
+    if operations.len() > 1 {
+        let ids: Vec<String> = operations.iter().map(Uuid::to_string).collect();
+        context.console.note(&format!(
+            "pruned in {} operations: {}",
+            ids.len(),
+            ids.join(" ")
+        ));
+    }
+    Ok(conclusion)
 }
 
-async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
-    let mut plan = Plan {
+async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePlan> {
+    let mut plan = PrunePlan {
         service: tx.capabilities().service.clone(),
         parts: Vec::new(),
-        stay: BTreeMap::new(),
+        kept: BTreeMap::new(),
     };
+
     let mut candidates = Vec::new();
     for part in retention::parts(tx, older_than).await? {
-        match why_it_stays(part.stays.as_deref()) {
-            Some(why) => *plan.stay.entry(why).or_default() += part.images,
-            None => candidates.push((part.images, part)),
+        match part.stays.as_deref() {
+            Some(code) => *plan.kept.entry(reason_to_keep(code)).or_default() += part.images,
+            None => candidates.push(part),
         }
     }
 
-    for batch in candidates.chunks(PARTS) {
-        let keys: Vec<PartKey> = batch.iter().map(|(_, part)| part.key()).collect();
+    for batch in candidates.chunks(MAX_PARTS) {
+        let keys: Vec<PartKey> = batch.iter().map(Part::key).collect();
         let needed = retention::needed(tx, &keys).await?;
-        for (images, part) in batch {
+        for part in batch {
             let kept = needed
                 .get(&part.key())
                 .map_or(0, |items| items.len() as i64);
-
             if kept > 0 {
-                *plan
-                    .stay
-                    .entry("their messages are waiting or dead-lettered".to_owned())
-                    .or_default() += kept;
+                let reason = "their messages are waiting or dead-lettered".to_owned();
+                *plan.kept.entry(reason).or_default() += kept;
             }
-
-            if *images > kept {
-                plan.parts.push((part.clone(), images - kept));
+            if part.images > kept {
+                plan.parts.push((part.clone(), part.images - kept));
             }
         }
     }
@@ -213,15 +208,15 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
     Ok(plan)
 }
 
-fn why_it_stays(code: Option<&str>) -> Option<String> {
-    Some(match code? {
+fn reason_to_keep(code: &str) -> String {
+    match code {
         "kept" => "`dlq restore` may need them".to_owned(),
         "in-use" => "an unfinished undo or restore uses them".to_owned(),
         _ => format!(
             "they don't match the audit log; run {} for details",
             command!("audit verify")
         ),
-    })
+    }
 }
 
 /// Groups the parts into one batch per transaction.
@@ -229,14 +224,11 @@ fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
     let mut batches: Vec<Vec<PartKey>> = Vec::new();
     let mut room = 0;
     for (part, images) in parts {
-        match batches
-            .last_mut()
-            .filter(|batch| batch.len() < PARTS && *images <= room)
-        {
-            Some(batch) => batch.push(part.key()),
-            None => {
+        match batches.last_mut() {
+            Some(batch) if batch.len() < MAX_PARTS && *images <= room => batch.push(part.key()),
+            _ => {
                 batches.push(vec![part.key()]);
-                room = IMAGES;
+                room = MAX_IMAGES;
             }
         }
         room -= images;
@@ -246,70 +238,73 @@ fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
 }
 
 /// Summarizes the plan as one outcome per operation.
-fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
-    let mut outcomes: Vec<(Outcome, i64)> = Vec::new();
-    for (part, images) in parts {
-        let named = part.operation_id.to_string();
-        match outcomes.last_mut().filter(|(last, _)| last.named == named) {
-            Some((_, sum)) => *sum += images,
-            None => outcomes.push((Outcome::new(named, ItemResult::Pending, ""), *images)),
-        }
-    }
-
-    let describe = |(outcome, images): (Outcome, i64)| Outcome {
-        message: format!(
-            "would delete the saved rows of {}",
-            counted(images, "item", "items")
-        ),
-        ..outcome
-    };
-
-    outcomes.into_iter().map(describe).collect()
+fn planned_outcomes(parts: &[(Part, i64)]) -> Vec<Outcome> {
+    parts
+        .chunk_by(|(a, _), (b, _)| a.operation_id == b.operation_id)
+        .map(|parts| {
+            let (first, _) = &parts[0];
+            let images: i64 = parts.iter().map(|(_, images)| images).sum();
+            let items = counted(images, "item", "items");
+            let message = format!("would delete the saved rows of {items}");
+            Outcome::new(first.operation_id, ItemResult::Pending, message)
+        })
+        .collect()
 }
 
 /// Summarizes the pruned parts as one outcome per operation.
-fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
-    let mut sums: Vec<(Uuid, i64, i64, Option<&str>)> = Vec::new();
+fn pruned_outcomes(pruned: &[PrunedPart]) -> Vec<Outcome> {
+    let mut totals: Vec<PruneTotals<'_>> = Vec::new();
     for part in pruned {
-        let refused = part.refused.as_deref();
-        match sums
+        let refusal = part.refused.as_deref();
+        match totals
             .iter_mut()
-            .find(|(operation, ..)| *operation == part.operation_id)
+            .find(|total| total.operation_id == part.operation_id)
         {
-            Some((_, images, kept, why)) => {
-                *images = *images + part.images;
-                *kept = *kept + part.kept;
-                *why = why.or(refused);
+            Some(total) => {
+                total.deleted += part.images;
+                total.kept += part.kept;
+                total.refusal = total.refusal.or(refusal);
             }
-            None => sums.push((part.operation_id, part.images, part.kept, refused)),
+            None => totals.push(PruneTotals {
+                operation_id: part.operation_id,
+                deleted: part.images,
+                kept: part.kept,
+                refusal,
+            }),
         }
     }
 
-    let describe = |(operation, images, kept, refused): (Uuid, i64, i64, Option<&str>)| {
-        let stays = match (why_it_stays(refused), kept) {
-            (Some(why), _) => format!("; kept the rest: {why}"),
+    totals.iter().map(PruneTotals::outcome).collect()
+}
+
+/// The numbers of deleted and kept images, summed over the parts of one operation.
+struct PruneTotals<'a> {
+    operation_id: Uuid,
+    deleted: i64,
+    kept: i64,
+    /// The code of the first part that could not be pruned.
+    refusal: Option<&'a str>,
+}
+
+impl PruneTotals<'_> {
+    fn outcome(&self) -> Outcome {
+        let remainder = match (self.refusal, self.kept) {
+            (Some(code), _) => format!("; kept the rest: {}", reason_to_keep(code)),
             (None, 0) => String::new(),
             (None, kept) => format!("; kept {kept} for waiting or dead-lettered messages"),
         };
-        let result = if images > 0 {
-            ItemResult::Done
+        let items = counted(self.deleted, "item", "items");
+        let message = format!("deleted the saved rows of {items}{remainder}");
+
+        let (result, code) = if self.deleted > 0 {
+            (ItemResult::Done, None)
         } else {
-            ItemResult::Skipped
+            (ItemResult::Skipped, self.refusal.map(str::to_owned))
         };
-
         Outcome {
-            code: refused.map(str::to_owned).filter(|_| images == 0),
-            after: json!({"images": images, "kept": kept}),
-            ..Outcome::new(
-                operation,
-                result,
-                format!(
-                    "deleted the saved rows of {}{stays}",
-                    counted(images, "item", "items")
-                ),
-            )
+            code,
+            after: json!({"images": self.deleted, "kept": self.kept}),
+            ..Outcome::new(self.operation_id, result, message)
         }
-    };
-
-    sums.into_iter().map(describe).collect()
+    }
 }

@@ -10,12 +10,12 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 
 /// Lists the changed columns as `name: before → after`, in the order of the record.
 ///
-/// Values are compared as stored but printed through `shown`, so a changed secret is listed without
-/// being revealed.
+/// Values are compared as stored but printed through `redact`, so a changed secret is listed
+/// without being revealed.
 pub fn changes(
     before: Option<&Value>,
     after: Option<&Value>,
-    shown: impl Fn(&Value) -> Value,
+    redact: impl Fn(&Value) -> Value,
 ) -> Vec<String> {
     let (Some(before), Some(Value::Object(after))) = (before, after) else {
         return Vec::new();
@@ -26,8 +26,9 @@ pub fn changes(
         let Some(old) = column(before, name) else {
             continue;
         };
-        if plain(&old) != plain(new) {
-            let [old, new] = [&old, new].map(|value| plain(&shown(&json!({name: value}))[name]));
+        if format_value(&old) != format_value(new) {
+            let [old, new] =
+                [&old, new].map(|value| format_value(&redact(&json!({name: value}))[name]));
             changes.push(format!("{name}: {old} → {new}"));
         }
     }
@@ -58,13 +59,13 @@ fn column(before: &Value, name: &str) -> Option<Value> {
 }
 
 /// Formats a value for people. Times are normalized so that different notations compare equal.
-fn plain(value: &Value) -> String {
+fn format_value(value: &Value) -> String {
     match value {
         Value::Null => "none".to_owned(),
-        Value::String(text) => parse_time(text, Instant::Infinity)
-            .ok()
-            .filter(|_| text.contains('T'))
-            .map_or_else(|| text.clone(), Instant::rfc3339),
+        Value::String(text) => match parse_time(text, Instant::Infinity) {
+            Ok(time) if text.contains('T') => time.rfc3339(),
+            _ => text.clone(),
+        },
         other => other.to_string(),
     }
 }
@@ -81,8 +82,12 @@ mod tests {
     fn recorded_names_are_compared_with_their_numeric_columns() {
         let before =
             json!({"recovery_status": 0, "operator_disposition": 0, "next_recovery_at": null});
-        let after = json!({"status": "held", "disposition": "hold-indefinitely", "next_recovery_at": null,
-            "before": {"status": "pending"}});
+        let after = json!({
+            "status": "held",
+            "disposition": "hold-indefinitely",
+            "next_recovery_at": null,
+            "before": {"status": "pending"},
+        });
         assert_eq!(
             changes(Some(&before), Some(&after)),
             [
@@ -106,9 +111,9 @@ mod tests {
             );
         }
 
-        let died = json!({"failure_reason": "max-attempts-exceeded"});
+        let after = json!({"failure_reason": "max-attempts-exceeded"});
         assert_eq!(
-            changes(Some(&json!({"failure_reason": 2})), Some(&died)),
+            changes(Some(&json!({"failure_reason": 2})), Some(&after)),
             ["failure_reason: transport-exception → max-attempts-exceeded"]
         );
     }

@@ -19,14 +19,16 @@ use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 use crate::reporting::payload::Payload;
 use crate::reporting::view_log::{self, LookFlags, ViewedMessages};
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::audit::{self, Item, Operation, OperationFilter};
 use crate::store::operator::bulk;
 use crate::store::operator::retention::{self, Pruned};
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("ids", |arg| arg.help("IDs of operations, or of the messages, dead letters or \
-                                         streams they changed; `-` reads IDs from standard \
-                                         input")))]
+#[command(mut_arg("ids", |arg| arg.help(
+    "IDs of operations, or of the messages, dead letters or streams they changed; `-` reads IDs \
+     from standard input"
+)))]
 pub struct Show {
     #[command(flatten)]
     ids: IdArgs,
@@ -37,7 +39,12 @@ pub struct Show {
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = at_least(1_u32))]
     items: u32,
     /// Show only items with one of these results (comma-separated)
-    #[arg(long = "result", value_name = "RESULT", value_delimiter = ',', value_parser = ["done", "skipped", "failed", "pending"])]
+    #[arg(
+        long = "result",
+        value_name = "RESULT",
+        value_delimiter = ',',
+        value_parser = ["done", "skipped", "failed", "pending"]
+    )]
     results: Vec<String>,
     /// Show rows as stored, including message bodies and secrets
     #[arg(long)]
@@ -56,7 +63,6 @@ impl Show {
         let named = self.ids.read(context.console)?;
         let mut unknown = named.malformed.clone();
         let mut shown: Vec<RecordedOperation> = Vec::new();
-        let mut more = Vec::new();
         for &id in &named.ids {
             let found = self.find(context, id).await?;
             if found.is_empty() {
@@ -64,29 +70,24 @@ impl Show {
             }
 
             for recorded in found {
-                let operation_id = recorded.operation.operation_id;
                 // Two ids may have been changed by one operation.
-                if !shown
+                let operation_id = recorded.operation.operation_id;
+                if shown
                     .iter()
-                    .any(|known| known.operation.operation_id == operation_id)
+                    .all(|other| other.operation.operation_id != operation_id)
                 {
-                    more.extend(
-                        recorded
-                            .approval
-                            .as_ref()
-                            .map(|approval| format!("{operation_id}: {approval}")),
-                    );
                     shown.push(recorded);
                 }
             }
         }
+        let any_found = !shown.is_empty();
 
         if self.message_ids {
             print_message_ids(context, &shown)?;
             return Ok(warn_of_unknown(
                 context,
                 ExitStatus::Ok,
-                !shown.is_empty(),
+                any_found,
                 &unknown,
             ));
         }
@@ -98,81 +99,57 @@ impl Show {
                 .await;
         }
 
-        let changes: Vec<_> = shown
-            .iter()
-            .map(|it| &it.operation)
-            .filter(|it| it.action != Action::Look.name())
-            .collect();
-        let undoable = match changes.as_slice() {
-            [operation] if can_be_undone(operation) => Some(operation.operation_id),
-            _ => None,
-        };
-
+        let undoable = undoable_change(&shown);
+        let notes = self.notes(&shown);
         let rows: Vec<OperationRow> = shown
             .into_iter()
-            .map(
-                |RecordedOperation {
-                     operation,
-                     items,
-                     pruned,
-                     ..
-                 }| {
-                    let asked = if self.results.is_empty() {
-                        operation.matched
-                    } else {
-                        self.matching(&operation)
-                    };
-                    let hidden = asked.saturating_sub(items.len() as i64);
-                    if hidden > 0 {
-                        more.push(format!(
-                            "operation {} has more items ({hidden} not shown); use `--items N` to \
-                             see more",
-                            operation.operation_id
-                        ));
-                    }
-
-                    if operation.action == Action::Look.name() {
-                        more.push(format!(
-                            "{}: {}",
-                            operation.operation_id,
-                            view_log::describe_selection(&operation.selection)
-                        ));
-                    }
-
-                    if let Some(pruned) = pruned {
-                        let id = operation.operation_id;
-                        let images = pruned.images;
-                        more.push(format!(
-                            "{id}: the saved rows of {} were {pruned}",
-                            counted(images, "item", "items")
-                        ));
-                    }
-
-                    let items = items
-                        .into_iter()
-                        .map(|item| ItemRow::new(item, &payload))
-                        .collect();
-
-                    OperationRow {
-                        operation,
-                        items,
-                        pruned,
-                    }
-                },
-            )
+            .map(|recorded| recorded.into_row(&payload))
             .collect();
-        let any_known = !rows.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
 
-        for note in more {
+        for note in notes {
             context.console.note(&note);
         }
-
         if let Some(id) = undoable {
             context.next_step("to undo it", &command!("undo {id}"));
         }
 
-        Ok(warn_of_unknown(context, status, any_known, &unknown))
+        Ok(warn_of_unknown(context, status, any_found, &unknown))
+    }
+
+    /// The notes below the report: approvals first, then whatever the rows leave out.
+    fn notes(&self, shown: &[RecordedOperation]) -> Vec<String> {
+        let mut notes = Vec::new();
+        for recorded in shown {
+            if let Some(approval) = &recorded.approval {
+                notes.push(format!("{}: {approval}", recorded.operation.operation_id));
+            }
+        }
+
+        for recorded in shown {
+            let operation = &recorded.operation;
+            let id = operation.operation_id;
+
+            let hidden = self
+                .count_matching(operation)
+                .saturating_sub(recorded.items.len() as i64);
+            if hidden > 0 {
+                notes.push(format!(
+                    "operation {id} has more items ({hidden} not shown); use `--items N` to see \
+                     more"
+                ));
+            }
+            if operation.action == Action::Look.name() {
+                let selection = view_log::describe_selection(&operation.selection);
+                notes.push(format!("{id}: {selection}"));
+            }
+            if let Some(pruned) = recorded.pruned {
+                let items = counted(pruned.images, "item", "items");
+                notes.push(format!("{id}: the saved rows of {items} were {pruned}"));
+            }
+        }
+
+        notes
     }
 
     async fn find(&self, context: &mut Context<'_>, id: Uuid) -> Result<Vec<RecordedOperation>> {
@@ -180,82 +157,58 @@ impl Show {
             target: Some(id),
             ..OperationFilter::default()
         };
-        let items = if self.message_ids {
+        let item_limit = if self.message_ids {
             i64::MAX
         } else {
             self.items.into()
         };
-        let limit = self.limit;
-        let raw = self.raw;
 
-        context
-            .store
-            .read_bare(async |tx| {
-                let mut found = Vec::new();
-                for operation in
-                    audit::list(tx, &filter, TimeOrder::Newest, None, limit.into()).await?
-                {
-                    let items =
-                        audit::items(tx, operation.operation_id, items, raw, &self.results).await?;
-                    let pruned = retention::pruned(tx, operation.operation_id).await?;
-                    let approval = if tx.capabilities().approvals {
-                        bulk::operation(tx, operation.operation_id).await?
-                    } else {
-                        None
-                    };
-                    let approval = approval
-                        .and_then(|operation| approver::approval_status(&operation, tx.now()));
-
-                    found.push(RecordedOperation {
-                        operation,
-                        items,
-                        pruned,
-                        approval,
-                    });
-                }
-                Ok(found)
-            })
-            .await
+        let read = async |tx: &mut ReadTx<'_>| {
+            let operations =
+                audit::list(tx, &filter, TimeOrder::Newest, None, self.limit.into()).await?;
+            let mut found = Vec::new();
+            for operation in operations {
+                let id = operation.operation_id;
+                found.push(RecordedOperation {
+                    operation,
+                    items: audit::items(tx, id, item_limit, self.raw, &self.results).await?,
+                    pruned: retention::pruned(tx, id).await?,
+                    approval: approval_status(tx, id).await?,
+                });
+            }
+            Ok(found)
+        };
+        context.store.read_bare(read).await
     }
 
     /// The messages whose saved rows are shown, so that the view can be audited.
     fn exposed_messages(shown: &[RecordedOperation]) -> ViewedMessages {
-        let mut seen = ViewedMessages::default();
-        for RecordedOperation {
-            operation, items, ..
-        } in shown
-        {
-            for item in items.iter().filter(|item| item.before.is_some()) {
-                seen.add(
-                    &operation.service,
-                    item.message_id.into_iter().chain(item.dead_letter_id),
-                );
+        let mut viewed = ViewedMessages::default();
+        for recorded in shown {
+            for item in recorded.items.iter().filter(|item| item.before.is_some()) {
+                let ids = [item.message_id, item.dead_letter_id].into_iter().flatten();
+                viewed.add(&recorded.operation.service, ids);
             }
         }
-        seen
+        viewed
     }
 
     /// Counts the items that match `--result`.
-    fn matching(&self, operation: &Operation) -> i64 {
-        let Operation {
-            done,
-            skipped,
-            failed,
-            pending,
-            ..
-        } = operation;
+    fn count_matching(&self, operation: &Operation) -> i64 {
+        if self.results.is_empty() {
+            return operation.matched;
+        }
 
         let counts = [
-            ("done", done),
-            ("skipped", skipped),
-            ("failed", failed),
-            ("pending", pending),
+            ("done", operation.done),
+            ("skipped", operation.skipped),
+            ("failed", operation.failed),
+            ("pending", operation.pending),
         ];
-
         counts
             .iter()
             .filter(|(name, _)| self.results.iter().any(|result| result == name))
-            .map(|(_, count)| **count)
+            .map(|(_, count)| count)
             .sum()
     }
 }
@@ -268,20 +221,34 @@ struct RecordedOperation {
     approval: Option<String>,
 }
 
+impl RecordedOperation {
+    fn into_row(self, payload: &Payload) -> OperationRow {
+        OperationRow {
+            operation: self.operation,
+            items: self
+                .items
+                .into_iter()
+                .map(|item| AuditItemRow::new(item, payload))
+                .collect(),
+            pruned: self.pruned,
+        }
+    }
+}
+
 pub struct OperationRow {
     operation: Operation,
-    items: Vec<ItemRow>,
+    items: Vec<AuditItemRow>,
     pruned: Option<Pruned>,
 }
 
 /// An item whose saved rows are redacted, unless `--raw` was given. The changes are worked out
 /// first, because redaction would hide some.
-struct ItemRow {
+struct AuditItemRow {
     item: Item,
     changes: Vec<String>,
 }
 
-impl ItemRow {
+impl AuditItemRow {
     fn new(mut item: Item, payload: &Payload) -> Self {
         let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| {
             payload.shown(column)
@@ -290,6 +257,27 @@ impl ItemRow {
             *image = payload.shown(image);
         }
         Self { item, changes }
+    }
+}
+
+async fn approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Option<String>> {
+    if !tx.capabilities().approvals {
+        return Ok(None);
+    }
+    let operation = bulk::operation(tx, operation_id).await?;
+    Ok(operation.and_then(|operation| approver::approval_status(&operation, tx.now())))
+}
+
+/// The id to suggest for `undo`, if exactly one change is shown and it can be undone.
+fn undoable_change(shown: &[RecordedOperation]) -> Option<Uuid> {
+    let changes: Vec<&Operation> = shown
+        .iter()
+        .map(|recorded| &recorded.operation)
+        .filter(|operation| operation.action != Action::Look.name())
+        .collect();
+    match changes.as_slice() {
+        [operation] if can_be_undone(operation) => Some(operation.operation_id),
+        _ => None,
     }
 }
 
@@ -303,21 +291,21 @@ fn can_be_undone(operation: &Operation) -> bool {
 }
 
 fn print_message_ids(context: &mut Context<'_>, shown: &[RecordedOperation]) -> Result<()> {
-    let changed = shown
+    let ids: BTreeSet<Uuid> = shown
         .iter()
         .flat_map(|recorded| &recorded.items)
-        .filter(|item| item.result == "done");
-    let ids: BTreeSet<Uuid> = changed.filter_map(|item| item.message_id).collect();
+        .filter(|item| item.result == "done")
+        .filter_map(|item| item.message_id)
+        .collect();
 
-    context
-        .console
-        .print(&ids.iter().map(|id| format!("{id}\n")).collect::<String>())
+    let lines: String = ids.iter().map(|id| format!("{id}\n")).collect();
+    context.console.print(&lines)
 }
 
 fn warn_of_unknown(
     context: &mut Context<'_>,
     status: ExitStatus,
-    any_known: bool,
+    any_found: bool,
     unknown: &[String],
 ) -> ExitStatus {
     for id in unknown {
@@ -326,17 +314,17 @@ fn warn_of_unknown(
             .warn(&format!("no changes found for {id} in the audit log"));
     }
 
-    if !any_known && !unknown.is_empty() {
+    if !any_found && !unknown.is_empty() {
         context.console.note(&format!(
             "run {} to list recorded changes",
             command!("audit list")
         ));
     }
 
-    status_of_shown(status, any_known, !unknown.is_empty())
+    status_of_shown(status, any_found, !unknown.is_empty())
 }
 
-fn json(value: &Value) -> Cell {
+fn json_cell(value: &Value) -> Cell {
     if value.as_object().is_some_and(Map::is_empty) {
         Cell::None
     } else {
@@ -344,20 +332,24 @@ fn json(value: &Value) -> Cell {
     }
 }
 
+fn image_cell(image: Option<&Value>) -> Cell {
+    image.filter(|image| !image.is_null()).cloned().into()
+}
+
 /// Joins the arguments, quoted for a shell.
 fn command_line(argv: &[String]) -> String {
-    let plain = |c: char| c.is_alphanumeric() || "-_./:=,@%+".contains(c);
+    let is_safe = |c: char| c.is_alphanumeric() || "-_./:=,@%+".contains(c);
     let quoted: Vec<String> = argv
         .iter()
         .map(|word| match word.as_str() {
-            word if !word.is_empty() && word.chars().all(plain) => word.to_owned(),
+            word if !word.is_empty() && word.chars().all(is_safe) => word.to_owned(),
             word => quote(word),
         })
         .collect();
     quoted.join(" ")
 }
 
-const ITEM: &[Field<ItemRow>] = &[
+const ITEM: &[Field<AuditItemRow>] = &[
     Column::new("id", "the ID as entered")
         .whole()
         .shows(|row| row.item.named.clone().into()),
@@ -393,22 +385,10 @@ const ITEM: &[Field<ItemRow>] = &[
         "the row before the change; bodies are omitted and secrets redacted unless --raw is used",
     )
     .wide()
-    .shows(|row| {
-        row.item
-            .before
-            .clone()
-            .filter(|image| !image.is_null())
-            .into()
-    }),
+    .shows(|row| image_cell(row.item.before.as_ref())),
     Column::new("after", "the state of the row after the change")
         .wide()
-        .shows(|row| {
-            row.item
-                .after
-                .clone()
-                .filter(|image| !image.is_null())
-                .into()
-        }),
+        .shows(|row| image_cell(row.item.after.as_ref())),
 ];
 
 pub static KIND: Kind<OperationRow> = Kind {
@@ -461,10 +441,10 @@ pub static KIND: Kind<OperationRow> = Kind {
             .shows(|row| command_line(&row.operation.argv).into()),
         Column::new("selection", "what was selected")
             .wide()
-            .shows(|row| json(&row.operation.selection)),
+            .shows(|row| json_cell(&row.operation.selection)),
         Column::new("parameters", "the options that affected the operation")
             .wide()
-            .shows(|row| json(&row.operation.parameters)),
+            .shows(|row| json_cell(&row.operation.parameters)),
         Column::new("tool_version", "whizbang version")
             .wide()
             .shows(|row| row.operation.tool_version.clone().into()),

@@ -28,6 +28,54 @@ struct Alteration {
     problem: String,
 }
 
+impl Alteration {
+    fn in_chain(sequence: i64, kind: Break, operation_id: Option<Uuid>) -> Self {
+        Self {
+            sequence: Some(sequence),
+            operation_id,
+            code: kind.code().to_owned(),
+            problem: kind.to_string(),
+        }
+    }
+
+    fn in_contents(difference: Difference) -> Self {
+        let problem = match difference.code.as_str() {
+            "columns" => "its columns don't match its body".to_owned(),
+            "operation-missing" => "its operation is missing".to_owned(),
+            "items" => "its operation's items were changed, added or removed".to_owned(),
+            _ => format!(
+                "its operation was modified: {}",
+                difference.columns.as_deref().unwrap_or("an unknown column")
+            ),
+        };
+
+        Self {
+            sequence: Some(difference.sequence),
+            operation_id: Some(difference.operation_id),
+            code: difference.code,
+            problem,
+        }
+    }
+
+    fn to_error(&self) -> Error {
+        let location = match (self.sequence, self.operation_id) {
+            (Some(sequence), Some(operation)) => {
+                format!("record {sequence} (operation {operation})")
+            }
+            (Some(sequence), None) => format!("record {sequence}"),
+            (None, Some(operation)) => format!("operation {operation}"),
+            (None, None) => "the end".to_owned(),
+        };
+
+        let message = format!("the audit log was altered at {location}: {}", self.problem);
+        Error::new(ExitStatus::Failed, message).hint(format!(
+            "compare the audit log with a backup or a copy from {}; only the owner of the \
+             whizbang_operator schema could have altered it",
+            command!("audit export")
+        ))
+    }
+}
+
 #[derive(Default)]
 struct VerifiedRecords {
     count: i64,
@@ -36,7 +84,7 @@ struct VerifiedRecords {
 }
 
 impl Verify {
-    /// Verifies the audit as it was when the command began, and exits with 1 if it was altered.
+    /// Verifies the audit log as it was when the command began, and exits with 1 if it was altered.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut verified = VerifiedRecords::default();
         let progress = context.console.progress("verifying audit log", None);
@@ -45,33 +93,10 @@ impl Verify {
 
         let verification = Verification { verified, broken };
         context.emit(&KIND, std::slice::from_ref(&verification), &Summary::new())?;
+
         match verification.broken {
             None => Ok(ExitStatus::Ok),
-            Some(Alteration {
-                sequence,
-                operation_id,
-                problem,
-                ..
-            }) => {
-                let place = match (sequence, operation_id) {
-                    (Some(sequence), Some(operation)) => {
-                        format!("record {sequence} (operation {operation})")
-                    }
-                    (Some(sequence), None) => format!("record {sequence}"),
-                    (None, Some(operation)) => format!("operation {operation}"),
-                    (None, None) => "the end".to_owned(),
-                };
-
-                Err(Error::new(
-                    ExitStatus::Failed,
-                    format!("the audit log was altered at {place}: {problem}"),
-                )
-                .hint(format!(
-                    "compare the audit log with a backup or a copy from {}; only the owner of the \
-                     whizbang_operator schema could have altered it",
-                    command!("audit export")
-                )))
-            }
+            Some(alteration) => Err(alteration.to_error()),
         }
     }
 }
@@ -96,13 +121,10 @@ async fn verify(
     let mut broken = None;
     while broken.is_none() {
         // Records added after the head was read are left to the next verification.
-        let read = store
+        let mut records = store
             .read_bare(async |tx| audit::records(tx, chain.sequence(), None, CHUNK).await)
             .await?;
-        let records: Vec<Record> = read
-            .into_iter()
-            .filter(|record| record.sequence <= head.sequence)
-            .collect();
+        records.retain(|record| record.sequence <= head.sequence);
         if records.is_empty() {
             break;
         }
@@ -112,22 +134,14 @@ async fn verify(
     }
 
     // Later records vouch for pruned images, so the chain must be verified before the contents.
-    let valid_up_to = broken.is_some().then_some(chain.sequence());
     progress.begin(chain.sequence().unsigned_abs());
     progress.say("step 2 of 2");
-
-    for first in (1..=chain.sequence()).step_by(CHUNK as usize) {
-        let last = chain.sequence().min(first + CHUNK - 1);
-        if let Some(found) = store
-            .read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await)
-            .await?
-        {
-            return Ok(Some(broken_content(found)));
-        }
-
-        progress.set(last.unsigned_abs());
+    let valid_up_to = broken.is_some().then_some(chain.sequence());
+    if let Some(difference) =
+        first_difference(store, chain.sequence(), valid_up_to, progress).await?
+    {
+        return Ok(Some(Alteration::in_contents(difference)));
     }
-
     if broken.is_some() {
         return Ok(broken);
     }
@@ -138,8 +152,8 @@ async fn verify(
     } else {
         chain.finish(head.sequence, &head.hash)
     };
-    if let Err((sequence, found)) = end {
-        return Ok(Some(broken_link(sequence, found, None)));
+    if let Err((sequence, kind)) = end {
+        return Ok(Some(Alteration::in_chain(sequence, kind, None)));
     }
 
     let unrecorded = store
@@ -160,50 +174,56 @@ fn follow(
     verified: &mut VerifiedRecords,
 ) -> Option<Alteration> {
     for record in records {
-        if let Err((sequence, found)) = chain.follow(&record.link()) {
+        if let Err((sequence, kind)) = chain.follow(&record.link()) {
             let operation = (record.sequence == sequence).then_some(record.operation_id);
-            return Some(broken_link(sequence, found, operation));
+            return Some(Alteration::in_chain(sequence, kind, operation));
         }
 
-        let place = (record.sequence, record.recorded_at);
-        verified.first.get_or_insert(place);
-        verified.last = Some(place);
+        let position = (record.sequence, record.recorded_at);
+        verified.first.get_or_insert(position);
+        verified.last = Some(position);
         verified.count += 1;
     }
     None
 }
 
-fn broken_link(sequence: i64, found: Break, operation_id: Option<Uuid>) -> Alteration {
-    Alteration {
-        sequence: Some(sequence),
-        operation_id,
-        code: found.code().to_owned(),
-        problem: found.to_string(),
+/// Compares the records up to `last_sequence` with the operations and items that they describe.
+async fn first_difference(
+    store: &mut Store,
+    last_sequence: i64,
+    valid_up_to: Option<i64>,
+    progress: &Progress,
+) -> Result<Option<Difference>> {
+    for first in (1..=last_sequence).step_by(CHUNK as usize) {
+        let last = last_sequence.min(first + CHUNK - 1);
+        let difference = store
+            .read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await)
+            .await?;
+        if difference.is_some() {
+            return Ok(difference);
+        }
+        progress.set(last.unsigned_abs());
     }
-}
-
-fn broken_content(difference: Difference) -> Alteration {
-    let problem = match difference.code.as_str() {
-        "columns" => "its columns don't match its body".to_owned(),
-        "operation-missing" => "its operation is missing".to_owned(),
-        "items" => "its operation's items were changed, added or removed".to_owned(),
-        _ => format!(
-            "its operation was modified: {}",
-            difference.columns.as_deref().unwrap_or("an unknown column")
-        ),
-    };
-
-    Alteration {
-        sequence: Some(difference.sequence),
-        operation_id: Some(difference.operation_id),
-        code: difference.code,
-        problem,
-    }
+    Ok(None)
 }
 
 pub struct Verification {
     verified: VerifiedRecords,
     broken: Option<Alteration>,
+}
+
+impl Verification {
+    fn broken_record(&self) -> Option<i64> {
+        self.broken.as_ref()?.sequence
+    }
+
+    fn broken_operation(&self) -> Option<Uuid> {
+        self.broken.as_ref()?.operation_id
+    }
+
+    fn problem(&self) -> Option<String> {
+        self.broken.as_ref().map(|broken| broken.problem.clone())
+    }
 }
 
 pub static KIND: Kind<Verification> = Kind {
@@ -226,34 +246,19 @@ pub static KIND: Kind<Verification> = Kind {
             "broken_record",
             "sequence number of the first altered entry",
         )
-        .shows(|row| {
-            row.broken
-                .as_ref()
-                .and_then(|broken| broken.sequence)
-                .into()
-        }),
+        .shows(|row| row.broken_record().into()),
         Column::new(
             "operation_id",
             "the operation that the altered entry belongs to, if known",
         )
-        .shows(|row| {
-            row.broken
-                .as_ref()
-                .and_then(|broken| broken.operation_id)
-                .into()
-        }),
+        .shows(|row| row.broken_operation().into()),
         Column::new(
             "code",
             "record-missing, previous-hash, hash, body, head, columns, operation-missing, \
              operation, items or unrecorded",
         )
         .shows(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
-        Column::new("problem", "description of the problem").shows(|row| {
-            row.broken
-                .as_ref()
-                .map(|broken| broken.problem.clone())
-                .into()
-        }),
+        Column::new("problem", "description of the problem").shows(|row| row.problem().into()),
     ],
     id: "operation_id",
     shape: Shape::Record,

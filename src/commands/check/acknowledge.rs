@@ -6,7 +6,7 @@
 use clap::Args;
 use serde_json::json;
 
-use super::run::names;
+use super::run::check_name_parser;
 use crate::changes::{OneStep, Prompt};
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::check::{State, numbers};
@@ -22,7 +22,13 @@ use crate::session::context::Context;
 #[command(next_help_heading = "Acknowledge")]
 pub(super) struct Flags {
     /// Silence this check unless it gets worse
-    #[arg(long, value_name = "NAME", value_parser = names(), requires = "until", hide_possible_values = true)]
+    #[arg(
+        long,
+        value_name = "NAME",
+        value_parser = check_name_parser(),
+        requires = "until",
+        hide_possible_values = true
+    )]
     ack: Option<String>,
     /// When the silence ends: an RFC 3339 time, or an offset such as +2h
     #[arg(long, value_name = "TIME", requires = "ack")]
@@ -88,6 +94,7 @@ impl AckRequest {
             .until
             .fix(now)?
             .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
+
         let name = finding.name;
         if finding.state == State::Ok {
             return Err(Error::conflict(format!(
@@ -104,8 +111,10 @@ impl AckRequest {
         });
 
         let state = finding.state.name();
-        let message = &finding.message;
-        let message = format!("{state}, silenced until {until} unless it gets worse: {message}");
+        let message = format!(
+            "{state}, silenced until {until} unless it gets worse: {}",
+            finding.message
+        );
         let item = Outcome {
             after: parameters.clone(),
             ..Outcome::new(name, ItemResult::Pending, message)
@@ -118,10 +127,10 @@ impl AckRequest {
         let conclusion = step.write(context, async |_| Ok(())).await?;
 
         if conclusion.made.is_some() {
-            let sooner = command!("check --ack {name} --until +1s");
+            let end_early = command!("check --ack {name} --until +1s");
             context
                 .console
-                .note(&format!("to end the silence early: {sooner}"));
+                .note(&format!("to end the silence early: {end_early}"));
         }
 
         Ok(conclusion)

@@ -5,13 +5,14 @@ use std::cmp::Reverse;
 
 use serde_json::json;
 
+use crate::base::instant::Instant;
 use crate::domain::alert::{Alert, Problem};
 use crate::domain::check::{Measured, Range, State, Unit, Value, perfdata, plain};
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::evaluate::Finding;
 use crate::invocation::suggest::Command;
 use crate::output::format::{
-    Column, Field, Format, Kind, Recorded, Rows, Shape, Summary, markdown,
+    Cell, Column, Field, Format, Kind, Recorded, Rows, Shape, Summary, markdown,
 };
 use crate::output::terminal::Console;
 use crate::session::context::Context;
@@ -20,16 +21,20 @@ use crate::session::fleet::Fleet;
 /// Prints the findings and returns the exit code of the worst.
 pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
     let worst = worst(&findings);
-    if context.console.layout().format == Format::Table {
-        let text = text(context.store.scope().several(), worst, findings);
-        context.console.print(&text)?;
-    } else if context.console.layout().format == Format::Markdown {
-        context
+    let several_services = context.store.scope().several();
+
+    match context.console.layout().format {
+        Format::Table => {
+            context
+                .console
+                .print(&plugin_output(several_services, worst, findings))?;
+        }
+        Format::Markdown => context
             .console
-            .print(&markdown_table(context.store.scope().several(), findings))?;
-    } else {
-        let summary = summary(worst, &findings);
-        context.emit(&KIND, &findings, &summary)?;
+            .print(&markdown_table(several_services, findings))?,
+        _ => {
+            context.emit(&KIND, &findings, &summary(worst, &findings))?;
+        }
     }
     Ok(status(worst))
 }
@@ -37,8 +42,9 @@ pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Resul
 pub(super) fn report_fleet(fleet: &mut Fleet<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
     let worst = worst(&findings);
     let layout = fleet.console.layout();
+
     if layout.is_for_people() {
-        let text = text(layout.several_services, worst, findings);
+        let text = plugin_output(layout.several_services, worst, findings);
         fleet.console.print(&text)?;
     } else if layout.format == Format::Markdown {
         let table = markdown_table(layout.several_services, findings);
@@ -51,57 +57,57 @@ pub(super) fn report_fleet(fleet: &mut Fleet<'_>, findings: Vec<Finding>) -> Res
 }
 
 /// What `--notify` posts: the unacknowledged problems, each with the first command to run.
-pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Alert {
+pub(super) fn alert(subject: String, several_services: bool, findings: &[Finding]) -> Alert {
     let problems = findings
         .iter()
         .filter(|finding| finding.counts_as() != State::Ok)
-        .map(|finding| {
-            let (text, first) = finding
-                .need
-                .as_ref()
-                .map_or((&finding.message, &finding.command), |need| {
-                    (&need.text, &need.command)
-                });
-
-            let remedy = finding
-                .need
-                .as_ref()
-                .and_then(|need| need.remedy.as_ref())
-                .map(|remedy| format!(". {remedy}"));
-            let counts = finding
-                .measured
-                .iter()
-                .filter(|one| one.unit == Unit::Count && one.state() != State::Ok);
-
-            Problem {
-                key: Some(format!("{}{}", origin(finding, several, '/'), finding.name)),
-                state: finding.state,
-                count: counts.filter_map(whole_number).sum(),
-                text: format!(
-                    "{}{text}{}",
-                    origin(finding, several, ' '),
-                    remedy.unwrap_or_default()
-                ),
-                command: Some(
-                    Command::new(first)
-                        .of(finding.service.as_str())
-                        .in_profile(finding.profile.as_deref())
-                        .line(),
-                ),
-            }
-        });
-
-    let acknowledged = findings
+        .map(|finding| problem(finding, several_services))
+        .collect();
+    let notes = findings
         .iter()
-        .filter(|finding| finding.acknowledged.is_some());
-    let notes = acknowledged
-        .map(|finding| describe(finding, several))
+        .filter(|finding| finding.acknowledged.is_some())
+        .map(|finding| describe(finding, several_services))
         .collect();
 
     Alert {
-        problems: problems.collect(),
+        problems,
         notes,
         ..Alert::new("check", subject)
+    }
+}
+
+fn problem(finding: &Finding, several_services: bool) -> Problem {
+    let (message, first_command, remedy) = match &finding.need {
+        Some(need) => (&need.text, &need.command, need.remedy.as_ref()),
+        None => (&finding.message, &finding.command, None),
+    };
+
+    let mut text = format!("{}{message}", origin(finding, several_services, ' '));
+    if let Some(remedy) = remedy {
+        text = format!("{text}. {remedy}");
+    }
+
+    let count = finding
+        .measured
+        .iter()
+        .filter(|measured| measured.unit == Unit::Count && measured.state() != State::Ok)
+        .filter_map(whole_number)
+        .sum();
+    let command = Command::new(first_command)
+        .of(finding.service.as_str())
+        .in_profile(finding.profile.as_deref())
+        .line();
+
+    Problem {
+        key: Some(format!(
+            "{}{}",
+            origin(finding, several_services, '/'),
+            finding.name
+        )),
+        state: finding.state,
+        count,
+        text,
+        command: Some(command),
     }
 }
 
@@ -120,15 +126,19 @@ pub(super) fn state_of(error: &Error, unreachable: State) -> State {
     }
 }
 
-/// The names that tell a finding from the same one of other services, each followed by `separator`.
-fn origin(finding: &Finding, several: bool, separator: char) -> String {
-    let service = Some(&finding.service).filter(|service| several && !service.is_empty());
-    finding
-        .profile
-        .iter()
-        .chain(service)
-        .map(|name| format!("{name}{separator}"))
-        .collect()
+/// The profile and service that a finding comes from, each followed by `separator`. The service is
+/// left out if there is only one.
+fn origin(finding: &Finding, several_services: bool, separator: char) -> String {
+    let mut origin = String::new();
+    if let Some(profile) = &finding.profile {
+        origin.push_str(profile);
+        origin.push(separator);
+    }
+    if several_services && !finding.service.is_empty() {
+        origin.push_str(&finding.service);
+        origin.push(separator);
+    }
+    origin
 }
 
 fn status(state: State) -> ExitStatus {
@@ -164,73 +174,51 @@ pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> Exit
     status(state)
 }
 
-fn text(several: bool, worst: State, mut findings: Vec<Finding>) -> String {
-    let numbers: Vec<Measured> = findings
+/// The status line with performance data, followed by one line per check if there are several.
+fn plugin_output(several_services: bool, worst: State, mut findings: Vec<Finding>) -> String {
+    let measurements: Vec<Measured> = findings
         .iter()
-        .flat_map(|finding| labelled(finding, several))
+        .flat_map(|finding| labelled_measurements(finding, several_services))
         .collect();
-    findings.sort_by_key(|finding| Reverse((finding.counts_as(), finding.state)));
+    sort_worst_first(&mut findings);
 
-    let lines: Vec<String> = findings
-        .iter()
-        .map(|finding| format!("{}\n", line(finding, several)))
-        .collect();
-
-    let first = match findings.as_slice() {
-        [only] => line(only, several),
+    let headline = match findings.as_slice() {
+        [only] => line(only, several_services),
         [first, ..] if worst != State::Ok => {
             format!(
                 "{}; {}{}",
                 tally(&findings),
-                describe(first, several),
+                describe(first, several_services),
                 command_suffix(first)
             )
         }
         _ => tally(&findings),
     };
 
-    let rest = if findings.len() > 1 {
-        lines.concat()
-    } else {
-        String::new()
-    };
-
-    format!(
-        "WHIZBANG {}: {first} | {}\n{rest}",
+    let mut output = format!(
+        "WHIZBANG {}: {headline} | {}\n",
         worst.name(),
-        perfdata(&numbers)
-    )
+        perfdata(&measurements)
+    );
+    if findings.len() > 1 {
+        for finding in &findings {
+            output.push_str(&line(finding, several_services));
+            output.push('\n');
+        }
+    }
+    output
 }
 
-fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
+fn sort_worst_first(findings: &mut [Finding]) {
     findings.sort_by_key(|finding| Reverse((finding.counts_as(), finding.state)));
-    let row = |finding: &Finding| {
-        let acknowledged = if finding.acknowledged.is_some() {
-            " (acknowledged)"
-        } else {
-            ""
-        };
+}
 
-        vec![
-            markdown::text(&format!(
-                "{}{}",
-                origin(finding, several, ' '),
-                finding.name
-            )),
-            format!("{}{acknowledged}", finding.state.name()),
-            markdown::text(&finding.message),
-            if finding.state == State::Ok {
-                String::new()
-            } else {
-                markdown::code(&command(finding))
-            },
-        ]
-    };
-
-    let table = markdown::table(
-        &["Check", "State", "Result", "Command"],
-        findings.iter().map(row),
-    );
+fn markdown_table(several_services: bool, mut findings: Vec<Finding>) -> String {
+    sort_worst_first(&mut findings);
+    let rows = findings
+        .iter()
+        .map(|finding| markdown_row(finding, several_services));
+    let table = markdown::table(&["Check", "State", "Result", "Command"], rows);
 
     format!(
         "**{}**: {}\n\n{table}",
@@ -239,52 +227,51 @@ fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
     )
 }
 
-/// A check's measurements, prefixed with the service if there are several services.
-fn labelled(finding: &Finding, several: bool) -> Vec<Measured> {
-    let label = |one: &Measured| format!("{}{}", origin(finding, several, '/'), one.label);
-    // Performance data cannot say "at least", and a graph would show the size of the part as the
-    // count.
-    let known = |one: &Measured| {
-        if finding.partial {
-            Measured {
-                value: Value::Unknown,
-                ..one.clone()
-            }
-        } else {
-            one.clone()
-        }
+fn markdown_row(finding: &Finding, several_services: bool) -> Vec<String> {
+    let check = format!("{}{}", origin(finding, several_services, ' '), finding.name);
+    let mut state = finding.state.name().to_owned();
+    if finding.acknowledged.is_some() {
+        state.push_str(" (acknowledged)");
+    }
+    let command = match finding.state {
+        State::Ok => String::new(),
+        _ => markdown::code(&command(finding)),
     };
 
-    finding
-        .measured
-        .iter()
-        .map(|one| Measured {
-            label: label(one),
-            ..known(one)
-        })
-        .collect()
+    vec![
+        markdown::text(&check),
+        state,
+        markdown::text(&finding.message),
+        command,
+    ]
+}
+
+/// A check's measurements, prefixed with the service if there are several services.
+fn labelled_measurements(finding: &Finding, several_services: bool) -> Vec<Measured> {
+    let prefix = origin(finding, several_services, '/');
+    let mut measurements = finding.measured.clone();
+    for measured in &mut measurements {
+        measured.label.insert_str(0, &prefix);
+        // Performance data cannot say "at least", so a graph would show a partial count as the
+        // total.
+        if finding.partial {
+            measured.value = Value::Unknown;
+        }
+    }
+    measurements
 }
 
 /// `1 critical, 2 warning, 5 ok`.
 fn tally(findings: &[Finding]) -> String {
-    let count = |state: State| {
-        findings
-            .iter()
-            .filter(|finding| finding.acknowledged.is_none() && finding.state == state)
-            .count()
-    };
+    let mut parts = Vec::new();
+    for state in State::ALL.into_iter().rev() {
+        let count = count_unacknowledged(findings, state);
+        if count > 0 {
+            parts.push(format!("{count} {}", state.word()));
+        }
+    }
 
-    let mut parts: Vec<String> = State::ALL
-        .into_iter()
-        .rev()
-        .filter(|state| count(*state) > 0)
-        .map(|state| format!("{} {}", count(state), state.word()))
-        .collect();
-
-    let acknowledged = findings
-        .iter()
-        .filter(|finding| finding.acknowledged.is_some())
-        .count();
+    let acknowledged = count_acknowledged(findings);
     if acknowledged > 0 {
         parts.push(format!("{acknowledged} acknowledged"));
     }
@@ -292,23 +279,37 @@ fn tally(findings: &[Finding]) -> String {
     parts.join(", ")
 }
 
+fn count_unacknowledged(findings: &[Finding], state: State) -> usize {
+    findings
+        .iter()
+        .filter(|finding| finding.acknowledged.is_none() && finding.state == state)
+        .count()
+}
+
+fn count_acknowledged(findings: &[Finding]) -> usize {
+    findings
+        .iter()
+        .filter(|finding| finding.acknowledged.is_some())
+        .count()
+}
+
 /// `poison WARNING: 3 poison candidates ..: whizbang poison list`.
-fn line(finding: &Finding, several: bool) -> String {
-    let text = describe(finding, several);
+fn line(finding: &Finding, several_services: bool) -> String {
+    let text = describe(finding, several_services);
     match finding.state {
         State::Ok => text,
         _ => format!("{text}{}", command_suffix(finding)),
     }
 }
 
-fn describe(finding: &Finding, several: bool) -> String {
-    let service = plain(&origin(finding, several, ' '));
-    let acknowledged = finding.acknowledged.as_ref().map(|(by, known)| {
+fn describe(finding: &Finding, several_services: bool) -> String {
+    let service = plain(&origin(finding, several_services, ' '));
+    let acknowledged = finding.acknowledged.as_ref().map(|(record, terms)| {
         format!(
             " (acknowledged by {} until {}: {})",
-            plain(&by.actor),
-            known.until,
-            plain(&by.reason)
+            plain(&record.actor),
+            terms.until,
+            plain(&record.reason)
         )
     });
 
@@ -337,17 +338,11 @@ fn summary(worst: State, findings: &[Finding]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("state".to_owned(), json!(worst.word()));
     for state in State::ALL {
-        let of = |finding: &&Finding| finding.acknowledged.is_none() && finding.state == state;
-        summary.insert(
-            state.word().to_owned(),
-            json!(findings.iter().filter(of).count()),
-        );
+        let count = count_unacknowledged(findings, state);
+        summary.insert(state.word().to_owned(), json!(count));
     }
 
-    let acknowledged = findings
-        .iter()
-        .filter(|finding| finding.acknowledged.is_some())
-        .count();
+    let acknowledged = count_acknowledged(findings);
     summary.insert("acknowledged".to_owned(), json!(acknowledged));
     summary
 }
@@ -358,6 +353,25 @@ fn summary(worst: State, findings: &[Finding]) -> Summary {
 )]
 fn whole_number(measured: &Measured) -> Option<i64> {
     measured.value.number().map(|number| number as i64)
+}
+
+fn range_cell(range: Option<&Range>) -> Cell {
+    range.map(Range::to_string).into()
+}
+
+fn acknowledged_by(finding: &Finding) -> Option<String> {
+    let (record, _) = finding.acknowledged.as_ref()?;
+    Some(record.actor.clone())
+}
+
+fn acknowledged_until(finding: &Finding) -> Option<Instant> {
+    let (_, terms) = finding.acknowledged.as_ref()?;
+    Some(terms.until)
+}
+
+fn acknowledged_reason(finding: &Finding) -> Option<String> {
+    let (record, _) = finding.acknowledged.as_ref()?;
+    Some(record.reason.clone())
 }
 
 const MEASURES: &[Field<Measured>] = &[
@@ -372,22 +386,9 @@ const MEASURES: &[Field<Measured>] = &[
         "warning",
         "warning threshold: alerts outside this range (inside, with @)",
     )
-    .shows(|measured| {
-        measured
-            .thresholds
-            .warning
-            .as_ref()
-            .map(Range::to_string)
-            .into()
-    }),
-    Column::new("critical", "critical threshold: alerts outside this range").shows(|measured| {
-        measured
-            .thresholds
-            .critical
-            .as_ref()
-            .map(Range::to_string)
-            .into()
-    }),
+    .shows(|measured| range_cell(measured.thresholds.warning.as_ref())),
+    Column::new("critical", "critical threshold: alerts outside this range")
+        .shows(|measured| range_cell(measured.thresholds.critical.as_ref())),
     Column::new("state", "ok, warning, unknown or critical")
         .shows(|measured| measured.state().word().into()),
 ];
@@ -413,29 +414,12 @@ pub static KIND: Kind<Finding> = Kind {
             "acknowledged_by",
             "who acknowledged the check; null if nobody did or it has since gotten worse",
         )
-        .shows(|finding| {
-            finding
-                .acknowledged
-                .as_ref()
-                .map(|(by, _)| by.actor.clone())
-                .into()
-        }),
+        .shows(|finding| acknowledged_by(finding).into()),
         Column::new("acknowledged_until", "when the acknowledgement expires")
             .ahead()
-            .shows(|finding| {
-                finding
-                    .acknowledged
-                    .as_ref()
-                    .map(|(_, terms)| terms.until)
-                    .into()
-            }),
-        Column::new("acknowledged_reason", "reason for the acknowledgement").shows(|finding| {
-            finding
-                .acknowledged
-                .as_ref()
-                .map(|(by, _)| by.reason.clone())
-                .into()
-        }),
+            .shows(|finding| acknowledged_until(finding).into()),
+        Column::new("acknowledged_reason", "reason for the acknowledgement")
+            .shows(|finding| acknowledged_reason(finding).into()),
         Column::nested("measures", "the measurements", &MEASURES)
             .shows(|finding| Rows::of(MEASURES, &finding.measured).into()),
     ],

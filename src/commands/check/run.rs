@@ -24,7 +24,7 @@ use crate::store::Depth;
 #[derive(Args, Clone, Debug)]
 pub struct Check {
     /// Checks to run (all by default)
-    #[arg(value_name = "NAME", value_parser = names())]
+    #[arg(value_name = "NAME", value_parser = check_name_parser())]
     names: Vec<String>,
     /// Report WARNING outside this range (10, 10:, ~:10, 10:20) or inside it (@10:20); use
     /// NAME=RANGE with multiple checks
@@ -37,13 +37,23 @@ pub struct Check {
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     new_within: Option<Duration>,
     /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(0_i32)
+    )]
     min_attempts: i32,
     /// Overall timeout in seconds, even if the server hangs
     #[arg(short = 't', value_name = "SECONDS", value_parser = at_least(1_u32))]
     seconds: Option<u32>,
     /// State to report if the server is unreachable or the check times out
-    #[arg(long, value_name = "STATE", default_value = "unknown", value_parser = ["unknown", "warning", "critical"])]
+    #[arg(
+        long,
+        value_name = "STATE",
+        default_value = "unknown",
+        value_parser = ["unknown", "warning", "critical"]
+    )]
     unreachable: String,
     /// Post to the webhook configured as `[notify.NAME]` when problems appear, get worse or clear
     #[arg(long, value_name = "NAME", conflicts_with = "ack")]
@@ -52,8 +62,8 @@ pub struct Check {
     acknowledge: acknowledge::Flags,
 }
 
-pub(super) fn names() -> PossibleValuesParser {
-    PossibleValuesParser::new(PROBES.iter().map(|probe| probe.name))
+pub(super) fn check_name_parser() -> PossibleValuesParser {
+    PossibleValuesParser::new(PROBES.iter().map(|check| check.name))
 }
 
 impl Check {
@@ -72,7 +82,7 @@ impl Check {
         self.acknowledge.name().is_some()
     }
 
-    /// Tells this command from other `check` jobs that may post to the same webhook.
+    /// Distinguishes this command from other `check` jobs that may post to the same webhook.
     pub fn job(&self) -> String {
         [&self.names, &self.warning, &self.critical]
             .map(|words| words.join(","))
@@ -88,27 +98,33 @@ impl Check {
             ));
         }
 
-        let names = acknowledged.map_or_else(|| self.names.clone(), |name| vec![name.to_owned()]);
-        let probes = chosen(&names);
-        let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
+        let names = match acknowledged {
+            Some(name) => vec![name.to_owned()],
+            None => self.names.clone(),
+        };
+        let checks = chosen(&names);
+        let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
         context.console.layout().shown(&report::KIND)?;
 
         if let Some(ack_request) = self.acknowledge.ack_request(context)? {
             context.store.set_depth(Depth::Complete);
-            let finding = self.findings(context, &probes, &overrides).await?.pop();
-            let finding = finding.ok_or_else(|| Error::bug("the check returned no result"))?;
+            let finding = self
+                .findings(context, &checks, &overrides)
+                .await?
+                .pop()
+                .ok_or_else(|| Error::bug("the check returned no result"))?;
             return ack_request.run(context, &finding).await;
         }
 
         let findings = self
-            .conclusive_findings(context, &probes, &overrides)
+            .conclusive_findings(context, &checks, &overrides)
             .await?;
+
         let mut services: Vec<&str> = findings
             .iter()
             .map(|finding| finding.service.as_str())
             .collect();
         services.dedup();
-
         let subject = format!(
             "{} on {}",
             services.join(", "),
@@ -119,16 +135,17 @@ impl Check {
     }
 
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
-        if self.acknowledge.name().is_some() {
+        if self.acknowledges() {
             return Err(fleet.needs_profile("check --ack"));
         }
 
-        let probes = chosen(&self.names);
-        let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
+        let checks = chosen(&self.names);
+        let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
+
         let for_people = fleet.console.layout().is_for_people();
         let answers = fleet.ask(async |context| {
             partial_reads::choose(context, for_people)?;
-            let findings = self.conclusive_findings(context, &probes, &overrides).await;
+            let findings = self.conclusive_findings(context, &checks, &overrides).await;
             partial_reads::warn(context);
             findings
         });
@@ -142,11 +159,8 @@ impl Check {
         }
 
         for (profile, error) in fleet.failures() {
-            findings.push(Finding::of_failure(
-                profile,
-                error,
-                report::state_of(error, self.unreachable()),
-            ));
+            let state = report::state_of(error, self.unreachable());
+            findings.push(Finding::of_failure(profile, error, state));
         }
 
         fleet.pass_on_remarks();
@@ -162,31 +176,31 @@ impl Check {
     async fn conclusive_findings(
         &self,
         context: &mut Context<'_>,
-        probes: &[&'static Probe],
+        checks: &[&'static Probe],
         overrides: &ThresholdOverrides,
     ) -> Result<Vec<Finding>> {
-        let findings = self.findings(context, probes, overrides).await?;
+        let findings = self.findings(context, checks, overrides).await?;
         // CRITICAL is the only result that the rows which were left out cannot change.
         if report::worst(&findings) == State::Critical || context.store.left_out().is_empty() {
             return Ok(findings);
         }
+
         context.store.set_depth(Depth::Complete);
-        self.findings(context, probes, overrides).await
+        self.findings(context, checks, overrides).await
     }
 
     async fn findings(
         &self,
         context: &mut Context<'_>,
-        probes: &[&'static Probe],
+        checks: &[&'static Probe],
         overrides: &ThresholdOverrides,
     ) -> Result<Vec<Finding>> {
-        let named = probes.len() < PROBES.len();
         let options = CheckOptions {
             new_within: self.new_within,
-            named,
+            named: checks.len() < PROBES.len(),
             ..CheckOptions::of(context, self.min_attempts)
         };
-        let rounds = run::run_checks(&mut context.store, &options, probes, overrides).await?;
+        let rounds = run::run_checks(&mut context.store, &options, checks, overrides).await?;
         context.adopt_server_clock();
 
         Ok(rounds

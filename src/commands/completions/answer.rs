@@ -14,80 +14,75 @@ const DESCRIPTION_WIDTH: usize = 80;
 
 /// Returns the completions for the command line in `argv`, formatted for `shell`.
 pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) -> String {
-    let words: Vec<String> = argv
+    let args: Vec<String> = argv
         .iter()
         .skip(1)
         .map(|word| word.to_string_lossy().into_owned())
         .collect();
-    let Some((cursor, words)) = words.split_first() else {
+    let Some((cursor, words)) = args.split_first() else {
         return String::new();
     };
 
-    // These shells pass words with their quotes.
-    let as_typed = ["bash", "powershell"].contains(&shell);
-    let words: Vec<String> = words
-        .iter()
-        .map(|word| {
-            if as_typed {
-                unquoted(word)
-            } else {
-                word.clone()
-            }
-        })
-        .collect();
-
+    let words: Vec<String> = match shell {
+        // These shells pass words with their quotes.
+        "bash" | "powershell" => words.iter().map(|word| unquoted(word)).collect(),
+        _ => words.to_vec(),
+    };
     let cursor = cursor
         .parse()
         .unwrap_or(words.len())
         .clamp(1, words.len() + 1);
 
     // Some shells leave out a last word that is empty.
-    let mut before: Vec<OsString> = words
-        .iter()
-        .map(OsString::from)
-        .chain(std::iter::repeat(OsString::new()))
-        .take(cursor)
-        .collect();
-    leave_out_connection(&mut before);
+    let mut up_to_cursor: Vec<OsString> = words.iter().map(OsString::from).collect();
+    up_to_cursor.resize(cursor, OsString::new());
+    remove_connection_flags(&mut up_to_cursor);
 
-    let begun = before.last().is_some_and(|word| !word.is_empty());
-    let last = before.len().saturating_sub(1);
+    let has_prefix = up_to_cursor.last().is_some_and(|word| !word.is_empty());
+    let last = up_to_cursor.len().saturating_sub(1);
     let folder = env.working_folder().to_owned();
-    let mut program = with_values(program, Completer::new(connection(&words), env));
-    let mut found = complete(&mut program, before, last, Some(&folder)).unwrap_or_default();
+    let mut program = with_values(program, Completer::new(connection_flags(&words), env));
+    let mut candidates =
+        complete(&mut program, up_to_cursor, last, Some(&folder)).unwrap_or_default();
 
     // Offer flags only if the user has started typing one, or there is nothing else.
-    let is_flag = |one: &CompletionCandidate| one.get_value().to_string_lossy().starts_with('-');
-    if !begun && found.iter().any(|one| !is_flag(one)) {
-        found.retain(|one| !is_flag(one));
+    if !has_prefix && !candidates.iter().all(is_flag) {
+        candidates.retain(|candidate| !is_flag(candidate));
     }
 
-    found.iter().map(|one| line(shell, one)).collect()
+    candidates
+        .iter()
+        .map(|candidate| line(shell, candidate))
+        .collect()
+}
+
+fn is_flag(candidate: &CompletionCandidate) -> bool {
+    candidate.get_value().to_string_lossy().starts_with('-')
 }
 
 fn line(shell: &str, candidate: &CompletionCandidate) -> String {
     let value = candidate.get_value().to_string_lossy();
     let value = escape_terminal(&value);
-    let about = candidate
+    let help = candidate
         .get_help()
         .map(ToString::to_string)
         .unwrap_or_default();
-    let about = escape_terminal(first_line(&about)).into_owned();
-    let about = truncate_width(&about, DESCRIPTION_WIDTH);
-    let (value, between, about) = match shell {
+    let help = escape_terminal(first_line(&help));
+    let help = truncate_width(&help, DESCRIPTION_WIDTH);
+
+    let (value, separator, help) = match shell {
         // In zsh a colon separates the value from its description.
         "zsh" => (
             value.replace('\\', r"\\").replace(':', r"\:"),
             ':',
-            about.replace('\\', r"\\"),
+            help.replace('\\', r"\\"),
         ),
-        _ => (value.into_owned(), '\t', about.into_owned()),
+        _ => (value.into_owned(), '\t', help.into_owned()),
     };
-
-    if about.is_empty() {
+    if help.is_empty() {
         format!("{value}\n")
     } else {
-        format!("{value}{between}{about}\n")
+        format!("{value}{separator}{help}\n")
     }
 }
 
@@ -108,27 +103,27 @@ fn unquoted(word: &str) -> String {
 }
 
 /// The connection flags that take a value.
-const CONNECTION: [&str; 3] = ["--database-url", "--profile", "--schema"];
+const CONNECTION_FLAGS: [&str; 3] = ["--database-url", "--profile", "--schema"];
 
 /// Removes the connection flags and their values, except for a value that is being typed.
 ///
 /// The completion engine would otherwise mistake the value in `--profile demo` for the subcommand.
-fn leave_out_connection(words: &mut Vec<OsString>) {
-    let mut at = 0;
-    while at + 2 < words.len() {
-        if words[at]
+fn remove_connection_flags(words: &mut Vec<OsString>) {
+    let mut index = 0;
+    while index + 2 < words.len() {
+        if words[index]
             .to_str()
-            .is_some_and(|word| CONNECTION.contains(&word))
+            .is_some_and(|word| CONNECTION_FLAGS.contains(&word))
         {
-            drop(words.drain(at..at + 2))
+            words.drain(index..index + 2);
         } else {
-            at += 1
+            index += 1;
         }
     }
 }
 
 /// Extracts the connection flags from anywhere in an unfinished command line.
-fn connection(words: &[String]) -> SettingsFlags {
+fn connection_flags(words: &[String]) -> SettingsFlags {
     let mut flags = SettingsFlags::default();
     let mut words = words.iter().map(String::as_str);
     while let Some(word) = words.next() {
@@ -137,18 +132,16 @@ fn connection(words: &[String]) -> SettingsFlags {
             continue;
         }
 
-        let (flag, value) = word
-            .split_once('=')
-            .map_or((word, None), |(flag, value)| (flag, Some(value)));
-        if !CONNECTION.contains(&flag) {
+        let (flag, value) = match word.split_once('=') {
+            Some((flag, value)) => (flag, Some(value)),
+            None => (word, None),
+        };
+        if !CONNECTION_FLAGS.contains(&flag) {
             continue;
         }
-        let Some(value) = value
-            .or_else(|| words.next())
-            .filter(|value| !value.is_empty())
-            .map(str::to_owned)
-        else {
-            continue;
+        let value = match value.or_else(|| words.next()) {
+            None | Some("") => continue,
+            Some(value) => value.to_owned(),
         };
 
         match flag {
@@ -167,21 +160,21 @@ mod tests {
 
     #[test]
     fn shell_quotes_are_removed() {
-        for (typed, meant) in [
+        for (typed, expected) in [
             ("'a b'", "a b"),
             (r#""a \"b""#, r#"a "b"#),
             (r"a\ b", "a b"),
             (r"'a\b", r"a\b"),
             ("--url='x'", "--url=x"),
         ] {
-            assert_eq!(unquoted(typed), meant, "{typed}");
+            assert_eq!(unquoted(typed), expected, "{typed}");
         }
     }
 
     #[test]
     fn connection_flags_are_found_anywhere_in_the_line() {
         let line = "whizbang dlq show  --profile=a --schema s --schema=t --limit 3 --profile";
-        let flags = connection(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        let flags = connection_flags(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
         assert_eq!(flags.profile.as_deref(), Some("a"));
         assert_eq!(flags.schemas, ["s", "t"]);
     }

@@ -7,11 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap_complete::engine::{ArgValueCandidates, CompletionCandidate};
-use tokio::time::Instant as Clock;
+use tokio::time::Instant;
 
 use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
-use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::cause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
@@ -21,10 +20,10 @@ use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::output::format::{short_error, short_type};
 use crate::settings::{Env, Settings, SettingsFlags, fleet_names, resolve, usable_profiles};
-use crate::store::operator::audit::{self, Operation, OperationFilter};
+use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::service::dead_letters::{self, totals};
 use crate::store::service::streams::{self, BlockedFilter};
-use crate::store::{Decoded, Limits, ReadTx, Store};
+use crate::store::{Limits, ReadTx, Store};
 
 /// The timeout for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
 const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
@@ -53,7 +52,7 @@ enum ValueKind {
 
 impl ValueKind {
     /// Classifies an argument of `command`, which is a path such as `dlq show`.
-    fn of(command: &str, argument: &clap::Arg) -> Option<Self> {
+    fn for_argument(command: &str, argument: &clap::Arg) -> Option<Self> {
         let is_id = argument
             .get_value_names()
             .is_some_and(|names| names.iter().any(|name| name == "ID"));
@@ -89,17 +88,15 @@ pub(super) fn with_values(program: clap::Command, completer: Completer) -> clap:
 }
 
 fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> clap::Command {
-    let known = command.mut_args(|argument| match ValueKind::of(path, &argument) {
-        Some(values) => {
+    let command = command.mut_args(|argument| match ValueKind::for_argument(path, &argument) {
+        Some(kind) => {
             let completer = Arc::clone(completer);
-            argument.add(ArgValueCandidates::new(move || {
-                completer.candidates(values)
-            }))
+            argument.add(ArgValueCandidates::new(move || completer.candidates(kind)))
         }
         None => argument,
     });
 
-    known.mut_subcommands(|command| {
+    command.mut_subcommands(|command| {
         let path = format!("{path} {}", command.get_name());
         attach(command, path.trim_start(), completer)
     })
@@ -109,7 +106,7 @@ fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> cla
 pub(super) struct Completer {
     flags: SettingsFlags,
     env: Env,
-    until: Clock,
+    deadline: Instant,
 }
 
 impl Completer {
@@ -121,56 +118,37 @@ impl Completer {
         Self {
             flags,
             env,
-            until: Clock::now() + timeout.unwrap_or(DEFAULT_TIMEOUT),
+            deadline: Instant::now() + timeout.unwrap_or(DEFAULT_TIMEOUT),
         }
     }
 
-    fn candidates(&self, values: ValueKind) -> Vec<CompletionCandidate> {
+    fn candidates(&self, kind: ValueKind) -> Vec<CompletionCandidate> {
         let settings = || resolve(&self.flags, &self.env).ok();
-        let found = match values {
-            ValueKind::Profiles => Some(
-                usable_profiles(&self.env)
-                    .into_iter()
-                    .map(|name| offer(name, ""))
-                    .collect(),
-            ),
-            ValueKind::Fleets => Some(
-                fleet_names(&self.env)
-                    .into_iter()
-                    .map(|name| offer(name, ""))
-                    .collect(),
-            ),
-            ValueKind::Invariants => settings().map(|settings| invariants(&settings)),
-            ValueKind::Sagas => settings().map(|settings| {
-                settings
-                    .sagas
-                    .shown()
-                    .value
-                    .iter()
-                    .map(|saga| offer(&saga.name, ""))
-                    .collect()
-            }),
-            ValueKind::Reasons => Some(reasons(self.query(values).unwrap_or_default())),
-            _ => self.query(values),
-        };
-
-        found.unwrap_or_default()
+        match kind {
+            ValueKind::Profiles => undescribed(usable_profiles(&self.env)),
+            ValueKind::Fleets => undescribed(fleet_names(&self.env)),
+            ValueKind::Invariants => settings().as_ref().map(invariants).unwrap_or_default(),
+            ValueKind::Sagas => settings().as_ref().map(sagas).unwrap_or_default(),
+            ValueKind::Reasons => with_other_reasons(self.query(kind).unwrap_or_default()),
+            _ => self.query(kind).unwrap_or_default(),
+        }
     }
 
     /// Queries the database. Returns `None` on failure or timeout.
-    fn query(&self, values: ValueKind) -> Option<Vec<CompletionCandidate>> {
+    fn query(&self, kind: ValueKind) -> Option<Vec<CompletionCandidate>> {
         let settings = resolve(&self.flags, &self.env).ok()?;
-        let left = self.until.saturating_duration_since(Clock::now());
+        let remaining = self.deadline.saturating_duration_since(Instant::now());
         let limits = Limits {
-            connect: left,
-            statement: left,
-            lock: left,
+            connect: remaining,
+            statement: remaining,
+            lock: remaining,
         };
-        let scope = if values == ValueKind::Services {
+        let scope = if kind == ValueKind::Services {
             Scope::All
         } else {
             settings.schemas.value.clone()
         };
+
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
@@ -178,11 +156,11 @@ impl Completer {
         let mut store = Store::new(settings.target, limits, scope);
         let found = runtime.block_on(async {
             let query = async {
-                let found = store.read_each(async |tx| read(tx, values).await).await;
+                let found = store.read_each(async |tx| read(tx, kind).await).await;
                 store.close().await;
                 found
             };
-            tokio::time::timeout_at(self.until, query).await
+            tokio::time::timeout_at(self.deadline, query).await
         });
 
         // A pending DNS lookup must not delay the answer.
@@ -191,174 +169,145 @@ impl Completer {
     }
 }
 
-async fn read(tx: &mut ReadTx<'_>, values: ValueKind) -> Result<Vec<CompletionCandidate>> {
-    match values {
-        ValueKind::Services => Ok(vec![offer(&tx.capabilities().service, "")]),
-        ValueKind::Reasons => {
-            let totals = totals::count(tx, None, false)
-                .await?
-                .unrecovered_by_reason();
-            let about = |count| {
-                if count == 1 {
-                    "1 dead letter".to_owned()
-                } else {
-                    format!("{count} dead letters")
-                }
-            };
-
-            Ok(totals
-                .into_iter()
-                .map(|(reason, count)| offer(reason.to_string(), &about(count)))
-                .collect())
-        }
+async fn read(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
+    match kind {
+        ValueKind::Services => Ok(vec![candidate(&tx.capabilities().service, "")]),
+        ValueKind::Reasons => current_reasons(tx).await,
         ValueKind::DeadLetters => dead_letters(tx).await,
-        ValueKind::Streams | ValueKind::Messages => stuck(tx, values == ValueKind::Streams).await,
-        ValueKind::OpenOperations | ValueKind::Operations => {
-            operations(tx, values == ValueKind::Operations).await
-        }
+        ValueKind::Streams | ValueKind::Messages => stuck(tx, kind).await,
+        ValueKind::OpenOperations | ValueKind::Operations => operations(tx, kind).await,
         ValueKind::Profiles | ValueKind::Fleets | ValueKind::Invariants | ValueKind::Sagas => {
             Ok(Vec::new())
         }
     }
 }
 
+/// Offers the failure reasons of unrecovered dead letters.
+async fn current_reasons(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
+    let totals = totals::count(tx, None, false).await?;
+
+    let mut candidates = Vec::new();
+    for (reason, count) in totals.unrecovered_by_reason() {
+        let help = match count {
+            1 => "1 dead letter".to_owned(),
+            _ => format!("{count} dead letters"),
+        };
+        candidates.push(candidate(reason.to_string(), &help));
+    }
+    Ok(candidates)
+}
+
 async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
-    let newest = dead_letters::list(
-        tx,
-        &DeadLetterFilter::default(),
-        TimeOrder::Newest,
-        None,
-        MAX_CANDIDATES,
-    )
-    .await?;
-
+    let filter = DeadLetterFilter::default();
+    let newest = dead_letters::list(tx, &filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
     let now = tx.now();
-    let offer = |letter: Decoded<DeadLetter>| {
-        let letter = letter.read()?;
-        let error = letter.error_text.as_deref().map(error).unwrap_or_default();
-        let died = letter.dead_lettered_at.ago(now);
-        let about = format!("{died}, {}: {error}", short_type(&letter.message_type));
-        Some(offer(letter.dead_letter_id.to_string(), &about))
-    };
 
-    Ok(newest
-        .into_iter()
-        .filter_map(|(_, letter)| offer(letter))
-        .collect())
+    let mut candidates = Vec::new();
+    for letter in newest.into_iter().filter_map(|(_, letter)| letter.read()) {
+        let error = letter
+            .error_text
+            .as_deref()
+            .map(error_summary)
+            .unwrap_or_default();
+        let age = letter.dead_lettered_at.ago(now);
+        let help = format!("{age}, {}: {error}", short_type(&letter.message_type));
+        candidates.push(candidate(letter.dead_letter_id.to_string(), &help));
+    }
+    Ok(candidates)
 }
 
 /// Offers stuck streams or their head messages, each described by its error or cause.
-async fn stuck(tx: &mut ReadTx<'_>, streams: bool) -> Result<Vec<CompletionCandidate>> {
-    let around = streams::circumstances(tx).await?;
+async fn stuck(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
+    let circumstances = streams::circumstances(tx).await?;
     let filter = BlockedFilter {
         stalled: true,
         hidden_in: Some(Vec::new()),
         ..BlockedFilter::default()
     };
-    let found = streams::blocked(tx, &filter, None, &around, MAX_CANDIDATES).await?;
+    let blocked = streams::blocked(tx, &filter, None, &circumstances, MAX_CANDIDATES).await?;
 
-    let offer = |lane: streams::Blocked| {
-        let stream = lane.stream_id();
+    let candidates = blocked.lanes.into_iter().filter_map(|lane| {
+        let stream_id = lane.stream_id();
         let head = lane.head.read()?;
-        let error = head
-            .row
-            .error
-            .as_deref()
-            .map(error)
-            .filter(|error| !error.is_empty());
-        let about = error.map_or_else(|| cause(&head, &around).name().to_owned(), str::to_owned);
-        let id = if streams {
-            stream?
-        } else {
-            head.row.message_id
+        let id = match kind {
+            ValueKind::Streams => stream_id?,
+            _ => head.row.message_id,
         };
-
-        Some(offer(id.to_string(), &about))
-    };
-
-    Ok(found.lanes.into_iter().filter_map(offer).collect())
+        let help = match head.row.error.as_deref().map(error_summary) {
+            None | Some("") => cause(&head, &circumstances).name(),
+            Some(error) => error,
+        };
+        Some(candidate(id.to_string(), help))
+    });
+    Ok(candidates.collect())
 }
 
-async fn operations(tx: &mut ReadTx<'_>, ended: bool) -> Result<Vec<CompletionCandidate>> {
-    let open = ["awaiting-approval", "planned", "running"]
-        .map(str::to_owned)
-        .to_vec();
-    let filter = OperationFilter {
-        states: open,
+async fn operations(tx: &mut ReadTx<'_>, kind: ValueKind) -> Result<Vec<CompletionCandidate>> {
+    let open = OperationFilter {
+        states: ["awaiting-approval", "planned", "running"]
+            .map(str::to_owned)
+            .to_vec(),
         ..OperationFilter::default()
     };
-    let mut found = audit::list(tx, &filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
+    let mut operations = audit::list(tx, &open, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
 
-    if ended {
-        let newest = audit::list(
-            tx,
-            &OperationFilter::default(),
-            TimeOrder::Newest,
-            None,
-            MAX_CANDIDATES,
-        )
-        .await?;
-
-        let known: Vec<_> = found
-            .iter()
-            .map(|operation| operation.operation_id)
-            .collect();
-
-        found.extend(
-            newest
-                .into_iter()
-                .filter(|operation| !known.contains(&operation.operation_id)),
-        );
+    if kind == ValueKind::Operations {
+        let all = OperationFilter::default();
+        let mut newest = audit::list(tx, &all, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
+        newest.retain(|operation| {
+            operations
+                .iter()
+                .all(|open| open.operation_id != operation.operation_id)
+        });
+        operations.extend(newest);
     }
 
     let now = tx.now();
-    let offer = |one: Operation| {
-        let about = format!(
+    let candidates = operations.iter().map(|operation| {
+        let help = format!(
             "{}, {}, {}: {}",
-            one.action,
-            one.state,
-            one.started_at.ago(now),
-            one.reason
+            operation.action,
+            operation.state,
+            operation.started_at.ago(now),
+            operation.reason
         );
-
-        offer(one.operation_id.to_string(), &about)
-    };
-
-    Ok(found.into_iter().map(offer).collect())
+        candidate(operation.operation_id.to_string(), &help)
+    });
+    Ok(candidates.collect())
 }
 
-fn error(text: &str) -> &str {
+fn error_summary(text: &str) -> &str {
     short_error(first_line(text))
 }
 
 /// Appends all other failure reasons after those that current dead letters have.
-fn reasons(mut found: Vec<CompletionCandidate>) -> Vec<CompletionCandidate> {
-    let others: Vec<_> = FailureReason::names()
-        .filter(|name| !found.iter().any(|one| one.get_value() == *name))
-        .map(|name| offer(name, ""))
-        .collect();
-    found.extend(others);
-    found
+fn with_other_reasons(mut current: Vec<CompletionCandidate>) -> Vec<CompletionCandidate> {
+    let others = FailureReason::names()
+        .filter(|name| !current.iter().any(|reason| reason.get_value() == *name));
+    let others = undescribed(others);
+    current.extend(others);
+    current
 }
 
 fn invariants(settings: &Settings) -> Vec<CompletionCandidate> {
-    let configured = settings
-        .invariants
-        .shown()
-        .value
-        .iter()
-        .map(|invariant| offer(&invariant.name, ""));
+    let configured = &settings.invariants.shown().value;
+    let mut candidates = undescribed(configured.iter().map(|invariant| &invariant.name));
+    candidates.extend(BuiltIn::ALL.map(|built_in| candidate(built_in.name(), "built in")));
+    candidates
+}
 
-    configured
-        .chain(
-            BuiltIn::ALL
-                .into_iter()
-                .map(|built_in| offer(built_in.name(), "built in")),
-        )
+fn sagas(settings: &Settings) -> Vec<CompletionCandidate> {
+    undescribed(settings.sagas.shown().value.iter().map(|saga| &saga.name))
+}
+
+fn undescribed(values: impl IntoIterator<Item = impl Into<String>>) -> Vec<CompletionCandidate> {
+    values
+        .into_iter()
+        .map(|value| candidate(value, ""))
         .collect()
 }
 
-fn offer(value: impl Into<String>, about: &str) -> CompletionCandidate {
-    let about = Some(about).filter(|about| !about.is_empty());
-    CompletionCandidate::new(value.into()).help(about.map(|about| about.to_owned().into()))
+fn candidate(value: impl Into<String>, help: &str) -> CompletionCandidate {
+    let help = (!help.is_empty()).then(|| help.to_owned().into());
+    CompletionCandidate::new(value.into()).help(help)
 }

@@ -24,6 +24,7 @@ impl Check {
         };
         let warnings = count(Severity::Warning);
         let problems = count(Severity::Error);
+
         let mut summary = Summary::new();
         summary.insert("warnings".to_owned(), json!(warnings));
         summary.insert("problems".to_owned(), json!(problems));

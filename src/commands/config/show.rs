@@ -20,10 +20,13 @@ impl Show {
     pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
         let settings = resolve(&globals.connection, env)?;
         console.warn_of_configuration(settings.left_out.as_deref());
+
         let layout = console.layout_mut();
-        let room = layout
-            .width
-            .filter(|_| layout.is_for_people() && !self.origin);
+        let wrap_width = if layout.is_for_people() && !self.origin {
+            layout.width
+        } else {
+            None
+        };
 
         // Never truncate values, because people copy them.
         layout.wide = true;
@@ -36,18 +39,19 @@ impl Show {
             layout.columns = Some(vec!["setting".to_owned(), "value".to_owned()]);
         }
 
-        let settings = settings.describe();
-        let names = settings
+        let rows = settings.describe();
+        let key_width = rows
             .iter()
             .map(|row| row.key.len())
             .max()
-            .unwrap_or_default()
-            + GAP;
-
-        let rows = settings
+            .unwrap_or_default();
+        let value_width = wrap_width.map(|width| width.saturating_sub(key_width + GAP));
+        let rows: Vec<SettingRow> = rows
             .into_iter()
-            .flat_map(|row| lines(row, room.map(|room| room.saturating_sub(names))));
-        console.emit(&KIND, &rows.collect::<Vec<_>>(), None, &Summary::new())?;
+            .flat_map(|row| wrap_row(row, value_width))
+            .collect();
+
+        console.emit(&KIND, &rows, None, &Summary::new())?;
         Ok(ExitStatus::Ok)
     }
 }
@@ -57,19 +61,17 @@ const GAP: usize = 2;
 
 /// Wraps a comma-separated list over several rows. Other values stay on one line so that they can
 /// be copied.
-fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
-    let (Some(room), Some(list)) = (
-        room,
-        row.value.as_ref().filter(|value| value.contains(", ")),
-    ) else {
+fn wrap_row(row: SettingRow, width: Option<usize>) -> Vec<SettingRow> {
+    let list = row.value.as_ref().filter(|value| value.contains(", "));
+    let (Some(width), Some(list)) = (width, list) else {
         return vec![row];
     };
 
-    let keys = [row.key].into_iter().chain(std::iter::repeat(""));
-    let lines = keys.zip(wrap(list, room));
-    lines
-        .map(|(key, line)| SettingRow {
-            key,
+    wrap(list, width)
+        .into_iter()
+        .enumerate()
+        .map(|(index, line)| SettingRow {
+            key: if index == 0 { row.key } else { "" },
             value: Some(line),
             origin: row.origin.clone(),
         })

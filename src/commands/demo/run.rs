@@ -64,17 +64,17 @@ impl Demo {
             server::programs(console)?;
         }
 
-        let place = DemoPaths::of(env)?;
+        let paths = DemoPaths::of(env)?;
         match &self.command {
-            Some(Command::Status) => server::report(console, &place),
-            Some(Command::Stop { delete }) => server::stop(console, &place, *delete),
+            Some(Command::Status) => server::report(console, &paths),
+            Some(Command::Stop { delete }) => server::stop(console, &paths, *delete),
             Some(Command::Start { fresh }) => {
-                runtime()?.block_on(server::start(console, &place, *fresh))?;
-                server::report(console, &place)
+                runtime()?.block_on(server::start(console, &paths, *fresh))?;
+                server::report(console, &paths)
             }
-            Some(Command::Work { time }) => runtime()?.block_on(work::work(console, &place, *time)),
+            Some(Command::Work { time }) => runtime()?.block_on(work::work(console, &paths, *time)),
             None => runtime()?.block_on(async {
-                let server = server::start(console, &place, true).await?;
+                let server = server::start(console, &paths, true).await?;
                 tour::take(console, &server).await
             }),
         }
@@ -84,6 +84,7 @@ impl Demo {
 fn runtime() -> Result<tokio::runtime::Runtime> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
-        .build();
-    Ok(runtime.context("could not start the runtime")?)
+        .build()
+        .context("could not start the runtime")?;
+    Ok(runtime)
 }

@@ -25,15 +25,23 @@ pub struct ServerRow {
 
 impl ServerRow {
     fn next_command(&self) -> String {
-        format!(
-            "{} {}",
-            program(),
-            if self.server.is_some() {
-                "--profile demo overview"
-            } else {
-                "demo start"
-            }
-        )
+        let arguments = match self.server {
+            Some(_) => "--profile demo overview",
+            None => "demo start",
+        };
+        format!("{} {arguments}", program())
+    }
+
+    fn log(&self) -> Option<String> {
+        Some(self.server.as_ref()?.log().display().to_string())
+    }
+
+    fn pid(&self) -> Option<i64> {
+        Some(self.server.as_ref()?.pid().into())
+    }
+
+    fn url(&self) -> Option<String> {
+        Some(self.server.as_ref()?.url(incident::DATABASE))
     }
 }
 
@@ -46,31 +54,16 @@ pub static KIND: Kind<ServerRow> = Kind {
             "state",
             "absent, stopped, busy (starting or stopping) or running",
         )
-        .shows(|row| name(row.state).into()),
+        .shows(|row| status_name(row.state).into()),
         Column::new("folder", "the server's data directory")
             .shows(|row| row.folder.display().to_string().into()),
-        Column::new("log", "path to the server log").shows(|row| {
-            row.server
-                .as_ref()
-                .map(|server| server.log().display().to_string())
-                .into()
-        }),
-        Column::new("pid", "server process ID").shows(|row| {
-            row.server
-                .as_ref()
-                .map(|server| i64::from(server.pid()))
-                .into()
-        }),
+        Column::new("log", "path to the server log").shows(|row| row.log().into()),
+        Column::new("pid", "server process ID").shows(|row| row.pid().into()),
         Column::new("database", "name of the demo database")
             .shows(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
         Column::new("schema", "service schema")
             .shows(|row| row.server.as_ref().map(|_| incident::SCHEMA).into()),
-        Column::new("url", "database URL").shows(|row| {
-            row.server
-                .as_ref()
-                .map(|server| server.url(incident::DATABASE))
-                .into()
-        }),
+        Column::new("url", "database URL").shows(|row| row.url().into()),
         Column::new("use", "command to run next").shows(|row| row.next_command().into()),
     ],
     id: "state",
@@ -101,15 +94,15 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
 
 /// Returns the running server. Creates a new incident if there is none, the server was just
 /// started, or `fresh` is set.
-pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool) -> Result<Server> {
-    let (server, started) = match Server::attach(&place.folder)? {
+pub(super) async fn start(console: &mut Console, paths: &DemoPaths, fresh: bool) -> Result<Server> {
+    let (server, started) = match Server::attach(&paths.folder)? {
         Some(server) => (server, false),
         None => {
-            let folder = place.folder.display();
+            let folder = paths.folder.display();
             console.note(&format!(
                 "Starting a private PostgreSQL server in {folder}. This takes a few seconds."
             ));
-            (Server::start(&spec(place))?, true)
+            (Server::start(&spec(paths))?, true)
         }
     };
 
@@ -120,20 +113,20 @@ pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool)
         incident::create(&server).await?;
     } else {
         console.note(
-            "The demo server is already running. To reset the incident: whizbang demo start \
-             --fresh",
+            "The demo server is already running. To reset the incident: \
+             whizbang demo start --fresh",
         );
     }
 
     incident::keep_alive(&server).await?;
-    place.write_config(&server)?;
+    paths.write_config(&server)?;
     Ok(server)
 }
 
-fn spec(place: &DemoPaths) -> ServerSpec {
+fn spec(paths: &DemoPaths) -> ServerSpec {
     let settings = [("max_connections", "30"), ("shared_buffers", "64MB")];
     ServerSpec {
-        folder: place.folder.clone(),
+        folder: paths.folder.clone(),
         listen: Listen::SocketOnly,
         settings: settings
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
@@ -143,8 +136,8 @@ fn spec(place: &DemoPaths) -> ServerSpec {
     }
 }
 
-pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Result<ExitStatus> {
-    match Server::attach(&place.folder)? {
+pub(super) fn stop(console: &mut Console, paths: &DemoPaths, delete: bool) -> Result<ExitStatus> {
+    match Server::attach(&paths.folder)? {
         Some(mut server) => {
             server.stop(STOP_TIMEOUT)?;
             console.note("Stopped the demo server.");
@@ -152,35 +145,31 @@ pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Re
         None => console.note("The demo server is not running."),
     }
 
-    place.remove_config()?;
+    paths.remove_config()?;
     if delete {
-        place.delete_data()?;
+        paths.delete_data()?;
     }
     Ok(ExitStatus::Ok)
 }
 
-pub(super) fn report(console: &mut Console, place: &DemoPaths) -> Result<ExitStatus> {
-    let state = status(&place.folder);
+pub(super) fn report(console: &mut Console, paths: &DemoPaths) -> Result<ExitStatus> {
+    let state = status(&paths.folder);
     let server = if state == Status::Running {
-        Server::attach(&place.folder)?
+        Server::attach(&paths.folder)?
     } else {
         None
     };
-    console.emit(
-        &KIND,
-        &[ServerRow {
-            state,
-            folder: place.folder.clone(),
-            server,
-        }],
-        None,
-        &Map::new(),
-    )?;
 
+    let row = ServerRow {
+        state,
+        folder: paths.folder.clone(),
+        server,
+    };
+    console.emit(&KIND, &[row], None, &Map::new())?;
     Ok(ExitStatus::Ok)
 }
 
-fn name(state: Status) -> &'static str {
+fn status_name(state: Status) -> &'static str {
     match state {
         Status::Absent => "absent",
         Status::Stopped => "stopped",

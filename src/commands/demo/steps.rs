@@ -13,54 +13,48 @@ pub(super) struct Step {
 pub(super) const STEPS: &[Step] = &[
     Step {
         why: "Start with the overview. It shows what needs attention.",
-        words: |_| ask("overview", []),
+        words: |_| demo_command("overview", []),
     },
     Step {
         why: "Find out why this stream is stuck and how to fix it.",
         words: |ids| {
-            ask(
-                &format!("stream blocked {} --table outbox", ids.parked_stream),
-                [],
-            )
+            let command = format!("stream blocked {} --table outbox", ids.parked_stream);
+            demo_command(&command, [])
         },
     },
     Step {
         why: "Dead-letter the blocking message. Preview it first with a dry run.",
         words: |ids| {
-            ask(
-                &format!("promote {} --dry-run --reason", ids.parked_message),
-                [CANCELLED],
-            )
+            let command = format!("promote {} --dry-run --reason", ids.parked_message);
+            demo_command(&command, [CANCELLED])
         },
     },
     Step {
         why: "Now apply it. Every change needs a reason and goes in the audit log.",
         words: |ids| {
-            ask(
-                &format!("promote {} --yes --reason", ids.parked_message),
-                [CANCELLED],
-            )
+            let command = format!("promote {} --yes --reason", ids.parked_message);
+            demo_command(&command, [CANCELLED])
         },
     },
     Step {
         why: "Dead letters are messages that failed too often. Group them by error.",
-        words: |_| ask("dlq groups --limit 6", []),
+        words: |_| demo_command("dlq groups --limit 6", []),
     },
     Step {
         why: "Inspect one of them. It failed because the broker timed out.",
-        words: |ids| ask(&format!("dlq show {}", ids.dead_letter), []),
+        words: |ids| demo_command(&format!("dlq show {}", ids.dead_letter), []),
     },
     Step {
         why: "The broker is back. Replay the messages that failed because of it.",
         words: |_| {
             let replay =
                 "replay --failure-reason transport-exception --newer-than 1h --yes --reason";
-            ask(replay, ["the broker is back"])
+            demo_command(replay, ["the broker is back"])
         },
     },
     Step {
         why: "The audit log shows who changed what and why. Use undo to revert.",
-        words: |_| ask("audit list --limit 5", []),
+        words: |_| demo_command("audit list --limit 5", []),
     },
     Step {
         why: "The demo has no real service, so run a worker to process messages.",
@@ -69,10 +63,8 @@ pub(super) const STEPS: &[Step] = &[
     Step {
         why: "Check what happened to the replayed messages.",
         words: |ids| {
-            ask(
-                &format!("operation show {} --outcomes", ids.last_operation),
-                [],
-            )
+            let command = format!("operation show {} --outcomes", ids.last_operation);
+            demo_command(&command, [])
         },
     },
     Step {
@@ -80,17 +72,18 @@ pub(super) const STEPS: &[Step] = &[
         words: |_| {
             let replay =
                 "replay --type LoyaltyPointsGranted --verdict retry --canary 2 --yes --reason";
-            ask(replay, ["the other service may be back"])
+            demo_command(replay, ["the other service may be back"])
         },
     },
 ];
 
 const CANCELLED: &str = "finance cancelled this invoice";
 
-/// Builds a command for the demo profile. `more` holds trailing arguments that contain spaces.
-fn ask<const N: usize>(command: &str, more: [&str; N]) -> Vec<String> {
-    let command = words("--profile demo").into_iter().chain(words(command));
-    command.chain(more.map(str::to_owned)).collect()
+/// Builds a command for the demo profile. `trailing` holds arguments that contain spaces.
+fn demo_command<const N: usize>(command: &str, trailing: [&str; N]) -> Vec<String> {
+    let mut words = words(&format!("--profile demo {command}"));
+    words.extend(trailing.map(str::to_owned));
+    words
 }
 
 fn words(text: &str) -> Vec<String> {

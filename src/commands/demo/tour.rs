@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::env;
+use std::path::Path;
 use std::process::Stdio;
 
 use anstyle::{AnsiColor, Style};
@@ -34,8 +35,9 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     let mut interrupt =
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let mut failed = Vec::new();
-    for (number, step) in STEPS.iter().enumerate() {
-        if number > 0
+    for (index, step) in STEPS.iter().enumerate() {
+        let number = index + 1;
+        if index > 0
             && console.interactive()
             && !wait_for_enter("Press Enter to continue, or q to quit ")?
         {
@@ -43,31 +45,10 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         }
 
         let words = (step.words)(&tour_ids);
-        console.print_styled(&heading(
-            number + 1,
-            step.why,
-            &words,
-            console.layout().colour,
-        ))?;
+        let colour = console.layout().colour;
+        console.print_styled(&heading(number, step.why, &words, colour))?;
 
-        let mut command = Command::new(&program);
-        // A step gets no standard input, so that it cannot wait for an answer.
-        command
-            .arg0(suggest::program())
-            .args(&words)
-            .stdin(Stdio::null());
-
-        for (name, _) in env::vars_os() {
-            let shown = name.to_string_lossy();
-            let is_setting = ["WHIZBANG_", "PG"]
-                .iter()
-                .any(|prefix| shown.starts_with(prefix));
-            if is_setting && !INHERITED_VARIABLES.contains(&shown.as_ref()) {
-                command.env_remove(&name);
-            }
-        }
-
-        let mut child = command.spawn().context("could not run whizbang")?;
+        let mut child = spawn_step(&program, &words)?;
         // A canary waits for its messages to be processed.
         let needs_worker = words.iter().any(|word| word == "--canary");
         let succeeded = tokio::select! {
@@ -75,12 +56,11 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
             _ = interrupt.recv() => {
                 // The step got the signal as well and ends by itself; its outcome is on the screen.
                 let _ = child.wait().await;
-                return Err(Error::new(ExitStatus::Interrupted, "interrupted")
-                    .hint(format!("the demo server is still running; stop it with {}", command!("demo stop"))));
+                return Err(interrupted());
             }
         };
         if !succeeded {
-            failed.push(number + 1);
+            failed.push(number);
         }
 
         tour_ids.last_operation = incident::tour_ids(server).await?.last_operation;
@@ -102,6 +82,32 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     Err(Error::new(
         ExitStatus::Failed,
         format!("failed tour steps: {}", steps.join(", ")),
+    ))
+}
+
+fn spawn_step(program: &Path, words: &[String]) -> Result<Child> {
+    let mut command = Command::new(program);
+    // A step gets no standard input, so that it cannot wait for an answer.
+    command
+        .arg0(suggest::program())
+        .args(words)
+        .stdin(Stdio::null());
+
+    for (name, _) in env::vars_os() {
+        let text = name.to_string_lossy();
+        let is_setting = text.starts_with("WHIZBANG_") || text.starts_with("PG");
+        if is_setting && !INHERITED_VARIABLES.contains(&text.as_ref()) {
+            command.env_remove(&name);
+        }
+    }
+
+    Ok(command.spawn().context("could not run whizbang")?)
+}
+
+fn interrupted() -> Error {
+    Error::new(ExitStatus::Interrupted, "interrupted").hint(format!(
+        "the demo server is still running; stop it with {}",
+        command!("demo stop")
     ))
 }
 
@@ -130,15 +136,10 @@ async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
 }
 
 fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
-    let bold = if colour {
-        Style::new().bold()
+    let (bold, command) = if colour {
+        (Style::new().bold(), AnsiColor::Green.on_default())
     } else {
-        Style::new()
-    };
-    let command = if colour {
-        AnsiColor::Green.on_default()
-    } else {
-        Style::new()
+        (Style::new(), Style::new())
     };
     let line: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     let gap = if number == 1 { "" } else { "\n" };
@@ -174,7 +175,8 @@ fn closing(program: &str) -> String {
 
     format!(
         "\nThe demo server is still running, so you can try any command:\n\n{}\n\
-         To handle the rest of the incident from one screen, run:\n\n  {program} --profile demo watch\n",
+         To handle the rest of the incident from one screen, run:\n\n  \
+         {program} --profile demo watch\n",
         lines.concat()
     )
 }

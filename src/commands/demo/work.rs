@@ -1,6 +1,6 @@
 //! `whizbang demo work`: processes the demo's waiting messages.
 
-use std::cell::Cell as Flag;
+use std::cell::Cell;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -48,29 +48,28 @@ pub(super) const TIME_LIMIT: Duration = Duration::from_secs(300);
 /// Works for `time`, or until no message can run. Ctrl-C stops early and still prints the report.
 pub(super) async fn work(
     console: &mut Console,
-    place: &DemoPaths,
+    paths: &DemoPaths,
     time: Option<Duration>,
 ) -> Result<ExitStatus> {
-    let server = Server::attach(&place.folder)?.ok_or_else(|| {
+    let server = Server::attach(&paths.folder)?.ok_or_else(|| {
         Error::new(ExitStatus::Unavailable, "the demo server is not running")
             .hint(format!("start it with {}", command!("demo start")))
     })?;
     let mut interrupt =
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
 
-    let (until, end) = match time {
+    let (until, how_long) = match time {
         Some(time) => (Until::Over(time), format!("for {}", exact(time))),
         None => (
             Until::Idle(TIME_LIMIT),
             "until none are ready to run".to_owned(),
         ),
     };
-
     console.note(&format!(
-        "Processing messages {end}. Press Ctrl-C to stop early."
+        "Processing messages {how_long}. Press Ctrl-C to stop early."
     ));
 
-    let interrupted = Flag::new(false);
+    let interrupted = Cell::new(false);
     let working = work::work(&server, until, || interrupted.get());
     tokio::pin!(working);
 
@@ -80,6 +79,7 @@ pub(super) async fn work(
             _ = interrupt.recv() => interrupted.set(true),
         }
     };
+
     console.emit(&KIND, &[tally], None, &Map::new())?;
     console.note(&format!(
         "Run {} to see what is left.",

@@ -4,10 +4,10 @@
 use clap::Args;
 
 use crate::base::text::{first_line, truncate_width};
-use crate::domain::campaign::Cohort;
+use crate::domain::campaign::{Campaign, Cohort};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, InService, Kind, Shape, Summary};
+use crate::output::format::{Cell, Column, InService, Kind, Shape, Summary};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 
@@ -17,8 +17,20 @@ const ERROR_WIDTH: usize = 90;
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Campaigns {
     /// Maximum number of errors to show
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=10_000))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 100,
+        value_parser = clap::value_parser!(u16).range(1..=10_000)
+    )]
     limit: u16,
+}
+
+struct ServiceCohorts {
+    service: String,
+    can_release: bool,
+    /// `None` if the service doesn't support campaigns.
+    cohorts: Option<Vec<Cohort>>,
 }
 
 impl Campaigns {
@@ -29,25 +41,29 @@ impl Campaigns {
         let found = context
             .store
             .read_each(async |tx| {
-                let releases = tx.capabilities().function(campaigns::RELEASE);
-                Ok((
-                    tx.capabilities().service.clone(),
-                    releases,
-                    campaigns::list(tx, limit).await?,
-                ))
+                Ok(ServiceCohorts {
+                    service: tx.capabilities().service.clone(),
+                    can_release: tx.capabilities().function(campaigns::RELEASE),
+                    cohorts: campaigns::list(tx, limit).await?,
+                })
             })
             .await?;
 
         let mut rows = Vec::new();
-        let mut without = Vec::new();
-        let mut held = false;
-        for (service, releases, cohorts) in found {
+        let mut unsupported = Vec::new();
+        let mut any_releasable = false;
+        for ServiceCohorts {
+            service,
+            can_release,
+            cohorts,
+        } in found
+        {
             let Some(cohorts) = cohorts else {
-                without.push(service);
+                unsupported.push(service);
                 continue;
             };
 
-            held |= releases && cohorts.iter().any(|cohort| cohort.held > 0);
+            any_releasable |= can_release && cohorts.iter().any(|cohort| cohort.held > 0);
             rows.extend(
                 cohorts
                     .into_iter()
@@ -55,9 +71,9 @@ impl Campaigns {
             );
         }
 
-        let empty = rows.is_empty() && without.is_empty();
+        let empty = rows.is_empty() && unsupported.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        for service in without {
+        for service in unsupported {
             context.console.note(&format!(
                 "service '{service}' doesn't support campaigns, which were added to Whizbang in \
                  September 2026"
@@ -70,7 +86,7 @@ impl Campaigns {
                 .note("the service has no campaigns, and no dead letters are waiting for one");
         }
 
-        if held {
+        if any_releasable {
             let release = command!("dlq release-cohort FINGERPRINT");
             context.console.note(&format!(
                 "run {release} to requeue all dead letters held for one error without waiting for \
@@ -83,11 +99,16 @@ impl Campaigns {
 }
 
 fn what_happens(cohort: &Cohort) -> String {
-    let stands = cohort.sentence();
+    let status = cohort.sentence();
     match cohort.error.as_deref().map(first_line) {
-        Some(error) => format!("{stands} ({})", truncate_width(error, ERROR_WIDTH)),
-        None => stands,
+        Some(error) => format!("{status} ({})", truncate_width(error, ERROR_WIDTH)),
+        None => status,
     }
+}
+
+/// One field of the cohort's campaign, or null if it has no campaign.
+fn campaign_cell<T: Into<Cell>>(cohort: &Cohort, field: fn(&Campaign) -> T) -> Cell {
+    cohort.campaign.as_ref().map(field).into()
 }
 
 pub static KIND: Kind<InService<Cohort>> = Kind {
@@ -103,13 +124,7 @@ pub static KIND: Kind<InService<Cohort>> = Kind {
             "verdict",
             "probe result: pending, pass, fail, mixed or unknown; null if there is no campaign",
         )
-        .shows(|cohort| {
-            cohort
-                .campaign
-                .as_ref()
-                .map(|campaign| campaign.verdict.name())
-                .into()
-        }),
+        .shows(|cohort| campaign_cell(cohort, |campaign| campaign.verdict.name())),
         Column::new(
             "held",
             "number of dead letters the service still holds for this error, excluding those with \
@@ -119,31 +134,13 @@ pub static KIND: Kind<InService<Cohort>> = Kind {
         .shows(|cohort| cohort.held.into()),
         Column::new("wave", "current release wave")
             .right()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .map(|campaign| campaign.wave)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
         Column::new("started_at", "when the campaign started")
             .wide()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .map(|campaign| campaign.started_at)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.started_at)),
         Column::new("generation", "service build that runs the campaign")
             .wide()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .map(|campaign| campaign.generation.clone())
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.generation.clone())),
         Column::new(
             "running",
             "whether the service is requeuing dead letters automatically, or is about to",
@@ -153,51 +150,21 @@ pub static KIND: Kind<InService<Cohort>> = Kind {
         Column::new("probes", "number of dead letters used as probes")
             .wide()
             .right()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .map(|campaign| campaign.probes)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.probes)),
         Column::new("probes_succeeded", "number of probes that succeeded")
             .wide()
             .right()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .map(|campaign| campaign.succeeded)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded)),
         Column::new("probes_failed", "number of probes that failed again")
             .wide()
             .right()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .map(|campaign| campaign.failed)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.failed)),
         Column::new("verdict_at", "when the verdict was reached")
             .wide()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .and_then(|campaign| campaign.verdict_at)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.verdict_at)),
         Column::new("wave_started_at", "when the wave started")
             .wide()
-            .shows(|cohort| {
-                cohort
-                    .campaign
-                    .as_ref()
-                    .and_then(|campaign| campaign.wave_started_at)
-                    .into()
-            }),
+            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.wave_started_at)),
         Column::new(
             "error",
             "first line of the error from one of the held dead letters",

@@ -33,12 +33,12 @@ pub struct Diff {
     look: LookFlags,
 }
 
-struct Letter {
+struct ComparedLetter {
     service: String,
     incarnation: Incarnation,
     stored: StoredBody,
     /// How many dead letters its message has.
-    of_message: usize,
+    letters_of_message: usize,
 }
 
 impl Diff {
@@ -48,9 +48,9 @@ impl Diff {
     /// with.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let payload = Payload::new(context, self.raw)?;
-        let mut seen = ViewedMessages::default();
+        let mut viewed = ViewedMessages::default();
         let left = find(context, self.left).await?;
-        left.mark_seen(&mut seen);
+        left.mark_viewed(&mut viewed);
 
         let mut notes = Vec::from_iter(ambiguity_note(&left, self.left));
         let left_name = name(&left);
@@ -58,7 +58,7 @@ impl Diff {
         let (right_name, right_document) = match self.right {
             Some(id) => {
                 let right = find(context, id).await?;
-                right.mark_seen(&mut seen);
+                right.mark_viewed(&mut viewed);
                 notes.extend(ambiguity_note(&right, id));
                 (name(&right), document(&right)?)
             }
@@ -66,39 +66,31 @@ impl Diff {
                 // The event store has only body and metadata, so the other parts cannot be
                 // compared.
                 left_document.retain(|part, _| matches!(part.as_str(), BODY | METADATA));
-                left_document.entry(BODY).and_modify(without_envelope);
-                event(context, &left.incarnation).await?
+                left_document.entry(BODY).and_modify(strip_envelope);
+                event_document(context, &left.incarnation).await?
             }
         };
 
-        let left = Value::Object(left_document);
-        let right = Value::Object(right_document);
-        let left_shown = payload.shown(&left);
-        let right_shown = payload.shown(&right);
-        let found = differences(
-            Side {
-                value: &left,
-                shown: &left_shown,
-            },
-            Side {
-                value: &right,
-                shown: &right_shown,
-            },
-            Numbers::ByValue,
-        );
-
+        let found = compare(left_document, right_document, &payload);
         let summary = Summary::from_iter([
             ("left".to_owned(), json!(left_name)),
             ("right".to_owned(), json!(right_name)),
             ("differences".to_owned(), json!(found.len())),
         ]);
-        let equal = found.is_empty();
-        seen.record(context, &self.look.why(&context.settings))
-            .await;
 
+        viewed
+            .record(context, &self.look.why(&context.settings))
+            .await;
         let status = context.emit(&KIND, &found, &summary)?;
-        notes.iter().for_each(|note| context.console.note(note));
-        let outcome = if equal { "are equal" } else { "differ" };
+
+        for note in &notes {
+            context.console.note(note);
+        }
+        let outcome = if found.is_empty() {
+            "are equal"
+        } else {
+            "differ"
+        };
         context.console.note(&format!(
             "{left_name} (left) and {right_name} (right) {outcome}"
         ));
@@ -107,15 +99,35 @@ impl Diff {
     }
 }
 
-impl Letter {
-    fn mark_seen(&self, seen: &mut ViewedMessages) {
+impl ComparedLetter {
+    fn mark_viewed(&self, viewed: &mut ViewedMessages) {
         let letter = &self.incarnation.letter;
-        seen.add(&self.service, [letter.source_id, letter.dead_letter_id]);
+        viewed.add(&self.service, [letter.source_id, letter.dead_letter_id]);
     }
 }
 
+fn compare(
+    left: Map<String, Value>,
+    right: Map<String, Value>,
+    payload: &Payload,
+) -> Vec<Difference> {
+    let left = Value::Object(left);
+    let right = Value::Object(right);
+    differences(
+        Side {
+            value: &left,
+            shown: &payload.shown(&left),
+        },
+        Side {
+            value: &right,
+            shown: &payload.shown(&right),
+        },
+        Numbers::ByValue,
+    )
+}
+
 /// The dead letter that an id leads to, in the first service that has one.
-async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Letter> {
+async fn find(context: &mut Context<'_>, id: Uuid) -> Result<ComparedLetter> {
     let found = context
         .store
         .read_each(async |tx| find_in(tx, id).await)
@@ -129,43 +141,50 @@ async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Letter> {
     })
 }
 
-async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
+async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedLetter>> {
     let all = incarnations::of_messages(tx, &[id], false).await?;
-    let of_message = all.len();
-    let (read, odd) = Decoded::split(all);
-    if let Some(odd) = odd.into_iter().find(|odd| odd.id == id || read.is_empty()) {
-        return Err(Error::new(ExitStatus::Failed, odd.to_string()));
+    let letters_of_message = all.len();
+    let (readable, unreadable) = Decoded::split(all);
+    if let Some(row) = unreadable
+        .into_iter()
+        .find(|row| row.id == id || readable.is_empty())
+    {
+        return Err(Error::new(ExitStatus::Failed, row.to_string()));
     }
 
-    let own = read.iter().position(|row| row.letter.dead_letter_id == id);
     // The dead letters come newest first, so a message id picks its newest one.
-    let Some(incarnation) = read.into_iter().nth(own.unwrap_or(0)) else {
+    let index = readable
+        .iter()
+        .position(|row| row.letter.dead_letter_id == id)
+        .unwrap_or(0);
+    let Some(incarnation) = readable.into_iter().nth(index) else {
         return Ok(None);
     };
 
     let letter_id = incarnation.letter.dead_letter_id;
     let mut bodies = incarnations::envelopes(tx, &[letter_id]).await?;
     let stored = bodies.remove(&letter_id).unwrap_or_default();
-    Ok(Some(Letter {
+    Ok(Some(ComparedLetter {
         service: tx.capabilities().service.clone(),
         incarnation,
         stored,
-        of_message,
+        letters_of_message,
     }))
 }
 
 /// A note that says which dead letter was chosen, if the id names a message that has several.
-fn ambiguity_note(letter: &Letter, id: Uuid) -> Option<String> {
-    let own = letter.incarnation.letter.dead_letter_id;
-    (letter.of_message > 1 && own != id).then(|| {
-        format!(
-            "{id} has {} dead letters; using the newest, {own}",
-            letter.of_message
-        )
-    })
+fn ambiguity_note(letter: &ComparedLetter, id: Uuid) -> Option<String> {
+    let chosen = letter.incarnation.letter.dead_letter_id;
+    let count = letter.letters_of_message;
+    if count <= 1 || chosen == id {
+        return None;
+    }
+    Some(format!(
+        "{id} has {count} dead letters; using the newest, {chosen}"
+    ))
 }
 
-fn name(letter: &Letter) -> String {
+fn name(letter: &ComparedLetter) -> String {
     format!("dead letter {}", letter.incarnation.letter.dead_letter_id)
 }
 
@@ -174,32 +193,27 @@ const METADATA: &str = "metadata";
 
 /// The contents of a dead letter under the names that `--where` uses, followed by the rest of its
 /// envelope.
-fn document(letter: &Letter) -> Result<Map<String, Value>> {
+fn document(letter: &ComparedLetter) -> Result<Map<String, Value>> {
     let mut document = Map::new();
-    if let Value::Object(mut envelope) = parsed(letter.stored.body.as_deref())? {
+
+    let mut envelope = parse_body(letter.stored.body.as_deref())?;
+    if let Value::Object(fields) = &mut envelope {
         for (part, key) in [(BODY, "event_data"), (METADATA, "metadata")] {
-            if let Some(value) = envelope.shift_remove(key) {
+            if let Some(value) = fields.shift_remove(key) {
                 document.insert(part.to_owned(), value);
             }
         }
-        document.insert("envelope".to_owned(), Value::Object(envelope));
-    } else {
-        document.insert(
-            "envelope".to_owned(),
-            parsed(letter.stored.body.as_deref())?,
-        );
     }
+    document.insert("envelope".to_owned(), envelope);
 
-    document.insert(
-        "own_metadata".to_owned(),
-        parsed(letter.stored.metadata.as_deref())?,
-    );
+    let own_metadata = parse_body(letter.stored.metadata.as_deref())?;
+    document.insert("own_metadata".to_owned(), own_metadata);
 
     Ok(document)
 }
 
 /// Reduces a message to its payload, which is all that the event store keeps (facts §3.6).
-fn without_envelope(message: &mut Value) {
+fn strip_envelope(message: &mut Value) {
     if message.get("h").is_some()
         && let Some(payload) = message.get_mut("p")
     {
@@ -208,11 +222,11 @@ fn without_envelope(message: &mut Value) {
 }
 
 /// The event of a dead letter, from the first service whose event store has it.
-async fn event(
+async fn event_document(
     context: &mut Context<'_>,
-    of: &Incarnation,
+    incarnation: &Incarnation,
 ) -> Result<(String, Map<String, Value>)> {
-    if of.event_id.is_some() {
+    if incarnation.event_id.is_some() {
         return Err(Error::new(
             ExitStatus::Conflict,
             "a projection's dead letter has no body of its own",
@@ -223,14 +237,14 @@ async fn event(
         )));
     }
 
-    let id = of.letter.source_id;
+    let id = incarnation.letter.source_id;
     let found = context
         .store
         .read_each(async |tx| bodies::of_event(tx, id).await)
         .await?;
     let Some(stored) = found.into_iter().flatten().next() else {
-        let none = format!("event {id} was not found in the event store");
-        return Err(Error::new(ExitStatus::Conflict, none)
+        let message = format!("event {id} was not found in the event store");
+        return Err(Error::new(ExitStatus::Conflict, message)
             .hint("specify a second dead letter to compare with"));
     };
 
@@ -244,14 +258,14 @@ async fn event(
     let mut document = Map::new();
     for (part, text) in [(BODY, &stored.body), (METADATA, &stored.metadata)] {
         if text.is_some() {
-            document.insert(part.to_owned(), parsed(text.as_deref())?);
+            document.insert(part.to_owned(), parse_body(text.as_deref())?);
         }
     }
 
     Ok((format!("event {id}"), document))
 }
 
-fn parsed(stored: Option<&str>) -> Result<Value> {
+fn parse_body(stored: Option<&str>) -> Result<Value> {
     let Some(text) = stored else {
         return Ok(Value::Null);
     };

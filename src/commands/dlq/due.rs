@@ -39,8 +39,11 @@ impl Due {
     /// Lists dead letters in the order in which the service will get to them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let filter = self.filter.filter(&context.settings)?;
-        let never_due = |status: &&RecoveryStatus| !DUE.contains(status);
-        if let Some(status) = filter.statuses.iter().find(never_due) {
+        if let Some(status) = filter
+            .statuses
+            .iter()
+            .find(|status| !DUE_STATUSES.contains(status))
+        {
             return Err(Error::usage(format!(
                 "the service never automatically recovers dead letters with status {status}"
             ))
@@ -53,7 +56,7 @@ impl Due {
         let mut list = DueLetters {
             filter,
             scan_notes: BTreeSet::new(),
-            campaigns: 0,
+            running_campaigns: 0,
             without_instance: BTreeSet::new(),
         };
         listing::run(context, &mut list, &self.page).await
@@ -62,23 +65,40 @@ impl Due {
 
 /// The statuses that `--status` accepts here. The service fetches pending and recovering dead
 /// letters (facts §3.1), and the filter `undecided` includes them.
-const DUE: [RecoveryStatus; 3] = [
+const DUE_STATUSES: [RecoveryStatus; 3] = [
     RecoveryStatus::PENDING,
     RecoveryStatus::RECOVERING,
     RecoveryStatus::UNDECIDED,
 ];
 
 /// How many of the latest campaigns are checked.
-const CAMPAIGNS: i64 = 100;
+const MAX_CAMPAIGNS: i64 = 100;
 
 struct DueLetters {
     filter: DeadLetterFilter,
     /// How the services scan for due dead letters, which depends on their versions.
     scan_notes: BTreeSet<String>,
-    /// Canary campaigns that are under way.
-    campaigns: usize,
+    running_campaigns: usize,
     /// Services without a live instance. They recover nothing.
     without_instance: BTreeSet<String>,
+}
+
+impl DueLetters {
+    /// Collects the facts about a service that the notes below the list mention.
+    async fn inspect_service(&mut self, tx: &mut ReadTx<'_>) -> Result<()> {
+        if instances::live(tx).await?.is_empty() {
+            self.without_instance
+                .insert(tx.capabilities().service.clone());
+        }
+
+        if tx.capabilities().reads("wh_dlq_probe_campaigns") && campaigns::any(tx).await? {
+            let cohorts = campaigns::list(tx, MAX_CAMPAIGNS)
+                .await?
+                .unwrap_or_default();
+            self.running_campaigns += cohorts.iter().filter(|cohort| cohort.is_running()).count();
+        }
+        Ok(())
+    }
 }
 
 pub struct DueLetter {
@@ -104,9 +124,9 @@ impl DueLetter {
 
 /// Soonest first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Place(DuePlace);
+struct DueCursor(DuePlace);
 
-impl Position for Place {
+impl Position for DueCursor {
     fn parts(&self) -> Vec<String> {
         vec![
             self.0.due_at.to_pg_micros().to_string(),
@@ -127,7 +147,7 @@ impl Position for Place {
 impl listing::List for DueLetters {
     type Row = (DuePlace, Decoded<(DueLetter, Option<Judgement>)>);
     type Line = DueLetter;
-    type Key = Place;
+    type Key = DueCursor;
 
     fn kind(&self) -> &'static Kind<InService<DueLetter>> {
         &KIND
@@ -136,41 +156,23 @@ impl listing::List for DueLetters {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&After<DueCursor>>,
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
         let rules = tx.capabilities().recovery();
         self.scan_notes.insert(scan_note(rules));
-
-        if after.is_none() && instances::live(tx).await?.is_empty() {
-            self.without_instance
-                .insert(tx.capabilities().service.clone());
+        if after.is_none() {
+            self.inspect_service(tx).await?;
         }
 
-        if after.is_none()
-            && tx.capabilities().reads("wh_dlq_probe_campaigns")
-            && campaigns::any(tx).await?
-        {
-            let campaigns = campaigns::list(tx, CAMPAIGNS).await?.unwrap_or_default();
-            let running = campaigns
-                .iter()
-                .filter(|cohort| cohort.is_running())
-                .count();
-            self.campaigns += running;
-        }
-
-        let found = due::list(
-            tx,
-            &self.filter,
-            after.map(|after| (after.key.0, after.inclusive)),
-            limit,
-        )
-        .await?;
+        let after = after.map(|after| (after.key.0, after.inclusive));
+        let found = due::list(tx, &self.filter, after, limit).await?;
         let (places, rows): (Vec<DuePlace>, Vec<Decoded<DeadLetter>>) = found.into_iter().unzip();
-        let asked = !self.filter.messages.verdicts.is_empty();
-        let judgements = judged_letters(tx, &self.filter.messages, asked, &rows).await?;
+
+        let needs_verdicts = !self.filter.messages.verdicts.is_empty();
+        let judgements = judged_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
         let rows = rows
             .into_iter()
             .zip(judgements)
@@ -189,8 +191,8 @@ impl listing::List for DueLetters {
         }
     }
 
-    fn key(&self, (place, _): &Self::Row) -> Place {
-        Place(*place)
+    fn key(&self, (place, _): &Self::Row) -> DueCursor {
+        DueCursor(*place)
     }
 
     fn home(&self, capabilities: &Capabilities) -> String {
@@ -210,39 +212,36 @@ impl listing::List for DueLetters {
     }
 
     fn notes(&self) -> Vec<String> {
-        let campaigns = match self.campaigns {
-            0 => None,
-            1 => Some("a canary campaign is running".to_owned()),
-            count => Some(format!("{count} canary campaigns are running")),
-        };
-        let campaigns = campaigns.map(|running| {
-            format!(
+        let mut notes: Vec<String> = self.scan_notes.iter().cloned().collect();
+
+        if self.running_campaigns > 0 {
+            let running = match self.running_campaigns {
+                1 => "a canary campaign is running".to_owned(),
+                count => format!("{count} canary campaigns are running"),
+            };
+            notes.push(format!(
                 "{running} and may also requeue held dead letters that aren't listed here; see {}",
                 command!("dlq campaigns")
-            )
-        });
+            ));
+        }
 
-        let without_instance = self.without_instance.iter().map(|service| {
-            format!(
+        for service in &self.without_instance {
+            notes.push(format!(
                 "no instance of {service} is running, so its dead letters won't be recovered until \
                  one starts"
-            )
-        });
-
-        self.scan_notes
-            .iter()
-            .cloned()
-            .chain(campaigns)
-            .chain(without_instance)
-            .collect()
+            ));
+        }
+        notes
     }
 }
 
 /// What the recovery policy does next. `None` if a recovery was interrupted, or if the source table
 /// is unknown.
 fn step(row: &DeadLetter, next: Next) -> Option<PolicyStep> {
-    (row.recovery_status != RecoveryStatus::RECOVERING && next != Next::Unknown)
-        .then(|| next_step(row.failure_reason, row.recovery_attempts))
+    if row.recovery_status == RecoveryStatus::RECOVERING || next == Next::Unknown {
+        return None;
+    }
+    Some(next_step(row.failure_reason, row.recovery_attempts))
 }
 
 fn step_name(due: &DueLetter) -> &'static str {
@@ -253,7 +252,7 @@ fn step_name(due: &DueLetter) -> &'static str {
 }
 
 /// `1 of 3`.
-fn attempt_of(step: PolicyStep) -> Option<String> {
+fn attempt_label(step: PolicyStep) -> Option<String> {
     match step {
         PolicyStep::Recover { attempt, policy } => {
             Some(format!("{attempt} of {}", policy.max_attempts))
@@ -286,7 +285,7 @@ pub static KIND: Kind<InService<DueLetter>> = Kind {
             "attempt",
             "next recovery attempt number and the maximum allowed",
         )
-        .shows(|due| step(&due.letter, due.next).and_then(attempt_of).into()),
+        .shows(|due| step(&due.letter, due.next).and_then(attempt_label).into()),
         Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|due| due.letter.failure_reason.to_string().into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")

@@ -1,5 +1,6 @@
 //! `whizbang dlq edit`: supersedes a dead letter with a new message that has a corrected body.
 
+use std::ops::ControlFlow;
 use std::path::Path;
 
 use clap::Args;
@@ -17,7 +18,7 @@ use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::redact::Redactor;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::NamedIds;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::{ActionReason, ChangeFlags};
 use crate::input::limits::{MESSAGE_BYTES, read_file, read_text};
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::{self, Draft};
@@ -44,6 +45,21 @@ pub struct Edit {
     options: Options,
     #[command(flatten)]
     change: ChangeFlags,
+}
+
+/// A dead letter's body as stored.
+struct OriginalBody {
+    text: String,
+    /// The view to record in the audit log if the body is shown.
+    viewed: ViewedMessages,
+}
+
+/// A new body, with the paths at which it differs from the old one.
+#[derive(Default)]
+struct Revision {
+    old_body: String,
+    new_body: String,
+    changed_paths: Vec<String>,
 }
 
 impl Edit {
@@ -77,11 +93,6 @@ impl Edit {
         draft: &mut Option<Draft>,
     ) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
-        let ticket = why
-            .ticket
-            .as_ref()
-            .map(|ticket| format!(" [{ticket}]"))
-            .unwrap_or_default();
         let actor = context.actor()?.name;
         let redactor = redactor(&context.settings)?;
 
@@ -91,122 +102,101 @@ impl Edit {
             ..self.options
         };
         let replay = Replaying::new(options, &context.settings)?;
-        let id = self.id;
-        let look = async |tx: &mut ReadTx<'_>| {
-            let mut planned = replay.plan(tx, &[id]).await?;
-            object_to_uneditable(&mut planned, tx.capabilities().recovery());
-            let ready = planned
-                .iter()
-                .any(|item| item.decisive(&replay.overrides()).iter().all(|one| one.ask));
-            let target = planned
-                .iter()
-                .filter(|_| ready)
-                .find_map(|item| item.target.as_ref());
-            let Some((message, letter)) =
-                target.and_then(|of| Some((of.message_id, of.dead_letter_id?)))
-            else {
-                return Ok(None);
-            };
-
-            let mut seen = ViewedMessages::default();
-            seen.add(&tx.capabilities().service, [message, letter]);
-            Ok(edits::body(tx, letter).await?.map(|body| (body, seen)))
-        };
-        let old = context.store.read(look).await?;
+        let original = context
+            .store
+            .read(async |tx| editable_body(tx, &replay, self.id).await)
+            .await?;
         let message_id = Uuid::now_v7();
-        let mut edit = edits::Edit {
-            message_id,
-            old_body: String::new(),
-            new_body: String::new(),
+
+        let revision = match original {
+            Some(original) => match self
+                .revise(context, original, &why, &redactor, draft)
+                .await?
+            {
+                ControlFlow::Continue(revision) => revision,
+                ControlFlow::Break(conclusion) => return Ok(conclusion),
+            },
+            // There is an objection, which `changes::run` reports below.
+            None => Revision::default(),
         };
-        let mut changed = Vec::new();
 
-        // No body means that there is an objection, which `changes::run` reports below.
-        if let Some((old, seen)) = old {
-            // A fleet run writes nothing to the audit log, not even a view, so it shows no values
-            // from the body.
-            let shows_values = context.fleet_member().is_none();
-            if shows_values {
-                seen.record(context, &why).await;
-            } else if self.body.is_none() {
-                context.console.note(
-                    "this command opens the body in your editor and sends the result as a new \
-                     message",
-                );
-                return Ok(Previewed::ready(1).into());
-            }
-
-            let before: Value = serde_json::from_str(&old).map_err(|error| {
-                Error::new(
-                    ExitStatus::Conflict,
-                    "the body is too deeply nested to edit",
-                )
-                .because(error)
-            })?;
-            let after = in_envelope(&before, self.new_body(context, &old, draft)?)?;
-            let before_shown = redacted(&before, &redactor);
-            let after_shown = redacted(&after, &redactor);
-            let found = differences(
-                Side {
-                    value: &before,
-                    shown: &before_shown,
-                },
-                Side {
-                    value: &after,
-                    shown: &after_shown,
-                },
-                Numbers::AsWritten,
-            );
-
-            if found.is_empty() {
-                context
-                    .console
-                    .note("the body is unchanged, so nothing was sent");
-                return Ok(Previewed::SKIPPED.into());
-            }
-
-            for difference in &found {
-                context.console.note(&if shows_values {
-                    describe(difference)
-                } else {
-                    format!("{} would change", escape_terminal(&place(difference)))
-                });
-            }
-
-            changed = found.iter().map(place).collect();
-            edit = edits::Edit {
-                message_id,
-                old_body: old,
-                new_body: after.to_string(),
-            };
+        let mut note = format!("edit: superseded by message {message_id}: {}", why.reason);
+        if let Some(ticket) = &why.ticket {
+            note.push_str(&format!(" [{ticket}]"));
         }
-
-        let note = format!(
-            "edit: superseded by message {message_id}: {}{ticket}",
-            why.reason
-        );
         let verb = Editing {
             replay,
             options: self.options,
-            edit,
-            changed,
+            edit: edits::Edit {
+                message_id,
+                old_body: revision.old_body,
+                new_body: revision.new_body,
+            },
+            changed: revision.changed_paths,
             actor,
             note,
         };
-
-        let named = NamedIds {
+        let chosen = Chosen::named(NamedIds {
             ids: vec![self.id],
             malformed: Vec::new(),
-        };
+        });
+        changes::run(context, &verb, &chosen, &self.change, &BulkFlags::default()).await
+    }
 
-        changes::run(
-            context,
-            &verb,
-            &Chosen::named(named),
-            &self.change,
-            &BulkFlags::default(),
-        )
-        .await
+    /// Gets the new body and shows the differences. Breaks if there is nothing to send.
+    async fn revise(
+        &self,
+        context: &mut Context<'_>,
+        original: OriginalBody,
+        why: &ActionReason,
+        redactor: &Redactor,
+        draft: &mut Option<Draft>,
+    ) -> Result<ControlFlow<Conclusion, Revision>> {
+        // A fleet run writes nothing to the audit log, not even a view, so it shows no values
+        // from the body.
+        let shows_values = context.fleet_member().is_none();
+        if shows_values {
+            original.viewed.record(context, why).await;
+        } else if self.body.is_none() {
+            context.console.note(
+                "this command opens the body in your editor and sends the result as a new message",
+            );
+            return Ok(ControlFlow::Break(Previewed::ready(1).into()));
+        }
+
+        let before: Value = serde_json::from_str(&original.text).map_err(|error| {
+            Error::new(
+                ExitStatus::Conflict,
+                "the body is too deeply nested to edit",
+            )
+            .because(error)
+        })?;
+        let after = in_envelope(&before, self.new_body(context, &original.text, draft)?)?;
+        let found = compare(&before, &after, redactor);
+        if found.is_empty() {
+            context
+                .console
+                .note("the body is unchanged, so nothing was sent");
+            return Ok(ControlFlow::Break(Previewed::SKIPPED.into()));
+        }
+
+        for difference in &found {
+            let line = if shows_values {
+                describe(difference)
+            } else {
+                format!(
+                    "{} would change",
+                    escape_terminal(&changed_path(difference))
+                )
+            };
+            context.console.note(&line);
+        }
+
+        Ok(ControlFlow::Continue(Revision {
+            old_body: original.text,
+            new_body: after.to_string(),
+            changed_paths: found.iter().map(changed_path).collect(),
+        }))
     }
 
     /// Reads the new body from `--body` or from the editor.
@@ -217,18 +207,7 @@ impl Edit {
         draft: &mut Option<Draft>,
     ) -> Result<Value> {
         if let Some(file) = &self.body {
-            let text = if file == "-" {
-                read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
-                    Error::usage("could not read the body from standard input").because(error)
-                })?
-            } else {
-                read_file(file, MESSAGE_BYTES).map_err(|error| {
-                    Error::usage(format!("could not read the --body file {file}")).because(error)
-                })?
-            };
-
-            return parse(&text)
-                .map_err(|why| Error::usage(format!("the body is not valid JSON: {why}")));
+            return read_body(context, file);
         }
 
         if !context.console.interactive() {
@@ -246,10 +225,8 @@ impl Edit {
                 .hint("set VISUAL or EDITOR, or pass the new body with `--body FILE`"));
         };
 
-        let draft = draft.insert(Draft::new(
-            Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")),
-            old,
-        )?);
+        let folder = Path::new(context.env.var("TMPDIR").unwrap_or("/tmp"));
+        let draft = draft.insert(Draft::new(folder, old)?);
 
         loop {
             let edited = draft.edit(&editor);
@@ -258,9 +235,9 @@ impl Edit {
             let text = edited?;
             match parse(&text) {
                 Ok(body) => return Ok(body),
-                Err(why) => context
+                Err(problem) => context
                     .console
-                    .warn(&format!("the body is not valid JSON: {why}")),
+                    .warn(&format!("the body is not valid JSON: {problem}")),
             }
 
             if !terminal::confirm("edit it again?")? {
@@ -268,6 +245,53 @@ impl Edit {
             }
         }
     }
+}
+
+/// Reads the body of the dead letter that `id` names. Returns `None` if it cannot be edited.
+async fn editable_body(
+    tx: &mut ReadTx<'_>,
+    replay: &Replaying,
+    id: Uuid,
+) -> Result<Option<OriginalBody>> {
+    let mut planned = replay.plan(tx, &[id]).await?;
+    object_to_uneditable(&mut planned, tx.capabilities().recovery());
+    let is_ready = planned.iter().any(|item| {
+        item.decisive(&replay.overrides())
+            .iter()
+            .all(|objection| objection.ask)
+    });
+    if !is_ready {
+        return Ok(None);
+    }
+
+    let Some(target) = planned.iter().find_map(|item| item.target.as_ref()) else {
+        return Ok(None);
+    };
+    let Some(dead_letter_id) = target.dead_letter_id else {
+        return Ok(None);
+    };
+
+    let mut viewed = ViewedMessages::default();
+    viewed.add(
+        &tx.capabilities().service,
+        [target.message_id, dead_letter_id],
+    );
+    let body = edits::body(tx, dead_letter_id).await?;
+    Ok(body.map(|text| OriginalBody { text, viewed }))
+}
+
+/// Reads the body from `file`, or from standard input if it is `-`.
+fn read_body(context: &mut Context<'_>, file: &str) -> Result<Value> {
+    let text = if file == "-" {
+        read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
+            Error::usage("could not read the body from standard input").because(error)
+        })?
+    } else {
+        read_file(file, MESSAGE_BYTES).map_err(|error| {
+            Error::usage(format!("could not read the --body file {file}")).because(error)
+        })?
+    };
+    parse(&text).map_err(|problem| Error::usage(format!("the body is not valid JSON: {problem}")))
 }
 
 fn parse(text: &str) -> Result<Value, String> {
@@ -322,6 +346,20 @@ fn has_nul(value: &Value) -> bool {
     }
 }
 
+fn compare(before: &Value, after: &Value, redactor: &Redactor) -> Vec<Difference> {
+    differences(
+        Side {
+            value: before,
+            shown: &redacted(before, redactor),
+        },
+        Side {
+            value: after,
+            shown: &redacted(after, redactor),
+        },
+        Numbers::AsWritten,
+    )
+}
+
 fn redacted(body: &Value, redactor: &Redactor) -> Value {
     let mut body = body.clone();
     redactor.redact(&mut body);
@@ -329,7 +367,7 @@ fn redacted(body: &Value, redactor: &Redactor) -> Value {
 }
 
 /// The JSON path of a difference, or `body` for the root.
-fn place(difference: &Difference) -> String {
+fn changed_path(difference: &Difference) -> String {
     if difference.path.is_empty() {
         "body".to_owned()
     } else {
@@ -349,6 +387,6 @@ fn describe(difference: &Difference) -> String {
 
     format!(
         "{}: {before} -> {after}",
-        escape_terminal(&place(difference))
+        escape_terminal(&changed_path(difference))
     )
 }

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::text::counted;
 use crate::changes::selection::Filter;
+use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -20,6 +21,7 @@ use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters;
 use crate::store::service::dead_letters::copies::{self, Form, Place, csv_line};
+use crate::store::service::filters::verdict_filter::Admitted;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -59,156 +61,200 @@ impl Export {
             }
         };
 
-        let (only, unknown, selection) = match self.ids {
-            ids if ids.is_empty() => (
-                None,
-                Vec::new(),
-                json!({"filter": self.filter.recorded(&context.settings)}),
-            ),
-            ids => {
-                let found = find(context, &IdArgs { ids }).await?;
-                (
-                    Some(found.letters),
-                    found.unknown,
-                    json!({"ids": found.known}),
-                )
-            }
+        let ExportRequest {
+            only,
+            unknown,
+            selection,
+        } = self.requested(context).await?;
+        let filter = self.filter.clone().filter(&context.settings)?;
+        let mut file = match &self.to {
+            Some(path) => Some(Destination::create(path, self.force)?),
+            None => None,
         };
 
-        let filter = self.filter.filter(&context.settings)?;
-        let mut file = self
-            .to
-            .as_deref()
-            .map(|path| Destination::create(path, self.force))
-            .transpose()?;
-        let mut write = |context: &mut Context<'_>, text: &str| match &mut file {
-            Some(file) => file.write(text),
-            None => context.console.print(text),
-        };
         let admitted = context
             .store
             .read(async |tx| copies::admitted(tx, &filter).await)
             .await?;
-        let all = async |tx: &mut ReadTx<'_>| {
-            copies::count(tx, &filter, only.as_deref(), &admitted).await
+        let source = ExportSource {
+            filter,
+            only,
+            admitted,
+            form,
         };
-
-        // More dead letters may arrive before they are read, so a count of zero is treated as
-        // unknown.
-        let expected = context
-            .store
-            .read(all)
-            .await
-            .ok()
-            .filter(|count| *count > 0);
-
+        let expected = source.expected_count(context).await;
         let why = self.look.why(&context.settings);
         view_log::record(context, &why, "", selection, expected).await;
-        if form == Form::Csv {
-            let columns = context
-                .store
-                .read(async |tx| copies::columns(tx).await)
-                .await?;
-            let mut heading = String::new();
-            csv_line(
-                columns.iter().map(|column| Some(column.name.as_str())),
-                &mut heading,
-            );
 
-            write(context, &heading)?;
-        }
-
-        // A progress bar would garble an export that goes to the terminal.
-        let progress = (self.to.is_some() || !context.console.on_terminal())
-            .then(|| context.console.progress("exporting dead letters", expected));
-        let mut count = 0;
-        let mut next = Some(Place::default());
-        while let Some(place) = next {
-            let page = context
-                .store
-                .read(async |tx| {
-                    copies::page(tx, &filter, only.as_deref(), &admitted, form, place).await
-                })
-                .await?;
-            write(context, &page.text)?;
-            count += page.count;
-            next = page.next;
-
-            progress.iter().for_each(|progress| progress.set(count));
-        }
-
-        drop(progress);
+        let count = source.write_all(context, &mut file, expected).await?;
         if let Some(file) = file {
             file.finish()?;
         }
 
-        let place = self
-            .to
-            .as_ref()
-            .map(|path| format!(" to {}", path.display()))
-            .unwrap_or_default();
-        context.console.note(&format!(
-            "exported {}{place}",
-            counted(count, "dead letter", "dead letters")
-        ));
-
-        for id in &unknown {
-            context
-                .console
-                .warn(&format!("no dead letter found for {id}"));
-        }
-
-        if let Some(path) = self.to.filter(|_| count > 0) {
-            // Without our connection flags, because they belong in another database.
-            let file = quote(&path.display().to_string());
-            context.console.suggest(&format!(
-                "to import them elsewhere: {} dlq import {file} --profile NAME",
-                program()
-            ));
-        }
-
+        self.report(context, count, &unknown);
         Ok(status_of_shown(
             context.status_of_list(count),
             count > 0,
             !unknown.is_empty(),
         ))
     }
+
+    async fn requested(&self, context: &mut Context<'_>) -> Result<ExportRequest> {
+        if self.ids.is_empty() {
+            return Ok(ExportRequest {
+                only: None,
+                unknown: Vec::new(),
+                selection: json!({"filter": self.filter.recorded(&context.settings)}),
+            });
+        }
+
+        let ids = IdArgs {
+            ids: self.ids.clone(),
+        };
+        resolve_ids(context, &ids).await
+    }
+
+    fn report(&self, context: &mut Context<'_>, count: u64, unknown: &[String]) {
+        let letters = counted(count, "dead letter", "dead letters");
+        let note = match &self.to {
+            Some(path) => format!("exported {letters} to {}", path.display()),
+            None => format!("exported {letters}"),
+        };
+        context.console.note(&note);
+
+        for id in unknown {
+            context
+                .console
+                .warn(&format!("no dead letter found for {id}"));
+        }
+
+        if count > 0
+            && let Some(path) = &self.to
+        {
+            // The connection flags are left out, because the import goes to another database.
+            let file = quote(&path.display().to_string());
+            context.console.suggest(&format!(
+                "to import them elsewhere: {} dlq import {file} --profile NAME",
+                program()
+            ));
+        }
+    }
 }
 
-struct ResolvedIds {
-    /// The dead letters that were named, by their own ids or by those of their messages.
-    letters: Vec<Uuid>,
-    /// The ids of these dead letters and of their messages, for the audit log.
-    known: BTreeSet<Uuid>,
+/// The dead letters to export, and their format.
+struct ExportSource {
+    filter: DeadLetterFilter,
+    only: Option<Vec<Uuid>>,
+    admitted: Admitted,
+    form: Form,
+}
+
+impl ExportSource {
+    /// More dead letters may arrive before they are read, so a count of zero is treated as unknown.
+    async fn expected_count(&self, context: &mut Context<'_>) -> Option<u64> {
+        let count = async |tx: &mut ReadTx<'_>| {
+            copies::count(tx, &self.filter, self.only.as_deref(), &self.admitted).await
+        };
+        context
+            .store
+            .read(count)
+            .await
+            .ok()
+            .filter(|count| *count > 0)
+    }
+
+    /// Writes to `file` or else to standard output, and returns the number of dead letters.
+    async fn write_all(
+        &self,
+        context: &mut Context<'_>,
+        file: &mut Option<Destination>,
+        expected: Option<u64>,
+    ) -> Result<u64> {
+        if self.form == Form::Csv {
+            let heading = csv_heading(context).await?;
+            write(context, file, &heading)?;
+        }
+
+        // A progress bar would garble an export that goes to the terminal.
+        let progress = (file.is_some() || !context.console.on_terminal())
+            .then(|| context.console.progress("exporting dead letters", expected));
+
+        let mut count = 0;
+        let mut next = Some(Place::default());
+        while let Some(cursor) = next {
+            let read = async |tx: &mut ReadTx<'_>| {
+                let only = self.only.as_deref();
+                copies::page(tx, &self.filter, only, &self.admitted, self.form, cursor).await
+            };
+            let page = context.store.read(read).await?;
+            write(context, file, &page.text)?;
+
+            count += page.count;
+            next = page.next;
+            if let Some(progress) = &progress {
+                progress.set(count);
+            }
+        }
+        Ok(count)
+    }
+}
+
+fn write(context: &mut Context<'_>, file: &mut Option<Destination>, text: &str) -> Result<()> {
+    match file {
+        Some(file) => file.write(text),
+        None => context.console.print(text),
+    }
+}
+
+async fn csv_heading(context: &mut Context<'_>) -> Result<String> {
+    let columns = context
+        .store
+        .read(async |tx| copies::columns(tx).await)
+        .await?;
+    let names = columns.iter().map(|column| Some(column.name.as_str()));
+
+    let mut heading = String::new();
+    csv_line(names, &mut heading);
+    Ok(heading)
+}
+
+/// What the command line asks to export.
+struct ExportRequest {
+    /// The dead letters that were named, by their own ids or by those of their messages. `None` if
+    /// only the filter selects them.
+    only: Option<Vec<Uuid>>,
     /// The ids that name no dead letter.
     unknown: Vec<String>,
+    /// For the audit log: the filter, or the ids of the dead letters and of their messages.
+    selection: Value,
 }
 
-async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<ResolvedIds> {
+async fn resolve_ids(context: &mut Context<'_>, ids: &IdArgs) -> Result<ExportRequest> {
     let named = ids.read(context.console)?;
     let found = context
         .store
         .read(async |tx| dead_letters::named(tx, &named.ids).await)
         .await?;
+
     let missing = named
         .ids
         .iter()
         .filter(|id| !found.contains_key(id))
         .map(Uuid::to_string);
     let unknown = named.malformed.iter().cloned().chain(missing).collect();
-    let mut letters = Vec::new();
-    let mut known = BTreeSet::new();
 
+    let mut letters = Vec::new();
+    let mut viewed = BTreeSet::new();
     for named in found.into_values() {
         letters.extend(named.unreadable.iter().map(|letter| letter.dead_letter_id));
         letters.extend(named.found.iter().map(|found| found.letter.dead_letter_id));
-        known.extend(named.found.iter().map(|found| found.letter.source_id));
+        viewed.extend(named.found.iter().map(|found| found.letter.source_id));
     }
 
-    known.extend(&letters);
-    Ok(ResolvedIds {
-        letters,
-        known,
+    viewed.extend(&letters);
+    Ok(ExportRequest {
+        only: Some(letters),
         unknown,
+        selection: json!({"ids": viewed}),
     })
 }

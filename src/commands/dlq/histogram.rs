@@ -5,19 +5,21 @@ use std::collections::BTreeSet;
 use clap::{Args, ValueEnum};
 
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::histogram::{Group, Order, Tally, age_name};
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::histogram::{Group, Histogram, Order, Tally, age_name};
 use crate::domain::signature::{normalized, signature};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::output::format::{InService, Kind};
-use crate::reporting::histogram::{self, Bar, GroupFlags};
+use crate::reporting::histogram::{self, Bar, GroupFlags, GroupListCommand};
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::service::dead_letters::counts::{self, CountBy, Counted};
 use crate::store::service::messages::tenants;
 
 #[derive(Args, Clone, Debug)]
-pub struct Histogram {
+pub struct DlqHistogramArgs {
     /// Field to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
     by: GroupBy,
@@ -107,49 +109,25 @@ impl GroupBy {
     }
 }
 
-impl Histogram {
+impl DlqHistogramArgs {
     /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let list = format!("dlq list{}", self.filter.typed(self.by.flag().as_slice()));
+        let list = GroupListCommand {
+            command: format!("dlq list{}", self.filter.typed(self.by.flag().as_slice())),
+            flag: self.by.flag(),
+        };
         let filter = self.filter.filter(&context.settings)?;
-        let by = self.by;
-        let limit = self.groups.limit as usize;
+
         let mut homes = BTreeSet::new();
         let histograms = context
             .store
             .read_each(async |tx| {
                 let home = tx.capabilities().dead_letter_home().to_owned();
-                // Era B: every service of the database reads the same table.
+                // In era B, every service of the database reads the same table.
                 if !homes.insert(home.clone()) {
                     return Ok(None);
                 }
-
-                let mut tally = Tally::default();
-                // There can be as many streams as dead letters, so the database applies the limit.
-                let most = (by == GroupBy::Stream).then_some(i64::from(self.groups.limit));
-                let mut groups = 0;
-                let mut total = 0;
-                let take = |counted: Counted| {
-                    groups = counted.groups;
-                    total = counted.total;
-                    tally.add(group(counted, by));
-                };
-
-                match by.column() {
-                    Some(column) => counts::count(tx, &filter, column, most, take).await?,
-                    None => tenants::count(tx, &filter, |group| tally.add(group)).await?,
-                }
-
-                let mut histogram = tally.histogram(by.order(), limit);
-                if most.is_some() {
-                    histogram.group_count = groups;
-                    histogram.total = total;
-                }
-
-                for group in &mut histogram.groups {
-                    group.key = group.key.take().map(|key| by.label(key));
-                }
-
+                let histogram = count(tx, &filter, self.by, self.groups.limit).await?;
                 Ok(Some((home, histogram)))
             })
             .await?;
@@ -158,44 +136,69 @@ impl Histogram {
         histogram::print(
             context,
             &KIND,
-            by.name(),
+            self.by.name(),
             &filter.messages,
             histograms,
-            (list, by.flag()),
+            &list,
         )
     }
 }
 
+async fn count(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    by: GroupBy,
+    limit: u32,
+) -> Result<Histogram> {
+    // There can be as many streams as dead letters, so the database applies the limit.
+    let query_limit = (by == GroupBy::Stream).then_some(i64::from(limit));
+
+    let mut tally = Tally::default();
+    let mut group_count = 0;
+    let mut total = 0;
+    match by.column() {
+        Some(column) => {
+            let add = |counted: Counted| {
+                group_count = counted.groups;
+                total = counted.total;
+                tally.add(group(counted, by));
+            };
+            counts::count(tx, filter, column, query_limit, add).await?;
+        }
+        None => tenants::count(tx, filter, |group| tally.add(group)).await?,
+    }
+
+    let mut histogram = tally.histogram(by.order(), limit as usize);
+    if query_limit.is_some() {
+        histogram.group_count = group_count;
+        histogram.total = total;
+    }
+    for group in &mut histogram.groups {
+        group.key = group.key.take().map(|key| by.label(key));
+    }
+    Ok(histogram)
+}
+
 fn group(counted: Counted, by: GroupBy) -> Group {
-    let error = counted.error.as_deref();
     let (key, example) = match by {
         GroupBy::Signature => {
+            let error = counted.error.as_deref();
+            let key = error
+                .and_then(signature)
+                .map(|signature| signature.to_string());
             let example = error.map(normalized).filter(|text| !text.is_empty());
-            (
-                error
-                    .and_then(signature)
-                    .map(|signature| signature.to_string()),
-                example,
-            )
+            (key, example)
         }
-        _ => (counted.key.clone(), None),
+        _ => (counted.key, None),
     };
-
-    let Counted {
-        count,
-        needs_decision,
-        oldest,
-        newest,
-        ..
-    } = counted;
 
     Group {
         key,
         example,
-        count,
-        needs_decision: Some(needs_decision),
-        oldest,
-        newest,
+        count: counted.count,
+        needs_decision: Some(counted.needs_decision),
+        oldest: counted.oldest,
+        newest: counted.newest,
     }
 }
 

@@ -38,7 +38,13 @@ pub struct Import {
     #[arg(long, value_name = "N", help_heading = "Many items")]
     max_items: Option<u64>,
     /// Number of dead letters to insert per transaction
-    #[arg(long, value_name = "N", default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..=10_000), help_heading = "Many items")]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 500,
+        value_parser = clap::value_parser!(u32).range(1..=10_000),
+        help_heading = "Many items"
+    )]
     chunk: u32,
 }
 
@@ -55,14 +61,14 @@ impl Import {
             ));
         }
 
-        if let Some(most) = self.max_items.filter(|&most| count as u64 > most) {
-            return Err(Error::new(
-                ExitStatus::Conflict,
-                format!(
-                    "the file contains {count} dead letters but --max-items is {most}; nothing was \
-                     changed"
-                ),
-            ));
+        if let Some(max) = self.max_items
+            && count as u64 > max
+        {
+            let message = format!(
+                "the file contains {count} dead letters but --max-items is {max}; nothing was \
+                 changed"
+            );
+            return Err(Error::new(ExitStatus::Conflict, message));
         }
 
         check_values(context, &self.file, &lines, &ids).await?;
@@ -86,13 +92,11 @@ impl Import {
 
 /// Makes the path absolute, so that the import can be resumed from any folder. `-` is unchanged.
 fn absolute_path(name: String) -> String {
-    let path = (name != "-").then(|| {
-        std::path::absolute(&name)
-            .ok()?
-            .into_os_string()
-            .into_string()
-            .ok()
-    });
-
-    path.flatten().unwrap_or(name)
+    if name == "-" {
+        return name;
+    }
+    let absolute = std::path::absolute(&name).ok();
+    absolute
+        .and_then(|path| path.into_os_string().into_string().ok())
+        .unwrap_or(name)
 }

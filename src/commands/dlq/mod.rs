@@ -40,7 +40,7 @@ pub enum Command {
     /// Group dead letters by error
     Groups(groups::ByError),
     /// Count dead letters by reason, type, tenant, age or stream
-    Histogram(histogram::Histogram),
+    Histogram(histogram::DlqHistogramArgs),
     /// Compare two dead letters, or one with its event
     Diff(diff::Diff),
     /// Export complete dead letters to a file or pipe

@@ -16,9 +16,10 @@ use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(override_usage = "whizbang dlq note [OPTIONS] [ID]... TEXT")]
-#[command(mut_arg("ids", |arg| arg.help("Dead letter IDs, followed by a one-line note; `-` reads \
-                                         IDs from standard input. Without IDs, applies to every \
-                                         dead letter that matches the filter")))]
+#[command(mut_arg("ids", |arg| arg.help(
+    "Dead letter IDs, followed by a one-line note; `-` reads IDs from standard input. Without IDs, \
+     applies to every dead letter that matches the filter"
+)))]
 pub struct Note {
     #[command(flatten)]
     selection: Selection<DeadLetterFlags>,
@@ -28,54 +29,45 @@ pub struct Note {
 
 impl Note {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let text = self
-            .selection
-            .ids
-            .pop()
-            .unwrap_or_default()
-            .trim()
-            .to_owned();
-
-        if text.is_empty() {
-            return Err(Error::usage("the note is empty")
-                .hint("put the note after the IDs: `ID 'waiting for the carrier'`"));
-        }
-
-        if text == "-" || parse_uuid(&text).is_ok() {
-            return Err(Error::usage(
-                "the note is missing; the last argument must be the note, not an ID",
-            )
-            .hint("put the note after the IDs: `ID 'waiting for the carrier'`"));
-        }
-
-        if contains_control(&text) {
-            return Err(Error::usage("the note contains control characters")
-                .hint("use a single line of plain text"));
-        }
+        let last_argument = self.selection.ids.pop().unwrap_or_default();
+        let text = last_argument.trim().to_owned();
+        validate(&text)?;
 
         let author = Author::with_text(context, text.clone())?;
-        let about = self
+        let first_id = self
             .selection
             .ids
             .first()
             .filter(|id| parse_uuid(id).is_ok())
             .cloned();
+        let verb = Noting {
+            options: NoteOptions { text },
+            author,
+        };
+        let conclusion = self.selection.run(context, &verb, &self.change).await?;
 
-        let conclusion = self
-            .selection
-            .run(
-                context,
-                &Noting {
-                    options: NoteOptions { text },
-                    author,
-                },
-                &self.change,
-            )
-            .await?;
-        if let Some(id) = about.filter(|_| conclusion.made.is_some()) {
+        if conclusion.made.is_some()
+            && let Some(id) = first_id
+        {
             context.next_step("to read the notes", &command!("dlq show {id}"));
         }
-
         Ok(conclusion)
     }
+}
+
+fn validate(note: &str) -> Result<()> {
+    const USAGE_HINT: &str = "put the note after the IDs: `ID 'waiting for the carrier'`";
+
+    if note.is_empty() {
+        return Err(Error::usage("the note is empty").hint(USAGE_HINT));
+    }
+    if note == "-" || parse_uuid(note).is_ok() {
+        let message = "the note is missing; the last argument must be the note, not an ID";
+        return Err(Error::usage(message).hint(USAGE_HINT));
+    }
+    if contains_control(note) {
+        return Err(Error::usage("the note contains control characters")
+            .hint("use a single line of plain text"));
+    }
+    Ok(())
 }

@@ -56,14 +56,7 @@ impl Purge {
             },
             guard: self.guard,
         };
-
-        changes::run(
-            context,
-            &verb,
-            &Chosen::new(members, selection),
-            &self.change,
-            &self.bulk,
-        )
-        .await
+        let chosen = Chosen::new(members, selection);
+        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

@@ -52,7 +52,6 @@ impl ReleaseCohort {
             .store
             .read(async |tx| campaigns::cohort(tx, &fingerprint).await)
             .await?;
-
         if held.is_empty() {
             return Err(Error::conflict(format!(
                 "the service is not holding any dead letters for error '{fingerprint}'"
@@ -74,14 +73,7 @@ impl ReleaseCohort {
             handover,
             author,
         };
-
-        changes::run(
-            context,
-            &verb,
-            &Chosen::new(Members::Ids(held), selection),
-            &self.change,
-            &self.bulk,
-        )
-        .await
+        let chosen = Chosen::new(Members::Ids(held), selection);
+        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

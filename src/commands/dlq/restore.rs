@@ -32,22 +32,15 @@ pub struct Restore {
 
 impl Restore {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let (members, selection) = if self.ids.is_empty() {
-            (Members::Purged(self.purge), json!({"purge": self.purge}))
+        let chosen = if self.ids.is_empty() {
+            Chosen::new(Members::Purged(self.purge), json!({"purge": self.purge}))
         } else {
             let ids: BTreeSet<Uuid> = self.ids.into_iter().collect();
             let selection = json!({"purge": self.purge, "ids": ids.len()});
-            (Members::Ids(ids.into_iter().collect()), selection)
+            Chosen::new(Members::Ids(ids.into_iter().collect()), selection)
         };
 
         let verb = Restoring { purge: self.purge };
-        changes::run(
-            context,
-            &verb,
-            &Chosen::new(members, selection),
-            &self.change,
-            &self.bulk,
-        )
-        .await
+        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

@@ -12,19 +12,19 @@ use crate::changes::verbs::replay::{Outlook, outlooks};
 use crate::domain::campaign::Cohort;
 use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
-use crate::domain::signature::signature;
 use crate::domain::tables::table_name;
 use crate::error::{ExitStatus, Result};
-use crate::flags::ids::{IdArgs, status_of_shown};
+use crate::flags::ids::{IdArgs, NamedIds, status_of_shown};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Column, InService, Kind, Lookup, Shape, Summary, short_error, short_type,
+    Cell, Column, InService, Kind, Lookup, Shape, Summary, short_error, short_type,
 };
 use crate::output::terminal::output_failure;
 use crate::reporting::listing::placeholder;
 use crate::reporting::next_steps::{self, Step};
 use crate::reporting::other_ids;
 use crate::reporting::payload::{Payload, PayloadFlags};
+use crate::reporting::verdicts::signature_cell;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
@@ -64,136 +64,129 @@ impl Show {
             .store
             .read_each(async |tx| find(tx, ids, with_bodies).await)
             .await?;
-        let replays = if context
-            .console
-            .layout()
-            .shown(&KIND)?
-            .needs(Lookup::ReplayPlan)
-        {
-            let letters = found.iter().flat_map(|found| {
-                let read = found.incarnations.iter().filter_map(Decoded::as_read);
-                read.map(|row| (found.service.clone(), row.letter.dead_letter_id))
-            });
-            let letters: Vec<_> = letters.collect();
-            outlooks(&mut context.store, &context.settings, &letters).await?
-        } else {
-            BTreeMap::new()
-        };
+        let replays = replay_outlooks(context, &found).await?;
 
-        let mut steps: Vec<Step> = Vec::new();
+        let mut report = LetterReport::default();
         let mut homes = BTreeSet::new();
-        let mut known = BTreeSet::new();
-        let mut bodies = ViewedMessages::default();
-        let mut rows = Vec::new();
-        let mut warnings = Vec::new();
-        for mut found in found {
-            // Era B: every service of the database reads the same table.
-            if !homes.insert(found.home.clone()) {
-                continue;
+        for letters in found {
+            // In era B, every service of the database reads the same table.
+            if homes.insert(letters.home.clone()) {
+                report.add(letters, &replays, payload.as_ref());
             }
-
-            for row in std::mem::take(&mut found.incarnations) {
-                match row {
-                    Decoded::Read(row) => {
-                        let id = row.letter.dead_letter_id;
-                        let message = row.letter.source_id;
-                        known.extend([id, message]);
-                        if found.envelopes.contains_key(&id) {
-                            bodies.add(&found.service, [message, id]);
-                        }
-
-                        let replay = replays.get(&id);
-                        if steps.is_empty() {
-                            steps =
-                                suggestions(id, message, replay, payload.is_some(), &found.service);
-                        }
-
-                        let details = details(row, &mut found, payload.as_ref(), replay);
-                        rows.push(InService::new(&found.home, Decoded::Read(details)));
-                    }
-                    Decoded::Unreadable(odd) => {
-                        known.insert(odd.id);
-                        warnings.push(format!(
-                            "dead letter {} could not be read: {}",
-                            odd.id, odd.why
-                        ));
-                        rows.push(InService::new(&found.home, Decoded::Unreadable(odd)));
-                    }
-                }
-            }
-
-            let closed = found.elsewhere.unreadable.iter();
-            warnings.extend(closed.map(|schema| {
-                format!(
-                    "no permission to read schema '{schema}', which may contain a copy of this \
-                     dead letter"
-                )
-            }));
         }
+        let unknown = unknown_id_warnings(context, &named, &report.found_ids).await?;
 
-        let missing: Vec<Uuid> = ids
-            .iter()
-            .copied()
-            .filter(|id| !known.contains(id))
-            .collect();
-        let mut others = other_ids::sentences(context, &missing).await?;
-        let mut unknown: Vec<String> = missing
-            .iter()
-            .map(|id| {
-                others
-                    .remove(id)
-                    .unwrap_or_else(|| format!("no dead letter found for {id}"))
-            })
-            .collect();
+        let any_found = !report.rows.is_empty();
+        let why = self.payload.look.why(&context.settings);
+        report.viewed.record(context, &why).await;
+        let status = print(context, report.rows)?;
 
-        unknown.extend(
-            named
-                .malformed
-                .iter()
-                .map(|word| format!("'{word}' is not a valid ID")),
-        );
-
-        let any_known = !rows.is_empty();
-        bodies
-            .record(context, &self.payload.look.why(&context.settings))
-            .await;
-
-        let status = print(context, rows)?;
-        warnings
-            .iter()
-            .chain(&unknown)
-            .for_each(|warning| context.console.warn(warning));
-        next_steps::print(context.console, &steps);
-        Ok(status_of_shown(status, any_known, !unknown.is_empty()))
+        for warning in report.warnings.iter().chain(&unknown) {
+            context.console.warn(warning);
+        }
+        next_steps::print(context.console, &report.steps);
+        Ok(status_of_shown(status, any_found, !unknown.is_empty()))
     }
 }
 
-/// The commands to suggest for the first dead letter that is shown.
-fn suggestions(
-    id: Uuid,
-    message: Uuid,
-    replay: Option<&Outlook>,
-    has_payload: bool,
-    service: &str,
-) -> Vec<Step> {
-    let replayable = replay.is_some_and(|replay| replay.replayable);
-    let steps = [
-        (replayable, ("replay it", command!("replay {id}"))),
-        (
-            !has_payload,
-            ("view the payload", command!("dlq show {id} --payload")),
-        ),
-        (
-            true,
-            ("trace the message", command!("message show {message}")),
-        ),
-    ];
+/// Everything that the command prints and records, collected from all services.
+#[derive(Default)]
+struct LetterReport {
+    rows: Vec<InService<Decoded<LetterDetails>>>,
+    /// The ids of the dead letters in `rows`, and of their messages.
+    found_ids: BTreeSet<Uuid>,
+    viewed: ViewedMessages,
+    warnings: Vec<String>,
+    steps: Vec<Step>,
+}
 
-    let of = |(label, command): Step| (label, command.of(service));
-    steps
-        .into_iter()
-        .filter_map(|(helps, step)| helps.then(|| of(step)))
-        .collect()
+impl LetterReport {
+    fn add(
+        &mut self,
+        mut letters: ServiceLetters,
+        replays: &BTreeMap<Uuid, Outlook>,
+        payload: Option<&Payload>,
+    ) {
+        for row in std::mem::take(&mut letters.incarnations) {
+            let row = match row {
+                Decoded::Read(incarnation) => {
+                    let id = incarnation.letter.dead_letter_id;
+                    let message_id = incarnation.letter.source_id;
+                    self.found_ids.extend([id, message_id]);
+                    if letters.envelopes.contains_key(&id) {
+                        self.viewed.add(&letters.service, [message_id, id]);
+                    }
+
+                    let details =
+                        LetterDetails::new(incarnation, &mut letters, payload, replays.get(&id));
+                    if self.steps.is_empty() {
+                        self.steps = details.suggestions(&letters.service);
+                    }
+                    Decoded::Read(details)
+                }
+                Decoded::Unreadable(unreadable) => {
+                    self.found_ids.insert(unreadable.id);
+                    self.warnings.push(format!(
+                        "dead letter {} could not be read: {}",
+                        unreadable.id, unreadable.why
+                    ));
+                    Decoded::Unreadable(unreadable)
+                }
+            };
+            self.rows.push(InService::new(&letters.home, row));
+        }
+
+        for schema in &letters.elsewhere.unreadable {
+            self.warnings.push(format!(
+                "no permission to read schema '{schema}', which may contain a copy of this dead \
+                 letter"
+            ));
+        }
+    }
+}
+
+/// What a replay would do with each dead letter. Empty unless a column shows it.
+async fn replay_outlooks(
+    context: &mut Context<'_>,
+    found: &[ServiceLetters],
+) -> Result<BTreeMap<Uuid, Outlook>> {
+    let columns = context.console.layout().shown(&KIND)?;
+    if !columns.needs(Lookup::ReplayPlan) {
+        return Ok(BTreeMap::new());
+    }
+
+    let mut ids = Vec::new();
+    for letters in found {
+        for row in letters.incarnations.iter().filter_map(Decoded::as_read) {
+            ids.push((letters.service.clone(), row.letter.dead_letter_id));
+        }
+    }
+    outlooks(&mut context.store, &context.settings, &ids).await
+}
+
+/// One warning for each id that is malformed or names no dead letter.
+async fn unknown_id_warnings(
+    context: &mut Context<'_>,
+    named: &NamedIds,
+    found_ids: &BTreeSet<Uuid>,
+) -> Result<Vec<String>> {
+    let missing: Vec<Uuid> = named
+        .ids
+        .iter()
+        .copied()
+        .filter(|id| !found_ids.contains(id))
+        .collect();
+    let mut explanations = other_ids::sentences(context, &missing).await?;
+
+    let mut warnings = Vec::new();
+    for id in &missing {
+        let explanation = explanations.remove(id);
+        warnings.push(explanation.unwrap_or_else(|| format!("no dead letter found for {id}")));
+    }
+    for word in &named.malformed {
+        warnings.push(format!("'{word}' is not a valid ID"));
+    }
+    Ok(warnings)
 }
 
 async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<ServiceLetters> {
@@ -202,15 +195,13 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
         .iter()
         .map(|row| match row {
             Decoded::Read(row) => row.letter.dead_letter_id,
-            Decoded::Unreadable(odd) => odd.id,
+            Decoded::Unreadable(unreadable) => unreadable.id,
         })
         .collect();
 
     let mut stacks = BTreeMap::new();
-    for row in &incarnations {
-        if let Decoded::Read(Incarnation {
-            stack_id: Some(id), ..
-        }) = row
+    for row in incarnations.iter().filter_map(Decoded::as_read) {
+        if let Some(id) = &row.stack_id
             && !stacks.contains_key(id)
         {
             stacks.insert(id.clone(), incarnations::stack(tx, id).await?);
@@ -250,6 +241,30 @@ pub struct LetterDetails {
 }
 
 impl LetterDetails {
+    fn new(
+        incarnation: Incarnation,
+        letters: &mut ServiceLetters,
+        payload: Option<&Payload>,
+        replay: Option<&Outlook>,
+    ) -> Self {
+        let id = incarnation.letter.dead_letter_id;
+        let stack = incarnation
+            .stack_id
+            .as_ref()
+            .and_then(|id| letters.stacks.get(id));
+
+        Self {
+            next: incarnation.letter.next(letters.recovery),
+            replay: replay.cloned(),
+            copies: letters.elsewhere.copies.get(&id).cloned(),
+            campaign: letters.campaigns.get(&id).cloned(),
+            stack: stack.filter(|frames| !frames.is_empty()).cloned(),
+            stored: letters.envelopes.remove(&id).unwrap_or_default(),
+            payload: payload.cloned(),
+            incarnation,
+        }
+    }
+
     fn letter(&self) -> &DeadLetter {
         &self.incarnation.letter
     }
@@ -270,29 +285,65 @@ impl LetterDetails {
             short_error(error)
         )
     }
-}
 
-fn details(
-    incarnation: Incarnation,
-    found: &mut ServiceLetters,
-    payload: Option<&Payload>,
-    replay: Option<&Outlook>,
-) -> LetterDetails {
-    let id = incarnation.letter.dead_letter_id;
-    let stack = incarnation
-        .stack_id
-        .as_ref()
-        .and_then(|id| found.stacks.get(id));
+    fn outlook(&self) -> String {
+        if self.incarnation.never_ran() {
+            format!("nothing; {NEVER_RAN}")
+        } else {
+            self.letter().outlook(self.next, None)
+        }
+    }
 
-    LetterDetails {
-        next: incarnation.letter.next(found.recovery),
-        replay: replay.cloned(),
-        copies: found.elsewhere.copies.get(&id).cloned(),
-        campaign: found.campaigns.get(&id).cloned(),
-        stack: stack.filter(|frames| !frames.is_empty()).cloned(),
-        stored: found.envelopes.remove(&id).unwrap_or_default(),
-        payload: payload.cloned(),
-        incarnation,
+    /// Describes the campaign for the dead letter's error.
+    fn campaign(&self) -> Option<String> {
+        let (cohort, is_probe) = self.campaign.as_ref()?;
+        let campaign = cohort.campaign.as_ref()?;
+        let probe = if *is_probe {
+            "this is one of its probes; "
+        } else {
+            ""
+        };
+
+        Some(format!(
+            "{}, by build {}: {probe}{}",
+            campaign.verdict.name(),
+            campaign.generation,
+            cohort.sentence()
+        ))
+    }
+
+    fn copies(&self) -> Option<Vec<String>> {
+        Some(self.copies.as_ref()?.iter().map(describe_copy).collect())
+    }
+
+    /// Null without `--payload` or `--raw`.
+    fn payload_cell(&self, stored: Option<&String>) -> Cell {
+        match &self.payload {
+            Some(payload) => payload.cell(stored.cloned()),
+            None => Cell::None,
+        }
+    }
+
+    /// The commands to suggest if this is the first dead letter that is shown.
+    fn suggestions(&self, service: &str) -> Vec<Step> {
+        let id = self.letter().dead_letter_id;
+        let message_id = self.letter().source_id;
+
+        let mut steps = Vec::new();
+        if self.replay.as_ref().is_some_and(|replay| replay.replayable) {
+            steps.push(("replay it", command!("replay {id}").of(service)));
+        }
+        if self.payload.is_none() {
+            steps.push((
+                "view the payload",
+                command!("dlq show {id} --payload").of(service),
+            ));
+        }
+        steps.push((
+            "trace the message",
+            command!("message show {message_id}").of(service),
+        ));
+        steps
     }
 }
 
@@ -303,12 +354,13 @@ fn print(
 ) -> Result<ExitStatus> {
     context.adopt_server_clock();
     let status = context.status_of_list(rows.len() as u64);
+
     let mut writer = context.console.report(&KIND)?;
     for InService { service, row } in rows {
         let written = match row {
             Decoded::Read(details) => writer.row(&KIND, &InService::new(service, details)),
-            Decoded::Unreadable(odd) => {
-                writer.cells(placeholder(&KIND, &odd, &service, Vec::new()))
+            Decoded::Unreadable(unreadable) => {
+                writer.cells(placeholder(&KIND, &unreadable, &service, Vec::new()))
             }
         };
         written.map_err(output_failure)?;
@@ -321,24 +373,7 @@ fn print(
     Ok(status)
 }
 
-/// Describes the campaign for a dead letter's error.
-fn campaign((cohort, probe): &(Cohort, bool)) -> Option<String> {
-    let campaign = cohort.campaign.as_ref()?;
-    let probe = if *probe {
-        "this is one of its probes; "
-    } else {
-        ""
-    };
-
-    Some(format!(
-        "{}, by build {}: {probe}{}",
-        campaign.verdict.name(),
-        campaign.generation,
-        cohort.sentence()
-    ))
-}
-
-fn place(copy: &Copy) -> String {
+fn describe_copy(copy: &Copy) -> String {
     let state = if copy.recovered {
         "recovered"
     } else {
@@ -424,13 +459,7 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
         )
         .lead()
         .labelled("What's next")
-        .shows(|row| {
-            if row.incarnation.never_ran() {
-                format!("nothing; {NEVER_RAN}").into()
-            } else {
-                row.letter().outlook(row.next, None).into()
-            }
-        }),
+        .shows(|row| row.outlook().into()),
         Column::new(
             "never_ran",
             "true if maintenance marked it as recovered without running it; otherwise null",
@@ -470,12 +499,7 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             "also_in",
             "other schemas that contain the same dead letter, and whether it was recovered there",
         )
-        .shows(|row| {
-            row.copies
-                .as_ref()
-                .map(|copies| copies.iter().map(place).collect::<Vec<_>>())
-                .into()
-        }),
+        .shows(|row| row.copies().into()),
         Column::new(
             "envelope_bytes",
             "size of the stored envelope on disk, in bytes",
@@ -486,14 +510,7 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             "signature",
             "error signature, computed from the first 4,000 characters",
         )
-        .shows(|row| {
-            row.letter()
-                .error_text
-                .as_deref()
-                .and_then(signature)
-                .map(|signature| signature.to_string())
-                .into()
-        }),
+        .shows(|row| signature_cell(row.letter().error_text.as_deref())),
         Column::new("fingerprint", "error fingerprint computed by the service")
             .wide()
             .shows(|row| row.letter().error_fingerprint.clone().into()),
@@ -502,7 +519,7 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             "verdict, build and status of the service's latest canary campaign for this error; \
              null if there is none",
         )
-        .shows(|row| row.campaign.as_ref().and_then(campaign).into()),
+        .shows(|row| row.campaign().into()),
         Column::new("error", "full error text")
             .shows(|row| row.incarnation.whole_error.clone().into()),
         Column::new(
@@ -514,22 +531,12 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             "envelope",
             "the body with its metadata; only with --payload (redacted) or --raw (as stored)",
         )
-        .shows(|row| {
-            row.payload
-                .as_ref()
-                .map(|payload| payload.cell(row.stored.body.clone()))
-                .into()
-        }),
+        .shows(|row| row.payload_cell(row.stored.body.as_ref())),
         Column::new(
             "metadata",
             "metadata of the dead letter itself; only with --payload or --raw",
         )
-        .shows(|row| {
-            row.payload
-                .as_ref()
-                .map(|payload| payload.cell(row.stored.metadata.clone()))
-                .into()
-        }),
+        .shows(|row| row.payload_cell(row.stored.metadata.as_ref())),
     ],
     id: "dead_letter_id",
     shape: Shape::Record,

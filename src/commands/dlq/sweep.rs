@@ -1,5 +1,5 @@
 //! `whizbang dlq sweep`: triggers the recovery that the service runs when a new build starts, but
-//! with a plan and a record.
+//! with a plan and an entry in the audit log.
 
 use clap::Args;
 use serde_json::json;
@@ -42,13 +42,10 @@ impl Sweep {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
         if generation.is_empty() || contains_control(&generation) {
+            let histogram = command!("dlq histogram --by generation");
             return Err(
-                Error::usage("the generation is empty or contains control characters").hint(
-                    format!(
-                        "specify a build tag; run {} to list them",
-                        command!("dlq histogram --by generation")
-                    ),
-                ),
+                Error::usage("the generation is empty or contains control characters")
+                    .hint(format!("specify a build tag; run {histogram} to list them")),
             );
         }
 
@@ -57,10 +54,8 @@ impl Sweep {
             json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
 
-        let members = Members::Swept(
-            Box::new(self.filter.filter(&context.settings)?),
-            generation.clone(),
-        );
+        let filter = self.filter.filter(&context.settings)?;
+        let members = Members::Swept(Box::new(filter), generation.clone());
 
         context.console.warn(&format!(
             "the service requeues recovered messages at the end of their streams, and Whizbang \
@@ -74,14 +69,7 @@ impl Sweep {
             handover: Handover::new(self.handover, &context.settings),
             author,
         };
-
-        changes::run(
-            context,
-            &verb,
-            &Chosen::new(members, selection),
-            &self.change,
-            &self.bulk,
-        )
-        .await
+        let chosen = Chosen::new(members, selection);
+        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

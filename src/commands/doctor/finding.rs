@@ -45,9 +45,27 @@ impl Finding {
         Self::new(Status::Ok, check, text)
     }
 
+    pub fn note(check: &'static str, text: impl Into<String>) -> Self {
+        Self::new(Status::Note, check, text)
+    }
+
+    pub fn warning(check: &'static str, text: impl Into<String>) -> Self {
+        Self::new(Status::Warning, check, text)
+    }
+
+    pub fn problem(check: &'static str, text: impl Into<String>) -> Self {
+        Self::new(Status::Problem, check, text)
+    }
+
     #[must_use]
     pub fn remedy(mut self, remedy: impl Into<String>) -> Self {
         self.remedies.push(remedy.into());
+        self
+    }
+
+    #[must_use]
+    pub fn remedies(mut self, remedies: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.remedies.extend(remedies.into_iter().map(Into::into));
         self
     }
 
@@ -58,8 +76,8 @@ impl Finding {
     }
 }
 
-/// Turns a failed check into a finding so that the others still run. Only an unavailable server (8)
-/// remains an error.
+/// Turns a failed check into a finding so that the others still run. Only an unavailable server
+/// (exit code 8) remains an error.
 pub fn isolated(check: &'static str, result: Result<Vec<Finding>>) -> Result<Vec<Finding>> {
     match result {
         Ok(findings) => Ok(findings),
@@ -70,10 +88,7 @@ pub fn isolated(check: &'static str, result: Result<Vec<Finding>>) -> Result<Vec
 
 fn failed(check: &'static str, error: &Error) -> Finding {
     let text = format!("could not be checked: {}", error.with_causes());
-    error.hints().iter().fold(
-        Finding::new(Status::Problem, check, text),
-        |finding, hint| finding.remedy(hint),
-    )
+    Finding::problem(check, text).remedies(error.hints())
 }
 
 pub static KIND: Kind<Finding> = Kind {

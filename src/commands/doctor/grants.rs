@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::finding::{Finding, Status};
+use super::finding::Finding;
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
@@ -14,10 +14,13 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
     let role = privileges::role(tx).await?;
     let needed = privileges::needed(tx, configured).await?;
     let purposes = Purpose::of_role(&needed);
-    let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) = needed
-        .iter()
-        .partition(|one| purposes.iter().any(|purpose| purpose.covers(&one.verb)));
-    let lacking = verbs(needed.iter().filter(|one| !one.held));
+    let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) =
+        needed.iter().partition(|privilege| {
+            purposes
+                .iter()
+                .any(|purpose| purpose.covers(&privilege.verb))
+        });
+    let lacking = verbs(needed.iter().filter(|privilege| !privilege.held));
     let allowed = &verbs(expected.iter().copied()) - &lacking;
 
     let mut findings = Vec::new();
@@ -25,27 +28,22 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
         findings.push(Finding::ok(CHECK, format!("allowed: {}", list(&allowed))));
     }
 
-    let incomplete = verbs(expected.iter().copied().filter(|one| !one.held));
+    let incomplete = verbs(expected.iter().copied().filter(|privilege| !privilege.held));
     if !incomplete.is_empty() {
-        let finding = Finding::new(
-            Status::Warning,
-            CHECK,
-            format!("missing grants for: {}", list(&incomplete)),
-        );
-
-        findings.push(
-            privileges::missing(expected.into_iter(), &role)
-                .into_iter()
-                .fold(finding, Finding::remedy),
-        );
+        let text = format!("missing grants for: {}", list(&incomplete));
+        let statements = privileges::missing(expected.into_iter(), &role);
+        findings.push(Finding::warning(CHECK, text).remedies(statements));
     }
 
-    if !purposes.contains(&Purpose::Acting) && purposes.contains(&Purpose::Requesting) {
+    if purposes.contains(&Purpose::Acting) {
+        return Ok(findings);
+    }
+    if purposes.contains(&Purpose::Requesting) {
         findings.push(Finding::ok(
             CHECK,
             "this role has no write access and submits changes to a runner",
         ));
-    } else if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
+    } else if !other.is_empty() {
         let grants = command!("migrate grants --role NAME");
         let text =
             format!("this role can't change messages; run {grants} to print the required grants");
@@ -56,7 +54,9 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
 }
 
 fn verbs<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> BTreeSet<&'a str> {
-    privileges.map(|one| one.verb.as_str()).collect()
+    privileges
+        .map(|privilege| privilege.verb.as_str())
+        .collect()
 }
 
 fn list(verbs: &BTreeSet<&str>) -> String {

@@ -1,6 +1,6 @@
 //! Problems of the service itself, as `check` finds them. Healthy topics are left out.
 
-use super::finding::{Finding, Status};
+use super::finding::Finding;
 use crate::domain::diagnosis::{Problem, Topic};
 use crate::error::Result;
 use crate::invocation::suggest::{Command, command};
@@ -10,26 +10,25 @@ use crate::store::service::streams;
 
 pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     let service = tx.capabilities().service.clone();
-    let around = streams::circumstances_and_health(tx).await?;
-    let idle = around
-        .all_instances_idle()
-        .map(|problem| finding("instance-claims", problem, &service));
-    let mut findings = Vec::from_iter(idle);
+    let circumstances = streams::circumstances_and_health(tx).await?;
+
+    let mut findings = Vec::new();
+    if let Some(problem) = circumstances.all_instances_idle() {
+        findings.push(finding("instance-claims", problem, &service));
+    }
+
     for topic in Topic::ALL {
-        let Some(symptoms) = health::symptoms(tx, topic, Extent::Quick, &around).await? else {
+        let Some(symptoms) = health::symptoms(tx, topic, Extent::Quick, &circumstances).await?
+        else {
             continue;
         };
 
         let name = topic.name();
-        if let Some(problem) = topic.diagnose(&symptoms, &around) {
+        if let Some(problem) = topic.diagnose(&symptoms, &circumstances) {
             findings.push(finding(name, problem, &service));
         } else if symptoms.partial {
             let search_all = command!("check {name}").of(service.as_str());
-            let note = Finding::new(
-                Status::Note,
-                name,
-                format!("{} in the rows searched", topic.all_clear()),
-            );
+            let note = Finding::note(name, format!("{} in the rows searched", topic.all_clear()));
             findings.push(note.remedy(format!("run {search_all} to search the whole table")));
         }
     }
@@ -38,8 +37,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
 }
 
 fn finding(check: &'static str, problem: Problem, service: &str) -> Finding {
-    let finding =
-        Finding::new(Status::Problem, check, problem.description()).remedy(problem.remedy);
+    let finding = Finding::problem(check, problem.description()).remedy(problem.remedy);
     match problem.command.as_str() {
         "doctor" => finding,
         command => finding.remedy(Command::new(command).of(service).line()),

@@ -33,49 +33,44 @@ impl Doctor {
         };
         findings.push(found_services(&capabilities.services));
 
-        let ours = context
+        let schema = context
             .store
-            .read_bare(async |tx| migrate::status(tx).await)
+            .read_bare(async |tx| Ok(vec![operator_schema(&migrate::status(tx).await?)]))
             .await;
-        findings.extend(isolated(
-            "operator-schema",
-            ours.map(|status| vec![our_schema(&status)]),
-        )?);
+        findings.extend(isolated("operator-schema", schema)?);
 
         for name in &services {
-            findings.extend(
-                service::check(context, name)
-                    .await?
-                    .into_iter()
-                    .map(|finding| finding.of(name)),
-            );
+            let service_findings = service::check(context, name).await?;
+            findings.extend(service_findings.into_iter().map(|finding| finding.of(name)));
         }
 
         context.console.layout_mut().several_services = services.len() > 1;
         findings.sort_by_key(|finding| Reverse(finding.status));
-        let mut summary = Summary::new();
-        for (key, status) in [
-            ("ok", Status::Ok),
-            ("note", Status::Note),
-            ("warning", Status::Warning),
-            ("problem", Status::Problem),
-        ] {
-            let count = findings
-                .iter()
-                .filter(|finding| finding.status == status)
-                .count();
-            summary.insert(key.to_owned(), json!(count));
-        }
-
-        context.emit(&KIND, &findings, &summary)
+        context.emit(&KIND, &findings, &summary(&findings))
     }
+}
+
+fn summary(findings: &[Finding]) -> Summary {
+    let mut summary = Summary::new();
+    for (key, status) in [
+        ("ok", Status::Ok),
+        ("note", Status::Note),
+        ("warning", Status::Warning),
+        ("problem", Status::Problem),
+    ] {
+        let count = findings
+            .iter()
+            .filter(|finding| finding.status == status)
+            .count();
+        summary.insert(key.to_owned(), json!(count));
+    }
+    summary
 }
 
 fn found_services(services: &[String]) -> Finding {
     let list = services.join(", ");
     match services.len() {
-        0 => Finding::new(
-            Status::Problem,
+        0 => Finding::problem(
             "services",
             "no Whizbang service found in this database (no schema has a wh_outbox table)",
         )
@@ -88,24 +83,27 @@ fn found_services(services: &[String]) -> Finding {
             command!("migrate run --stand-alone")
         )),
         1 => Finding::ok("services", format!("one service: {list}")),
-        count => Finding::new(
-            Status::Note,
-            "services",
-            format!("{count} services: {list}"),
-        )
-        .remedy("choose one with `--schema`; read-only commands also accept `--all-schemas`"),
+        count => Finding::note("services", format!("{count} services: {list}"))
+            .remedy("choose one with `--schema`; read-only commands also accept `--all-schemas`"),
     }
 }
 
-fn our_schema(status: &migrate::Status) -> Finding {
+fn operator_schema(status: &migrate::Status) -> Finding {
     const CHECK: &str = "operator-schema";
 
-    let pending = status.pending().count();
     if let Err(error) = status.require_known() {
-        return error.hints().iter().fold(
-            Finding::new(Status::Problem, CHECK, error.to_string()),
-            |finding, hint| finding.remedy(hint),
-        );
+        return Finding::problem(CHECK, error.to_string()).remedies(error.hints());
+    }
+    if !status.schema_exists {
+        let text = "the whizbang_operator schema is missing, so all changes are refused";
+        return Finding::warning(CHECK, text).remedy(run_migrations());
+    }
+
+    let pending = status.pending().count();
+    if pending > 0 {
+        let pending = counted(pending, "pending migration", "pending migrations");
+        let text = format!("the whizbang_operator schema has {pending}");
+        return Finding::warning(CHECK, text).remedy(run_migrations());
     }
 
     let version = status
@@ -114,27 +112,8 @@ fn our_schema(status: &migrate::Status) -> Finding {
         .map(|migration| migration.version)
         .max()
         .unwrap_or_default();
-
-    let remedy = run_migrations();
-    match (status.schema_exists, pending) {
-        (true, 0) => Finding::ok(
-            CHECK,
-            format!("the whizbang_operator schema is at version {version}"),
-        ),
-        (false, _) => Finding::new(
-            Status::Warning,
-            CHECK,
-            "the whizbang_operator schema is missing, so all changes are refused",
-        )
-        .remedy(remedy),
-        (true, _) => Finding::new(
-            Status::Warning,
-            CHECK,
-            format!(
-                "the whizbang_operator schema has {}",
-                counted(pending, "pending migration", "pending migrations")
-            ),
-        )
-        .remedy(remedy),
-    }
+    Finding::ok(
+        CHECK,
+        format!("the whizbang_operator schema is at version {version}"),
+    )
 }

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::finding::{Finding, Status, isolated};
+use super::finding::{Finding, isolated};
+use super::visibility;
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
@@ -17,12 +18,14 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
     // Connect first, so that the time to connect is not mistaken for clock skew.
     context.store.read_bare(async |_| Ok(())).await?;
+
     let before = local_micros();
     let server = context
         .store
         .read_bare(async |tx| doctor::server(tx).await)
         .await;
     let after = local_micros();
+
     let target = context.store.target();
     let mut findings = vec![Finding::ok(
         "connection",
@@ -33,22 +36,20 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
         Err(_) => Ok(Vec::new()),
     };
 
-    findings.extend(isolated(
-        "server",
-        server.map(|server| {
-            vec![
-                version(&server),
-                role(&server),
-                access(&server),
-                sessions(&server),
-                clock(server.clock.unix_micros().unwrap_or(before), before, after),
-            ]
-        }),
-    )?);
+    let server_findings = server.map(|server| {
+        vec![
+            version(&server),
+            role(&server),
+            access(&server),
+            sessions(&server),
+            clock(server.clock.unix_micros().unwrap_or(before), before, after),
+        ]
+    });
+    findings.extend(isolated("server", server_findings)?);
 
     let standby = context
         .store
-        .read_bare(async |tx| super::visibility::standby(tx).await)
+        .read_bare(async |tx| visibility::standby(tx).await)
         .await;
     findings.extend(isolated("standby", standby)?);
     findings.extend(isolated("pooler", transport)?);
@@ -65,28 +66,23 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
     }
 
     // The server only sees the pooler's connection, not ours.
-    let behind = match (server.tls, server.local) {
-        (true, _) => "encrypted",
-        (false, true) => "local, over a Unix socket",
-        (false, false) => "not encrypted",
+    let pooler_to_server = if server.tls {
+        "encrypted"
+    } else if server.local {
+        "local, over a Unix socket"
+    } else {
+        "not encrypted"
     };
-    let local = matches!(store.target().server.host.value, Host::Socket(_));
+    let is_local = matches!(store.target().server.host.value, Host::Socket(_));
+    let is_encrypted = store.is_encrypted().await?;
 
+    let text = format!(
+        "connected through a pooler, which works for everything except `migrate run`; the pooler's \
+         connection to the server is {pooler_to_server}"
+    );
     Ok(vec![
-        tls(
-            store.is_encrypted().await?,
-            local,
-            "encrypted up to the pooler",
-        ),
-        Finding::new(
-            Status::Note,
-            "pooler",
-            format!(
-                "connected through a pooler, which works for everything except `migrate run`; the \
-                 pooler's connection to the server is {behind}"
-            ),
-        )
-        .remedy("connect directly to the server for `migrate run`"),
+        tls(is_encrypted, is_local, "encrypted up to the pooler"),
+        Finding::note("pooler", text).remedy("connect directly to the server for `migrate run`"),
     ])
 }
 
@@ -94,14 +90,12 @@ fn version(server: &Server) -> Finding {
     let version = format!("PostgreSQL {}", server.version);
     match server.version_number / 10_000 {
         14..=18 => Finding::ok("server", version),
-        ..14 => Finding::new(
-            Status::Problem,
+        ..14 => Finding::problem(
             "server",
             format!("{version} is not supported; the minimum version is 14"),
         )
         .remedy("upgrade the server"),
-        _ => Finding::new(
-            Status::Warning,
+        _ => Finding::warning(
             "server",
             format!("{version} is untested; the latest tested version is 18"),
         )
@@ -110,23 +104,21 @@ fn version(server: &Server) -> Finding {
 }
 
 fn encryption(server: &Server) -> String {
-    let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    format!(
-        "encrypted: {}, {}",
-        text(&server.tls_version),
-        text(&server.tls_cipher)
-    )
+    let version = server.tls_version.as_deref().unwrap_or_default();
+    let cipher = server.tls_cipher.as_deref().unwrap_or_default();
+    format!("encrypted: {version}, {cipher}")
 }
 
 /// Reports on the encryption of whizbang's own connection.
-fn tls(encrypted: bool, local: bool, how: &str) -> Finding {
-    match (encrypted, local) {
-        (true, _) => Finding::ok("tls", how),
-        (false, true) => Finding::ok("tls", "not used (Unix socket)"),
-        (false, false) => Finding::new(Status::Warning, "tls", "the connection is not encrypted")
-            .remedy(
-                "enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert",
-            ),
+fn tls(is_encrypted: bool, is_local: bool, description: &str) -> Finding {
+    if is_encrypted {
+        Finding::ok("tls", description)
+    } else if is_local {
+        Finding::ok("tls", "not used (Unix socket)")
+    } else {
+        Finding::warning("tls", "the connection is not encrypted").remedy(
+            "enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert",
+        )
     }
 }
 
@@ -136,8 +128,7 @@ fn role(server: &Server) -> Finding {
         return Finding::ok("role", format!("role {role} is not a superuser"));
     }
 
-    Finding::new(
-        Status::Warning,
+    Finding::warning(
         "role",
         format!("role {role} is a superuser and bypasses all privilege checks"),
     )
@@ -150,15 +141,13 @@ fn role(server: &Server) -> Finding {
 fn access(server: &Server) -> Finding {
     let remedy = "connect to the primary to make changes; read-only commands work here";
     if server.in_recovery {
-        Finding::new(
-            Status::Note,
+        Finding::note(
             "access",
             "this server is a standby, so it refuses changes and may lag behind",
         )
         .remedy(remedy)
     } else if server.read_only {
-        Finding::new(
-            Status::Note,
+        Finding::note(
             "access",
             "default_transaction_read_only is on, so changes are refused",
         )
@@ -173,8 +162,7 @@ fn sessions(server: &Server) -> Finding {
         return Finding::ok("sessions", "other roles' sessions are visible");
     }
 
-    Finding::new(
-        Status::Note,
+    Finding::note(
         "sessions",
         "other roles' sessions are not visible, so live instances are detected only by heartbeat \
          and lock",
@@ -197,17 +185,16 @@ fn clock(server: i64, before: i64, after: i64) -> Finding {
         return Finding::ok("clock", "the local and server clocks agree");
     }
 
-    let shown = humantime::format_duration(Duration::from_secs(difference.as_secs()));
-    let which = if server < before {
+    let skew = humantime::format_duration(Duration::from_secs(difference.as_secs()));
+    let direction = if server < before {
         "behind"
     } else {
         "ahead of"
     };
 
-    Finding::new(
-        Status::Warning,
+    Finding::warning(
         "clock",
-        format!("the server clock is {shown} {which} the local clock"),
+        format!("the server clock is {skew} {direction} the local clock"),
     )
     .remedy("synchronize the clocks; rows and reports use the server's time")
 }
@@ -222,6 +209,7 @@ fn local_micros() -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::commands::doctor::finding::Status;
 
     const SECOND: i64 = 1_000_000;
 

@@ -4,210 +4,215 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{Finding, Status, isolated};
-use super::grants;
+use super::{grants, health, visibility};
 use crate::base::text::counted;
 use crate::domain::diagnosis::{Circumstances, InstanceFacts};
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::ReadTx;
 use crate::store::operator::{erasure, requests};
 use crate::store::service::health::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rerun::PURGE_MARKERS;
 use crate::store::service::partial_reads::{self, Part};
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::service::schema::privileges;
+use crate::store::service::schema::privileges::{self, ConfiguredSql};
 use crate::store::service::streams::{self, BlockedFilter};
+use crate::store::{ReadTx, Store};
 
 /// The timeout for a search without an index.
 const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Checks a service, using a separate transaction for each check.
 pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Finding>> {
-    let Context {
-        store, settings, ..
-    } = context;
-    let mut findings = Vec::new();
-
-    let found = store
-        .read_of(service, async |tx| Ok(tx.capabilities().clone()))
-        .await;
-    let unknown = found
-        .as_ref()
-        .map(|found| found.unknown.join(", "))
-        .unwrap_or_default();
-    findings.extend(isolated("era", found.map(|found| vec![era(&found)]))?);
-
-    if !unknown.is_empty() {
-        let tried = store.try_out(service).await;
-        findings.extend(isolated(
-            "unknown-schema",
-            unknown_schema(&unknown, tried).map(|found| vec![found]),
-        )?);
-    }
-
-    let dead_letters = store
-        .read_of(service, async |tx| Ok(tx.capabilities().dead_letters()))
-        .await;
-    let dead_letters = dead_letters.unwrap_or_default();
-
-    let found = store
-        .read_of(service, async |tx| {
-            super::visibility::row_security(tx).await
-        })
-        .await;
-    findings.extend(isolated("row-security", found)?);
-
-    let found = store
-        .read_of(service, async |tx| {
-            super::visibility::encoding(tx, SCAN_LIMIT).await
-        })
-        .await;
-    findings.extend(isolated("encoding", found)?);
-
-    let found = store
-        .read_of(service, async |tx| doctor::functions(tx).await)
-        .await;
-    findings.extend(isolated(
-        "functions",
-        found.map(|found| functions(&found, dead_letters)),
-    )?);
-
+    let settings = &context.settings;
     let configured = privileges::configured_sql(
         &settings.sagas.shown().value,
         &settings.invariants.shown().value,
     );
-    let found = store
-        .read_of(service, async |tx| grants::check(tx, &configured).await)
-        .await;
-    findings.extend(isolated("privileges", found)?);
 
-    let found = store
-        .read_of(service, async |tx| doctor::indexes(tx).await)
-        .await;
-    findings.extend(isolated("indexes", found.map(|found| indexes(&found)))?);
-
-    let found = store
-        .read_of(service, async |tx| {
-            let mut around = streams::circumstances(tx).await?;
-            if partial_reads::bound(tx, Part::Outbox).is_some() {
-                let gap = "the outbox is too large to check quickly for messages that are overdue \
-                           for grouping; use `--thorough`";
-                return Ok(hindrances(&around, tx.capabilities(), Some(gap)));
-            }
-
-            let outbox = BlockedFilter {
-                tables: vec![WorkTable::Outbox],
-                scan_limit: Some(SCAN_LIMIT),
-                ..BlockedFilter::default()
-            };
-            let found = streams::blocked(tx, &outbox, None, &around, 0).await?;
-            around.grouped = found.grouped;
-
-            Ok(hindrances(
-                &around,
-                tx.capabilities(),
-                found.gaps.first().map(String::as_str),
-            ))
-        })
-        .await;
-    findings.extend(isolated("inbox-claims", found)?);
-
-    let found = store
-        .read_of(service, async |tx| instances::list(tx).await)
-        .await;
-    findings.extend(isolated(
-        "instances",
-        found.map(|found| vec![live(&found, store.is_on_standby())]),
-    )?);
-
-    let found = store
-        .read_of(service, async |tx| super::health::check(tx).await)
-        .await;
-    findings.extend(isolated("health", found)?);
-
-    let found = store.read_of(service, async |tx| runner(tx).await).await;
-    findings.extend(isolated("runner", found)?);
-    let found = store
-        .read_of(service, async |tx| doctor::twins(tx).await)
-        .await;
-    findings.extend(isolated(
-        "twin-dead-letters",
-        found.map(|found| found.as_ref().map(twins).into_iter().collect()),
-    )?);
-
-    let found = store
-        .read_of(service, async |tx| purged_streams(tx).await)
-        .await;
-    findings.extend(isolated("purged-streams", found)?);
-
-    let found = store
-        .read_of(service, async |tx| doctor::unplaced_outbox_rows(tx).await)
-        .await;
-    findings.extend(isolated(
-        "outbox-position",
-        found.map(|found| found.iter().map(unplaced).collect()),
-    )?);
-
-    let found = store
-        .read_of(service, async |tx| doctor::stateless_inbox_rows(tx).await)
-        .await;
-    let stateless = |found: Option<OddRows>| {
-        found
-            .iter()
-            .map(|found| stateless(found, service))
-            .collect()
+    let mut checker = ServiceChecker {
+        store: &mut context.store,
+        service,
+        findings: Vec::new(),
     };
-    findings.extend(isolated("inbox-state", found.map(stateless))?);
-    Ok(findings)
+    checker.check_version().await?;
+    checker.check_setup(&configured).await?;
+    checker.check_processing().await?;
+    checker.check_rows().await?;
+    Ok(checker.findings)
 }
 
-/// Says nothing unless a runner has registered, or this role depends on one.
+/// Collects the findings about one service.
+struct ServiceChecker<'a> {
+    store: &'a mut Store,
+    service: &'a str,
+    findings: Vec<Finding>,
+}
+
+impl ServiceChecker<'_> {
+    async fn read<T>(&mut self, read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>) -> Result<T> {
+        self.store.read_of(self.service, read).await
+    }
+
+    fn add(&mut self, check: &'static str, result: Result<Vec<Finding>>) -> Result<()> {
+        self.findings.extend(isolated(check, result)?);
+        Ok(())
+    }
+
+    async fn run(
+        &mut self,
+        check: &'static str,
+        read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<Vec<Finding>>,
+    ) -> Result<()> {
+        let result = self.read(read).await;
+        self.add(check, result)
+    }
+
+    /// Checks the era of the schema, and tries out its functions if it has unknown objects.
+    async fn check_version(&mut self) -> Result<()> {
+        let capabilities = self.read(async |tx| Ok(tx.capabilities().clone())).await;
+        let unknown = match &capabilities {
+            Ok(capabilities) => capabilities.unknown.join(", "),
+            Err(_) => String::new(),
+        };
+        self.add(
+            "era",
+            capabilities.map(|capabilities| vec![era(&capabilities)]),
+        )?;
+
+        if !unknown.is_empty() {
+            let trial = self.store.try_out(self.service).await;
+            let finding = unknown_schema(&unknown, trial);
+            self.add("unknown-schema", finding.map(|finding| vec![finding]))?;
+        }
+        Ok(())
+    }
+
+    async fn check_setup(&mut self, configured: &[ConfiguredSql<'_>]) -> Result<()> {
+        let has_dead_letters = self
+            .read(async |tx| Ok(tx.capabilities().dead_letters()))
+            .await
+            .unwrap_or_default();
+
+        self.run("row-security", visibility::row_security).await?;
+        self.run("encoding", async |tx| {
+            visibility::encoding(tx, SCAN_LIMIT).await
+        })
+        .await?;
+        self.run("functions", async |tx| {
+            Ok(functions(&doctor::functions(tx).await?, has_dead_letters))
+        })
+        .await?;
+        self.run("privileges", async |tx| grants::check(tx, configured).await)
+            .await?;
+        self.run("indexes", async |tx| {
+            Ok(indexes(&doctor::indexes(tx).await?))
+        })
+        .await
+    }
+
+    async fn check_processing(&mut self) -> Result<()> {
+        self.run("inbox-claims", delays).await?;
+
+        let instances = self.read(instances::list).await;
+        let is_standby = self.store.is_on_standby();
+        self.add(
+            "instances",
+            instances.map(|instances| vec![live_instances(&instances, is_standby)]),
+        )?;
+
+        self.run("health", health::check).await?;
+        self.run("runner", runner).await
+    }
+
+    async fn check_rows(&mut self) -> Result<()> {
+        let service = self.service;
+
+        self.run("twin-dead-letters", async |tx| {
+            Ok(doctor::twins(tx).await?.iter().map(twins).collect())
+        })
+        .await?;
+        self.run("purged-streams", purged_streams).await?;
+        self.run("outbox-position", async |tx| {
+            let rows = doctor::unplaced_outbox_rows(tx).await?;
+            Ok(rows.iter().map(unplaced).collect())
+        })
+        .await?;
+        self.run("inbox-state", async |tx| {
+            let rows = doctor::stateless_inbox_rows(tx).await?;
+            Ok(rows.iter().map(|rows| stateless(rows, service)).collect())
+        })
+        .await
+    }
+}
+
+async fn delays(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+    let mut circumstances = streams::circumstances(tx).await?;
+    if partial_reads::bound(tx, Part::Outbox).is_some() {
+        let gap = "the outbox is too large to check quickly for messages that are overdue for \
+                   grouping; use `--thorough`";
+        return Ok(delay_findings(&circumstances, tx.capabilities(), Some(gap)));
+    }
+
+    let outbox = BlockedFilter {
+        tables: vec![WorkTable::Outbox],
+        scan_limit: Some(SCAN_LIMIT),
+        ..BlockedFilter::default()
+    };
+    let blocked = streams::blocked(tx, &outbox, None, &circumstances, 0).await?;
+    circumstances.grouped = blocked.grouped;
+
+    let gap = blocked.gaps.first().map(String::as_str);
+    Ok(delay_findings(&circumstances, tx.capabilities(), gap))
+}
+
+/// Reports nothing unless a runner has registered, or this role depends on one.
 async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     let runners = requests::runners(tx).await?;
-    let finding = match runners.alive {
-        0 => Finding::new(Status::Warning, "runner", runners.sentence(tx.now()))
-            .remedy("start the runner; until then, requesters can't make changes".to_owned()),
-        _ => Finding::ok("runner", runners.sentence(tx.now())),
-    };
+    if runners.seen_at.is_none() && !tx.capabilities().is_requester {
+        return Ok(Vec::new());
+    }
 
-    Ok(Vec::from_iter(
-        (runners.seen_at.is_some() || tx.capabilities().is_requester).then_some(finding),
-    ))
+    let text = runners.sentence(tx.now());
+    let finding = match runners.alive {
+        0 => Finding::warning("runner", text)
+            .remedy("start the runner; until then, requesters can't make changes"),
+        _ => Finding::ok("runner", text),
+    };
+    Ok(vec![finding])
 }
 
 fn era(capabilities: &Capabilities) -> Finding {
     let era = capabilities.era();
-    let dead_letters = match (
-        capabilities.dead_letters(),
-        capabilities.dead_letters_in_public,
-    ) {
-        (false, _) => "no dead-letter support",
-        (true, true) => "dead letters in public, shared by all services",
-        (true, false) => "dead letters in the service's schema",
+    let dead_letters = if !capabilities.dead_letters() {
+        "no dead-letter support"
+    } else if capabilities.dead_letters_in_public {
+        "dead letters in public, shared by all services"
+    } else {
+        "dead letters in the service's schema"
     };
-
     let inbox = if capabilities.split_inbox() {
         "inbox split across two tables"
     } else {
         "inbox in one table"
     };
+
     let text = format!("era {era}: {dead_letters}, {inbox}");
     if capabilities.dead_letters() {
         return Finding::ok("era", text);
     }
 
-    Finding::new(Status::Warning, "era", text).remedy(
+    Finding::warning("era", text).remedy(
         "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
          messages are retried indefinitely",
     )
 }
 
-/// Reports unknown objects. `tried` has what went wrong in the trial of the service's functions, if
-/// anything.
-fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Finding> {
+/// Reports unknown objects. `trial` has what went wrong when the service's functions were tried
+/// out, if anything.
+fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<Finding> {
     let finding = |status, trial: &str| {
         Finding::new(
             status,
@@ -216,12 +221,12 @@ fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Findin
         )
     };
 
-    let finding = match tried {
+    let finding = match trial {
         Ok(None) => finding(
             Status::Warning,
             "the service's functions still work as expected",
         ),
-        Ok(Some(wrong)) => finding(Status::Problem, &format!("in a test run, {wrong}"))
+        Ok(Some(failure)) => finding(Status::Problem, &format!("in a test run, {failure}"))
             .remedy("changes are refused unless you use `--allow-unknown-schema`"),
         Err(error) if error.status() == ExitStatus::Forbidden => finding(
             Status::Warning,
@@ -233,21 +238,21 @@ fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Findin
     Ok(finding.remedy("a newer version of whizbang may support this schema"))
 }
 
-fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
+fn functions(functions: &[Function], has_dead_letters: bool) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let here: BTreeSet<&str> = functions
+    let present: BTreeSet<&str> = functions
         .iter()
         .map(|function| function.name.as_str())
         .collect();
     let missing: Vec<&str> = REQUIRED
         .into_iter()
-        .filter(|name| !here.contains(name))
+        .filter(|name| !present.contains(name))
         .collect();
 
-    if dead_letters && !missing.is_empty() {
+    if has_dead_letters && !missing.is_empty() {
         let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
-            Finding::new(Status::Problem, "functions", text)
+            Finding::problem("functions", text)
                 .remedy("start the service once to create its functions"),
         );
     }
@@ -261,12 +266,14 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
             "{name} has {} overloads but should have only one, so calls may fail",
             overloads.len()
         );
-        let finding = Finding::new(Status::Problem, "functions", text)
-            .remedy("drop the overloads that the service's library doesn't define:");
-
-        findings.push(overloads.iter().fold(finding, |finding, arguments| {
-            finding.remedy(format!("DROP FUNCTION {name}({arguments});"))
-        }));
+        let statements = overloads
+            .iter()
+            .map(|arguments| format!("DROP FUNCTION {name}({arguments});"));
+        findings.push(
+            Finding::problem("functions", text)
+                .remedy("drop the overloads that the service's library doesn't define:")
+                .remedies(statements),
+        );
     }
 
     if findings.is_empty() {
@@ -280,24 +287,23 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
 }
 
 fn indexes(indexes: &Indexes) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = indexes
-        .missing
-        .iter()
-        .map(|(wanted, relation)| {
-            let text = format!("{relation} has no index for: {}", wanted.commands);
-            Finding::new(Status::Note, "indexes", text).remedy(wanted.statement(relation))
-        })
-        .collect();
+    let mut findings = Vec::new();
+    for (wanted, relation) in &indexes.missing {
+        let text = format!("{relation} has no index for: {}", wanted.commands);
+        findings.push(Finding::note("indexes", text).remedy(wanted.statement(relation)));
+    }
 
-    findings.extend(indexes.invalid.iter().map(|name| {
+    for name in &indexes.invalid {
         let (text, verb) = if is_reindex_leftover(name) {
             ("was left behind by an interrupted REINDEX", "DROP")
         } else {
             ("is invalid because its build failed", "REINDEX")
         };
-        Finding::new(Status::Warning, "indexes", format!("index {name} {text}"))
-            .remedy(format!("{verb} INDEX CONCURRENTLY {name};"))
-    }));
+        findings.push(
+            Finding::warning("indexes", format!("index {name} {text}"))
+                .remedy(format!("{verb} INDEX CONCURRENTLY {name};")),
+        );
+    }
 
     if findings.is_empty() {
         findings.push(Finding::ok("indexes", "no indexes are missing"));
@@ -315,14 +321,14 @@ fn is_reindex_leftover(name: &str) -> bool {
     name.ends_with("_ccnew") || name.ends_with("_ccold")
 }
 
-fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
+fn live_instances(instances: &[InstanceFacts], is_standby: bool) -> Finding {
     let live = instances.iter().filter(|instance| instance.live).count();
     let gone = instances.len() - live;
-    if standby && gone > 0 {
+    if is_standby && gone > 0 {
         let text = format!(
             "{live} live, {gone} unknown: a standby can't see the primary's sessions and locks"
         );
-        return Finding::new(Status::Note, "instances", text).remedy("connect to the primary");
+        return Finding::note("instances", text).remedy("connect to the primary");
     }
 
     let text = format!("{live} live, {gone} gone");
@@ -330,8 +336,7 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
         return Finding::ok("instances", text);
     }
 
-    Finding::new(
-        Status::Warning,
+    Finding::warning(
         "instances",
         format!("{text}; no instance is processing waiting messages"),
     )
@@ -359,7 +364,7 @@ fn twins(twins: &Twins) -> Finding {
         counted(*twins, "dead letter is", "dead letters are")
     );
 
-    Finding::new(Status::Warning, "twin-dead-letters", text)
+    Finding::warning("twin-dead-letters", text)
         .remedy("replay from the service's schema only; no service reads the copies in public")
         .remedy(
             "ask the service's team to delete the copies in public once all services have migrated",
@@ -374,35 +379,29 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
         return Ok(Vec::new());
     }
 
-    let left = erasure::leftovers(tx, None).await?;
-    if left.is_empty() {
+    let streams = erasure::leftovers(tx, None).await?;
+    if streams.is_empty() {
         return Ok(vec![Finding::ok(
             CHECK,
             "no data remains from purged streams",
         )]);
     }
 
+    let dead_letters: i64 = streams.iter().map(|stream| stream.dead_letters).sum();
+    let saved_rows: i64 = streams.iter().map(|stream| stream.saved_rows).sum();
     let text = format!(
         "{} {} and {} in the audit log",
         counted(
-            left.len(),
+            streams.len(),
             "purged stream still has",
             "purged streams still have"
         ),
-        counted(
-            left.iter().map(|left| left.dead_letters).sum::<i64>(),
-            "dead letter",
-            "dead letters"
-        ),
-        counted(
-            left.iter().map(|left| left.saved_rows).sum::<i64>(),
-            "saved row",
-            "saved rows"
-        ),
+        counted(dead_letters, "dead letter", "dead letters"),
+        counted(saved_rows, "saved row", "saved rows"),
     );
 
     let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
-    let finding = Finding::new(Status::Warning, CHECK, text)
+    let finding = Finding::warning(CHECK, text)
         .remedy(
             "delete them, because they contain payloads and the service may recover the dead \
              letters:",
@@ -412,86 +411,77 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     Ok(vec![finding])
 }
 
-fn unplaced(found: &OddRows) -> Finding {
-    let OddRows { count, earliest } = found;
-    let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
-    match count {
-        0 => Finding::ok(
-            "outbox-position",
-            "every waiting outbox message has a position",
-        ),
-        count => Finding::new(
-            Status::Problem,
-            "outbox-position",
-            format!(
-                "{} no position and may be published twice: {}",
-                counted(
-                    *count,
-                    "waiting outbox message has",
-                    "waiting outbox messages have"
-                ),
-                ids.join(", ")
-            ),
-        )
-        .remedy(
-            "find out what inserted them; a row is assigned a position when the INSERT omits that \
-             column",
-        ),
+/// Reports outbox messages that have no position.
+fn unplaced(rows: &OddRows) -> Finding {
+    const CHECK: &str = "outbox-position";
+
+    if rows.count == 0 {
+        return Finding::ok(CHECK, "every waiting outbox message has a position");
     }
+
+    let subject = counted(
+        rows.count,
+        "waiting outbox message has",
+        "waiting outbox messages have",
+    );
+    let ids: Vec<String> = rows.earliest.iter().map(ToString::to_string).collect();
+    let text = format!(
+        "{subject} no position and may be published twice: {}",
+        ids.join(", ")
+    );
+    Finding::problem(CHECK, text).remedy(
+        "find out what inserted them; a row is assigned a position when the INSERT omits that \
+         column",
+    )
 }
 
 /// Checks for causes of delay that no stream shows, as far as they apply to this schema.
 ///
 /// `gap` describes what could not be searched in the outbox.
-fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> Vec<Finding> {
-    let found = |check, status, why: Option<String>, fine: &str| match why {
-        Some(why) => Finding::new(status, check, why),
-        None => Finding::ok(check, fine),
-    };
+fn delay_findings(
+    circumstances: &Circumstances,
+    capabilities: &Capabilities,
+    gap: Option<&str>,
+) -> Vec<Finding> {
     let mut findings = Vec::new();
-    if around.split_inbox {
-        let fine = "no message is blocking the rest of the inbox";
-        findings.push(found(
-            "inbox-claims",
-            Status::Problem,
-            around.starved(Some(&has.service)),
-            fine,
-        ));
-    }
 
-    if has.column("wh_outbox", "sequence_hold_until") {
-        let fine = "no outbox message is waiting for its event's commit sequence";
-        findings.push(found(
-            "outbox-sequence",
-            Status::Warning,
-            around.unstamped(),
-            fine,
-        ));
-    }
-
-    if has.column("wh_outbox", "coalesce_group") {
-        let fine = "no outbox message is overdue for grouping";
-        findings.push(match (around.grouped(), gap) {
-            (None, Some(gap)) => Finding::new(Status::Note, "outbox-grouping", gap),
-            (late, _) => found("outbox-grouping", Status::Warning, late, fine),
+    if circumstances.split_inbox {
+        const CHECK: &str = "inbox-claims";
+        findings.push(match circumstances.starved(Some(&capabilities.service)) {
+            Some(cause) => Finding::problem(CHECK, cause),
+            None => Finding::ok(CHECK, "no message is blocking the rest of the inbox"),
         });
     }
 
-    if !around.partitions.is_empty() {
-        let fine = "every partition has a live owner";
-        findings.push(found(
-            "partition-owners",
-            Status::Problem,
-            around.without_owner(),
-            fine,
-        ));
+    if capabilities.column("wh_outbox", "sequence_hold_until") {
+        const CHECK: &str = "outbox-sequence";
+        findings.push(match circumstances.unstamped() {
+            Some(cause) => Finding::warning(CHECK, cause),
+            None => Finding::ok(
+                CHECK,
+                "no outbox message is waiting for its event's commit sequence",
+            ),
+        });
     }
 
-    findings.extend(
-        around
-            .overdue()
-            .map(|why| Finding::new(Status::Problem, "partition-owners", why)),
-    );
+    if capabilities.column("wh_outbox", "coalesce_group") {
+        const CHECK: &str = "outbox-grouping";
+        findings.push(match (circumstances.grouped(), gap) {
+            (Some(cause), _) => Finding::warning(CHECK, cause),
+            (None, Some(gap)) => Finding::note(CHECK, gap),
+            (None, None) => Finding::ok(CHECK, "no outbox message is overdue for grouping"),
+        });
+    }
+
+    if !circumstances.partitions.is_empty() {
+        findings.push(match circumstances.without_owner() {
+            Some(cause) => Finding::problem("partition-owners", cause),
+            None => Finding::ok("partition-owners", "every partition has a live owner"),
+        });
+    }
+    for cause in circumstances.overdue() {
+        findings.push(Finding::problem("partition-owners", cause));
+    }
 
     findings
 }
@@ -518,8 +508,7 @@ fn stateless(found: &OddRows, service: &str) -> Finding {
         "namely"
     };
 
-    Finding::new(
-        Status::Problem,
+    Finding::problem(
         "inbox-state",
         format!(
             "{rows} no row in wh_inbox_state and can never run, {which} {}",

@@ -35,11 +35,11 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
         tables.join(", ")
     );
     if tx.capabilities().partial_view {
-        return Ok(vec![Finding::new(Status::Note, "row-security", text)]);
+        return Ok(vec![Finding::note("row-security", text)]);
     }
 
     Ok(vec![
-        Finding::new(Status::Problem, "row-security", text)
+        Finding::problem("row-security", text)
             .remedy("connect as the table owner or a role with BYPASSRLS")
             .remedy(
                 "if this role is meant to see only some rows, use `--partial-view` or \
@@ -54,18 +54,14 @@ pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Findin
     }
 
     let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
-    Ok(vec![match visibility::invalid_text(tx, limit).await? {
-        None => Finding::new(
-            Status::Note,
+    let finding = match visibility::invalid_text(tx, limit).await? {
+        None => Finding::note(
             "encoding",
             format!("{text}; could not check the rows for invalid text"),
         ),
-        Some(rows) if rows.is_empty() => Finding::new(Status::Note, "encoding", text),
-        Some(rows) => Finding::new(
-            Status::Warning,
-            "encoding",
-            format!("{text}, as in {}", rows.join(", ")),
-        )
-        .remedy("correct the text of these rows before you export or change them"),
-    }])
+        Some(rows) if rows.is_empty() => Finding::note("encoding", text),
+        Some(rows) => Finding::warning("encoding", format!("{text}, as in {}", rows.join(", ")))
+            .remedy("correct the text of these rows before you export or change them"),
+    };
+    Ok(vec![finding])
 }

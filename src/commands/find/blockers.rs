@@ -16,64 +16,34 @@ use crate::store::ReadTx;
 use crate::store::service::streams::{self, BlockedFilter};
 
 /// The most streams that are explained. If more were found, only stuck ones are considered.
-const EXPLAINED: usize = 3;
+const MAX_EXPLAINED: usize = 3;
 
 /// The timeout for each query. `--within` covers only the search itself.
-const QUERY_LIMIT: Duration = Duration::from_secs(1);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Adds advice to the groups whose messages are blocked or failing.
 pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Group]) -> Result<()> {
-    let found: BTreeSet<Uuid> = groups.iter().flat_map(Group::streams).collect();
-    if found.is_empty() {
+    let stream_ids: BTreeSet<Uuid> = groups.iter().flat_map(Group::streams).collect();
+    if stream_ids.is_empty() {
         return Ok(());
     }
 
     let settings = &context.settings;
     let read = async |tx: &mut ReadTx<'_>| {
-        tx.limit(QUERY_LIMIT).await?;
-        let around = streams::circumstances(tx).await?;
-        let filter = BlockedFilter {
-            stalled: found.len() > EXPLAINED,
-            count_followers: true,
-            streams: Some(found.into_iter().collect()),
-            ..BlockedFilter::default()
-        };
-        let blocked = streams::blocked(tx, &filter, None, &around, EXPLAINED as i64).await?;
-
-        // A stream may be blocked in several projections, and one diagnosis covers them all.
-        let mut in_the_way: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
-        for lane in blocked.lanes {
-            let table = &lane.place.table;
-            let stream = &lane.place.stream;
-            let Some(table) = WorkTable::from_wh_name(table) else {
-                continue;
-            };
-            let others = lane.followers.is_some_and(|waiting| waiting > 0);
-            *in_the_way.entry((*stream, table)).or_default() |= others;
-        }
-
+        tx.limit(QUERY_TIMEOUT).await?;
         let mut explanations = Vec::new();
-        for ((stream, table), others) in in_the_way {
-            explanations.push((
-                stream,
-                table,
-                others,
-                explain::advice(tx, stream, table, settings).await?,
-            ));
+        for blockage in blockages(tx, stream_ids).await? {
+            let advice = explain::advice(tx, blockage.stream_id, blockage.table, settings).await?;
+            explanations.push((blockage, advice));
         }
-
         Ok(explanations)
     };
 
     let mut explained = BTreeSet::new();
-    for (stream, table, others, advice) in context.store.read_of(service, read).await? {
-        explained.insert((Some(stream), table));
-        let of_stream = |group: &Group| group.streams().any(|one| one == stream);
-        let same = groups
-            .iter()
-            .position(|group| group.table() == Some(table) && of_stream(group));
-        if let Some(group) = same.or_else(|| groups.iter().position(of_stream)) {
-            groups[group].add_advice(advice, others);
+    for (blockage, advice) in context.store.read_of(service, read).await? {
+        explained.insert((Some(blockage.stream_id), blockage.table));
+        if let Some(index) = blockage.best_group(groups) {
+            groups[index].add_advice(advice, blockage.has_followers);
         }
     }
 
@@ -85,14 +55,62 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
             .insert((hit.stream_id, table))
             .then_some((hit.id, table, group))
     });
-
-    for (id, table, group) in failing.take(EXPLAINED) {
+    for (id, table, group) in failing.take(MAX_EXPLAINED) {
         let read = async |tx: &mut ReadTx<'_>| {
-            tx.limit(QUERY_LIMIT).await?;
+            tx.limit(QUERY_TIMEOUT).await?;
             explain::advice(tx, id, table, settings).await
         };
-        group.add_advice(context.store.read_of(service, read).await?, false);
+        let has_followers = false;
+        group.add_advice(context.store.read_of(service, read).await?, has_followers);
     }
 
     Ok(())
+}
+
+/// A stream that is blocked in one work table.
+struct StreamBlockage {
+    stream_id: Uuid,
+    table: WorkTable,
+    has_followers: bool,
+}
+
+impl StreamBlockage {
+    /// The index of the first group with this stream, preferably in the same table.
+    fn best_group(&self, groups: &[Group]) -> Option<usize> {
+        let has_stream = |group: &Group| group.streams().any(|id| id == self.stream_id);
+        groups
+            .iter()
+            .position(|group| group.table() == Some(self.table) && has_stream(group))
+            .or_else(|| groups.iter().position(has_stream))
+    }
+}
+
+async fn blockages(tx: &mut ReadTx<'_>, stream_ids: BTreeSet<Uuid>) -> Result<Vec<StreamBlockage>> {
+    let circumstances = streams::circumstances(tx).await?;
+    let filter = BlockedFilter {
+        stalled: stream_ids.len() > MAX_EXPLAINED,
+        count_followers: true,
+        streams: Some(stream_ids.into_iter().collect()),
+        ..BlockedFilter::default()
+    };
+    let blocked = streams::blocked(tx, &filter, None, &circumstances, MAX_EXPLAINED as i64).await?;
+
+    // A stream may be blocked in several projections, and one diagnosis covers them all.
+    let mut merged: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
+    for lane in blocked.lanes {
+        let Some(table) = WorkTable::from_wh_name(&lane.place.table) else {
+            continue;
+        };
+        let has_followers = lane.followers.is_some_and(|waiting| waiting > 0);
+        *merged.entry((lane.place.stream, table)).or_default() |= has_followers;
+    }
+
+    let blockages = merged
+        .into_iter()
+        .map(|((stream_id, table), has_followers)| StreamBlockage {
+            stream_id,
+            table,
+            has_followers,
+        });
+    Ok(blockages.collect())
 }

@@ -15,50 +15,24 @@ use crate::store::{Decoded, ReadTx};
 pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     let mut groups = Vec::new();
     if tx.capabilities().dead_letters() {
-        let named = dead_letters::named(tx, &[id])
-            .await?
-            .remove(&id)
-            .unwrap_or_default();
-        let ids: Vec<Uuid> = named
-            .found
-            .iter()
-            .map(|found| found.letter.dead_letter_id)
-            .collect();
-        let mut tenants = tenants::of(tx, &ids).await?;
-        let hits = named.found.iter().map(|found| {
-            let letter = &found.letter;
-            let hit = Hit::by_id(
-                letter.dead_letter_id,
-                letter.stream_id,
-                Some(&letter.message_type),
-                letter.dead_lettered_at,
-            );
-
-            Hit {
-                tenant: tenants.remove(&letter.dead_letter_id),
-                ..hit
-            }
-        });
-
-        groups.extend(group::of_hits(tx, Place::DeadLetters, hits.collect()).await?);
+        let hits = dead_letter_hits(tx, id).await?;
+        groups.extend(group::of_hits(tx, Place::DeadLetters, hits).await?);
     }
 
     for (key, row) in work_rows::by_id(tx, &[id]).await? {
         let hit = match row {
             Decoded::Read(row) => {
-                let kind = row
+                let message_type = row
                     .message_type
                     .as_deref()
                     .or(row.perspective_name.as_deref());
-
                 Hit {
                     tenant: tenants::of_work_row(tx, id).await?,
-                    ..Hit::by_id(id, row.stream_id, kind, row.created_at)
+                    ..Hit::by_id(id, row.stream_id, message_type, row.created_at)
                 }
             }
             Decoded::Unreadable(_) => Hit::by_id(id, None, None, Instant::NegInfinity),
         };
-
         groups.extend(group::of_hits(tx, Place::of_table(key.table), vec![hit]).await?);
     }
 
@@ -68,8 +42,9 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
         // The audit log would only repeat what the dead letter says.
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
-            let commands = other.commands(id).into_iter();
-            let mut next: Vec<String> = commands
+            let mut next: Vec<String> = other
+                .commands(id)
+                .into_iter()
                 .map(|command| command.of(service.as_str()).line())
                 .collect();
             if next.is_empty() {
@@ -81,4 +56,28 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     }
 
     Ok(groups)
+}
+
+async fn dead_letter_hits(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Hit>> {
+    let named = dead_letters::named(tx, &[id])
+        .await?
+        .remove(&id)
+        .unwrap_or_default();
+    let letters = named.found.iter().map(|found| &found.letter);
+    let ids: Vec<Uuid> = letters
+        .clone()
+        .map(|letter| letter.dead_letter_id)
+        .collect();
+    let mut tenants = tenants::of(tx, &ids).await?;
+
+    let hits = letters.map(|letter| Hit {
+        tenant: tenants.remove(&letter.dead_letter_id),
+        ..Hit::by_id(
+            letter.dead_letter_id,
+            letter.stream_id,
+            Some(&letter.message_type),
+            letter.dead_lettered_at,
+        )
+    });
+    Ok(hits.collect())
 }

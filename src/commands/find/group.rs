@@ -3,6 +3,7 @@
 //! Rows of one table that contain the text in the same field become one line, with one command for
 //! all of them.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
@@ -12,7 +13,7 @@ use crate::domain::dead_letter::Next;
 use crate::domain::tables::WorkTable;
 use crate::domain::text_search::{Search, TextMatch};
 use crate::error::Result;
-use crate::invocation::suggest::{Command, command, quote};
+use crate::invocation::suggest::{command, quote};
 use crate::output::format::short_type;
 use crate::store::service::messages::search::{Hit, Place};
 use crate::store::service::{dead_letters, work_rows};
@@ -26,12 +27,12 @@ pub struct Group {
     kind: GroupKind,
     hits: Vec<Hit>,
     /// The number of rows in each state.
-    standings: BTreeMap<&'static str, usize>,
-    /// The tries and the id of the failing message that was tried most often.
-    worst: Option<(i32, Uuid)>,
+    statuses: BTreeMap<&'static str, usize>,
+    /// The number of tries and the id of the failing message that was tried most often.
+    most_tried: Option<(i32, Uuid)>,
     /// What a replay would do with each dead letter, where that was judged.
     replays: Vec<Outlook>,
-    /// What is in the way of the messages, and what frees them.
+    /// What blocks the messages, and how to unblock them.
     advice: Vec<String>,
     /// Whether other messages wait behind the blocker.
     holds_up_others: bool,
@@ -55,87 +56,107 @@ enum MatchedField {
     At(TextMatch),
 }
 
-/// Groups the hits of one place and looks up their states. Groups are ordered by their newest hit.
-pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Result<Vec<Group>> {
-    let standings = standings(tx, place, &hits).await?;
-    let mut groups: Vec<(MatchedField, Group)> = Vec::new();
-    for hit in hits {
-        let inside = match &hit.inside {
-            _ if hit.by_id => MatchedField::Id,
-            Some(found) => MatchedField::At(found.clone()),
-            None => MatchedField::Error,
-        };
-        let index = groups
-            .iter()
-            .position(|(known, _)| *known == inside)
-            .unwrap_or_else(|| {
-                groups.push((inside.clone(), Group::new(GroupKind::Rows(place, inside))));
-                groups.len() - 1
-            });
-        let group = &mut groups[index].1;
-        let (standing, tries) = standings.get(&hit.id).copied().unwrap_or(("stored", None));
-        group.worst = group.worst.max(tries.map(|tries| (tries, hit.id)));
-        *group.standings.entry(standing).or_default() += 1;
-        group.hits.push(hit);
+impl MatchedField {
+    fn for_hit(hit: &Hit) -> Self {
+        if hit.by_id {
+            return Self::Id;
+        }
+        match &hit.inside {
+            Some(found) => Self::At(found.clone()),
+            None => Self::Error,
+        }
     }
-
-    Ok(groups.into_iter().map(|(_, group)| group).collect())
 }
 
-/// The state of each hit and, for a failing message, its number of tries.
-async fn standings(
+#[derive(Clone, Copy)]
+struct HitStatus {
+    name: &'static str,
+    /// The number of tries, if the message is failing.
+    tries: Option<i32>,
+}
+
+impl HitStatus {
+    const STORED: Self = Self {
+        name: "stored",
+        tries: None,
+    };
+}
+
+/// Groups the hits of one place and looks up their states. Groups are ordered by their newest hit.
+pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Result<Vec<Group>> {
+    let ids: Vec<Uuid> = hits.iter().map(|hit| hit.id).collect();
+    let statuses = match place {
+        _ if ids.is_empty() => BTreeMap::new(),
+        Place::Events => BTreeMap::new(),
+        Place::DeadLetters => dead_letter_statuses(tx, &ids).await?,
+        _ => work_row_statuses(tx, place, &ids).await?,
+    };
+
+    let mut groups: Vec<Group> = Vec::new();
+    for hit in hits {
+        let field = MatchedField::for_hit(&hit);
+        let status = statuses.get(&hit.id).copied().unwrap_or(HitStatus::STORED);
+        match groups
+            .iter_mut()
+            .find(|group| group.field() == Some(&field))
+        {
+            Some(group) => group.add_hit(hit, status),
+            None => {
+                let mut group = Group::new(GroupKind::Rows(place, field));
+                group.add_hit(hit, status);
+                groups.push(group);
+            }
+        }
+    }
+    Ok(groups)
+}
+
+async fn dead_letter_statuses(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, HitStatus>> {
+    let recovery = tx.capabilities().recovery();
+    let letters: Vec<_> = dead_letters::named(tx, ids)
+        .await?
+        .into_values()
+        .flat_map(|named| named.found)
+        .map(|found| found.letter)
+        .collect();
+    let never_ran = dead_letters::never_ran(tx, &letters).await?;
+
+    let mut statuses = BTreeMap::new();
+    for letter in &letters {
+        let name = if never_ran.contains(&letter.dead_letter_id) {
+            "never ran"
+        } else {
+            letter.next(recovery).shown()
+        };
+        statuses.insert(letter.dead_letter_id, HitStatus { name, tries: None });
+    }
+    Ok(statuses)
+}
+
+async fn work_row_statuses(
     tx: &mut ReadTx<'_>,
     place: Place,
-    hits: &[Hit],
-) -> Result<BTreeMap<Uuid, (&'static str, Option<i32>)>> {
-    let ids: Vec<Uuid> = hits.iter().map(|hit| hit.id).collect();
-    if ids.is_empty() || place == Place::Events {
-        return Ok(BTreeMap::new());
-    }
-
-    if place == Place::DeadLetters {
-        let recovery = tx.capabilities().recovery();
-        let named = dead_letters::named(tx, &ids).await?;
-        let letters: Vec<_> = named
-            .into_values()
-            .flat_map(|named| named.found)
-            .map(|found| found.letter)
-            .collect();
-        let never_ran = dead_letters::never_ran(tx, &letters).await?;
-        let standings = letters.iter().map(|letter| {
-            let id = letter.dead_letter_id;
-            (
-                id,
-                (
-                    if never_ran.contains(&id) {
-                        "never ran"
-                    } else {
-                        letter.next(recovery).shown()
-                    },
-                    None,
-                ),
-            )
-        });
-
-        return Ok(standings.collect());
-    }
-
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, HitStatus>> {
     let now = tx.now();
-    let rows = work_rows::by_id(tx, &ids).await?.into_iter();
-    let of_place = rows.filter(|(key, _)| place.table() == Some(key.table));
-    Ok(of_place
-        .filter_map(|(key, row)| match row {
-            Decoded::Read(row) => {
-                let fails =
-                    row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
-                Some((
-                    key.message_id,
-                    (row.state(now).name(), fails.then(|| row.tries())),
-                ))
-            }
-            Decoded::Unreadable(_) => None,
-        })
-        .collect())
+    let mut statuses = BTreeMap::new();
+    for (key, row) in work_rows::by_id(tx, ids).await? {
+        if place.table() == Some(key.table)
+            && let Decoded::Read(row) = row
+        {
+            let is_failing =
+                row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
+            let status = HitStatus {
+                name: row.state(now).name(),
+                tries: is_failing.then(|| row.tries()),
+            };
+            statuses.insert(key.message_id, status);
+        }
+    }
+    Ok(statuses)
 }
 
 impl Group {
@@ -143,8 +164,8 @@ impl Group {
         Self {
             kind,
             hits: Vec::new(),
-            standings: BTreeMap::new(),
-            worst: None,
+            statuses: BTreeMap::new(),
+            most_tried: None,
             replays: Vec::new(),
             advice: Vec::new(),
             holds_up_others: false,
@@ -169,6 +190,21 @@ impl Group {
         })
     }
 
+    fn add_hit(&mut self, hit: Hit, status: HitStatus) {
+        if let Some(tries) = status.tries {
+            self.most_tried = self.most_tried.max(Some((tries, hit.id)));
+        }
+        *self.statuses.entry(status.name).or_default() += 1;
+        self.hits.push(hit);
+    }
+
+    fn field(&self) -> Option<&MatchedField> {
+        match &self.kind {
+            GroupKind::Rows(_, field) => Some(field),
+            GroupKind::Other { .. } => None,
+        }
+    }
+
     pub fn table(&self) -> Option<WorkTable> {
         match self.kind {
             GroupKind::Rows(place, _) => place.table(),
@@ -178,15 +214,16 @@ impl Group {
 
     /// The streams in which its messages wait.
     pub fn streams(&self) -> impl Iterator<Item = Uuid> {
-        self.hits
-            .iter()
-            .filter(|_| self.table().is_some())
-            .filter_map(|hit| hit.stream_id)
+        let waiting = match self.table() {
+            Some(_) => self.hits.as_slice(),
+            None => &[],
+        };
+        waiting.iter().filter_map(|hit| hit.stream_id)
     }
 
     /// The failing message that was tried most often.
     pub fn failing(&self) -> Option<&Hit> {
-        let (_, id) = self.worst?;
+        let (_, id) = self.most_tried?;
         self.hits.iter().find(|hit| hit.id == id)
     }
 
@@ -200,10 +237,10 @@ impl Group {
         self.holds_up_others
     }
 
-    /// The group's dead letters, or none if there are more than `most`.
-    pub fn letters(&self, most: usize) -> Vec<Uuid> {
+    /// The group's dead letters, or none if there are more than `max`.
+    pub fn letters(&self, max: usize) -> Vec<Uuid> {
         match self.kind {
-            GroupKind::Rows(Place::DeadLetters, _) if self.hits.len() <= most => {
+            GroupKind::Rows(Place::DeadLetters, _) if self.hits.len() <= max => {
                 self.hits.iter().map(|hit| hit.id).collect()
             }
             _ => Vec::new(),
@@ -223,8 +260,8 @@ impl Group {
     /// Merges `other` into this group if table and field are the same. Otherwise hands it back.
     pub fn join(&mut self, other: Self) -> Option<Self> {
         let same = match (&self.kind, &other.kind) {
-            (GroupKind::Rows(place, inside), GroupKind::Rows(others, others_inside)) => {
-                place.name() == others.name() && inside == others_inside
+            (GroupKind::Rows(place, field), GroupKind::Rows(other_place, other_field)) => {
+                place.name() == other_place.name() && field == other_field
             }
             _ => false,
         };
@@ -232,10 +269,10 @@ impl Group {
             return Some(other);
         }
 
-        self.worst = self.worst.max(other.worst);
+        self.most_tried = self.most_tried.max(other.most_tried);
         self.hits.extend(other.hits);
-        for (standing, count) in other.standings {
-            *self.standings.entry(standing).or_default() += count;
+        for (status, count) in other.statuses {
+            *self.statuses.entry(status).or_default() += count;
         }
 
         None
@@ -265,6 +302,14 @@ impl Group {
         }
     }
 
+    pub fn first_message_type(&self) -> Option<&str> {
+        self.hits.first()?.message_type.as_deref()
+    }
+
+    pub fn first_stream_id(&self) -> Option<Uuid> {
+        self.hits.first()?.stream_id
+    }
+
     pub fn first_id(&self) -> Option<Uuid> {
         match self.kind {
             GroupKind::Other { id, .. } => id,
@@ -278,23 +323,19 @@ impl Group {
 
     /// `held`, or `held 3, given up 1` with the most frequent state first.
     pub fn standing(&self) -> Option<String> {
-        let mut standings: Vec<(&str, usize)> = self
-            .standings
-            .iter()
-            .map(|(name, count)| (*name, *count))
-            .collect();
-        standings.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        let mut statuses: Vec<_> = self.statuses.iter().collect();
+        statuses.sort_by_key(|&(_, count)| Reverse(count));
 
-        match standings[..] {
+        match statuses.as_slice() {
             [] => None,
-            [(standing, _)] => Some(standing.to_owned()),
-            _ => Some(
-                standings
+            [(name, _)] => Some(name.to_string()),
+            several => {
+                let parts: Vec<String> = several
                     .iter()
                     .map(|(name, count)| format!("{name} {count}"))
-                    .collect::<Vec<_>>()
-                    .join(", "),
-            ),
+                    .collect();
+                Some(parts.join(", "))
+            }
         }
     }
 
@@ -338,7 +379,7 @@ impl Group {
 
     /// What a replay of all these dead letters would do.
     fn replay(&self) -> Option<String> {
-        let back = self
+        let replayable = self
             .replays
             .iter()
             .filter(|replay| replay.replayable)
@@ -346,115 +387,119 @@ impl Group {
 
         match &self.replays[..] {
             [] => None,
-            [one] => Some(one.sentence()),
-            all if back == all.len() => None,
-            [first, ..] if back == 0 => Some(format!(
+            [only] => Some(only.sentence()),
+            all if replayable == all.len() => None,
+            [first, ..] if replayable == 0 => Some(format!(
                 "a replay would skip all of them; reason for the first: {}{}",
                 first.why,
                 first.remedy()
             )),
             _ => Some(format!(
-                "a replay would requeue {back} of them and explain why it skips the rest"
+                "a replay would requeue {replayable} of them and explain why it skips the rest"
             )),
         }
     }
 
     /// The commands to run next, and what to know before running them.
-    pub fn next(&self, service: &str, sought: &Search) -> Vec<String> {
-        let of = |command: Command| command.of(service).line();
-        let (place, inside) = match &self.kind {
+    pub fn next(&self, service: &str, search: &Search) -> Vec<String> {
+        let (place, field) = match &self.kind {
             GroupKind::Other { next, .. } => return next.clone(),
-            GroupKind::Rows(place, inside) => (*place, inside),
+            GroupKind::Rows(place, field) => (*place, field),
         };
-
         let Some(newest) = self.hits.first() else {
             return Vec::new();
         };
-
-        let id = self.failing().unwrap_or(newest).id;
         if !self.advice.is_empty() {
             return self.advice.clone();
         }
 
-        let filter = self.filter(inside, sought).filter(|_| self.hits.len() > 1);
-        let mut next = Vec::new();
-        match (place, filter) {
+        let id = self.failing().unwrap_or(newest).id;
+        let filter = if self.hits.len() > 1 {
+            self.filter(field, search)
+        } else {
+            None
+        };
+
+        let commands = match (place, filter) {
             (Place::DeadLetters, filter) => {
-                let ids = || {
-                    let ids: Vec<String> = self
-                        .hits
-                        .iter()
-                        .take(MAX_NAMED_IDS)
-                        .map(|hit| hit.id.to_string())
-                        .collect();
-                    ids.join(" ")
-                };
-
-                next.push(of(match &filter {
-                    Some(filter) => command!("dlq list {filter}"),
-                    None => command!("dlq show {}", ids()),
-                }));
-                next.extend(self.replay());
-
-                if self.replays.iter().any(|replay| replay.replayable_in_bulk) {
-                    match filter {
-                        Some(filter) => next.push(of(command!("replay {filter}"))),
-                        None if self.hits.len() <= MAX_NAMED_IDS => {
-                            next.push(of(command!("replay {}", ids())))
-                        }
-                        None => {}
-                    }
-                }
+                return self.next_for_dead_letters(service, filter.as_deref());
             }
-            (Place::Events, _) => {
-                let stream = newest.stream_id.filter(|_| {
-                    self.hits
-                        .iter()
-                        .all(|hit| hit.stream_id == newest.stream_id)
-                });
+            (Place::Events, _) => match self.common_stream() {
+                Some(stream) => vec![command!("stream show {stream}")],
+                None => vec![command!("message show {id}")],
+            },
+            (_, Some(filter)) => vec![
+                command!("stream blocked {id}"),
+                command!("poison list --min-attempts 0 {filter}"),
+            ],
+            (_, None) => vec![command!("stream blocked {id}")],
+        };
+        commands
+            .into_iter()
+            .map(|command| command.of(service).line())
+            .collect()
+    }
 
-                next.push(of(match stream.filter(|_| self.hits.len() > 1) {
-                    Some(stream) => command!("stream show {stream}"),
-                    None => command!("message show {id}"),
-                }));
-            }
-            (_, filter) => {
-                next.push(of(command!("stream blocked {id}")));
-                next.extend(
-                    filter.map(|filter| of(command!("poison list --min-attempts 0 {filter}"))),
-                );
-            }
+    fn next_for_dead_letters(&self, service: &str, filter: Option<&str>) -> Vec<String> {
+        let ids: Vec<String> = self
+            .hits
+            .iter()
+            .take(MAX_NAMED_IDS)
+            .map(|hit| hit.id.to_string())
+            .collect();
+        let ids = ids.join(" ");
+
+        let inspect = match filter {
+            Some(filter) => command!("dlq list {filter}"),
+            None => command!("dlq show {ids}"),
+        };
+        let mut next = vec![inspect.of(service).line()];
+        next.extend(self.replay());
+
+        let can_replay = self.replays.iter().any(|replay| replay.replayable_in_bulk);
+        let can_select_all = filter.is_some() || self.hits.len() <= MAX_NAMED_IDS;
+        if can_replay && can_select_all {
+            let selection = filter.unwrap_or(&ids);
+            next.push(command!("replay {selection}").of(service).line());
         }
-
         next
     }
 
+    /// The stream of the hits, if there are several hits and they all have the same one.
+    fn common_stream(&self) -> Option<Uuid> {
+        let stream_id = self.first_stream_id()?;
+        let is_common =
+            self.hits.len() > 1 && self.hits.iter().all(|hit| hit.stream_id == Some(stream_id));
+        is_common.then_some(stream_id)
+    }
+
     /// The flags that select exactly the rows of the group, if there are any.
-    fn filter(&self, inside: &MatchedField, sought: &Search) -> Option<String> {
-        let text = sought.phrase.text();
-        let as_typed = |hit: &Hit| {
+    fn filter(&self, field: &MatchedField, search: &Search) -> Option<String> {
+        if self.hits.iter().any(|hit| hit.scattered) {
+            return None;
+        }
+
+        let text = search.phrase.text();
+        let contains_text = |hit: &Hit| {
             hit.error
                 .as_deref()
                 .is_some_and(|error| error.contains(text))
         };
-        let condition = match inside {
-            _ if self.hits.iter().any(|hit| hit.scattered) => return None,
+        let condition = match field {
             MatchedField::Id => return None,
             MatchedField::At(TextMatch { path, value }) => {
                 format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
             }
-            MatchedField::Error if self.hits.iter().all(as_typed) => {
+            MatchedField::Error if self.hits.iter().all(contains_text) => {
                 format!("--error-contains {}", quote(text))
             }
             MatchedField::Error => {
-                format!(
-                    "--error-matches {}",
-                    quote(&format!("(?i){}", sought.phrase.pattern()))
-                )
+                let pattern = format!("(?i){}", search.phrase.pattern());
+                format!("--error-matches {}", quote(&pattern))
             }
         };
 
-        Some(condition + &tenant_flag(sought))
+        Some(condition + &tenant_flag(search))
     }
 }
 

@@ -5,7 +5,7 @@ mod by_id;
 mod group;
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant as Clock};
+use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
@@ -60,7 +60,7 @@ enum SearchArea {
 }
 
 impl SearchArea {
-    const fn of(place: Place) -> Self {
+    const fn for_place(place: Place) -> Self {
         match place {
             Place::DeadLetters => Self::DeadLetters,
             Place::Events => Self::Events,
@@ -74,7 +74,7 @@ impl SearchArea {
     }
 
     /// The noun for use in a sentence.
-    const fn row(self) -> &'static str {
+    const fn singular(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead letter",
             Self::Work => "work row",
@@ -82,7 +82,7 @@ impl SearchArea {
         }
     }
 
-    const fn rows(self) -> &'static str {
+    const fn plural(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead letters",
             Self::Work => "work rows",
@@ -98,45 +98,30 @@ struct ServiceResults {
     searched: Vec<(Place, SearchOutcome)>,
 }
 
+impl ServiceResults {
+    /// Adds a group, or merges it into one with the same table and field.
+    fn add(&mut self, mut group: Group) {
+        for existing in &mut self.groups {
+            match existing.join(group) {
+                Some(unmerged) => group = unmerged,
+                None => return,
+            }
+        }
+        self.groups.push(group);
+    }
+}
+
 impl Find {
     /// Searches failed messages first, then waiting ones, then the event store.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let sought = Search::new(&self.text, self.tenant.clone()).ok_or_else(|| {
+        let query = Search::new(&self.text, self.tenant.clone()).ok_or_else(|| {
             Error::usage("the search text is empty")
                 .hint("specify an order number, a tenant, an ID or part of an error")
         })?;
-        let begun = Clock::now();
 
-        // A limit that would overflow the clock is replaced by one day.
-        let end = begun
-            .checked_add(self.within)
-            .unwrap_or(begun + Duration::from_secs(86_400));
-        let named = match context.store.scope() {
-            Scope::Only => Some(1),
-            Scope::Named(schemas) => Some(schemas.len()),
-            Scope::All => None,
-        };
-        let mut done = 0;
-        let mut homes = BTreeSet::new();
-        let mut results = context
-            .store
-            .read_each(async |tx| {
-                let services = named.unwrap_or(tx.capabilities().services.len());
-                let left = end.saturating_duration_since(Clock::now());
-                let share = left
-                    / u32::try_from(services.saturating_sub(done))
-                        .unwrap_or(1)
-                        .max(1);
-                done += 1;
-
-                // Era B: every service of the database reads the same table.
-                let first = homes.insert(tx.capabilities().dead_letter_home().to_owned());
-                self.search_service(tx, &sought, Clock::now() + share, first)
-                    .await
-            })
-            .await?;
-
+        let mut results = self.search_services(context, &query).await?;
         context.adopt_server_clock();
+
         for ServiceResults {
             service, groups, ..
         } in &mut results
@@ -152,32 +137,68 @@ impl Find {
             groups.sort_by_key(|group| !group.holds_up_others());
         }
 
-        self.judge(context, &mut results).await?;
-        let sagas = self.sagas(context, &sought).await?;
-        self.report(context, &sought, results, sagas)
+        judge_replays(context, &mut results).await?;
+        let sagas = self.sagas(context, &query).await?;
+        self.report(context, &query, results, sagas)
+    }
+
+    /// Searches each service, giving it an equal share of the time that remains.
+    async fn search_services(
+        &self,
+        context: &mut Context<'_>,
+        query: &Search,
+    ) -> Result<Vec<ServiceResults>> {
+        let start = Instant::now();
+        // A timeout that would overflow the clock is replaced by one day.
+        let deadline = start
+            .checked_add(self.within)
+            .unwrap_or(start + Duration::from_secs(86_400));
+        let services_in_scope = match context.store.scope() {
+            Scope::Only => Some(1),
+            Scope::Named(schemas) => Some(schemas.len()),
+            Scope::All => None,
+        };
+
+        let mut services_done = 0;
+        let mut homes = BTreeSet::new();
+        let read = async |tx: &mut ReadTx<'_>| {
+            let services = services_in_scope.unwrap_or(tx.capabilities().services.len());
+            let services_left = u32::try_from(services.saturating_sub(services_done))
+                .unwrap_or(1)
+                .max(1);
+            let share = deadline.saturating_duration_since(Instant::now()) / services_left;
+            services_done += 1;
+
+            // In era B, every service of the database reads the same table.
+            let with_dead_letters = homes.insert(tx.capabilities().dead_letter_home().to_owned());
+            self.search_service(tx, query, Instant::now() + share, with_dead_letters)
+                .await
+        };
+        context.store.read_each(read).await
     }
 
     async fn search_service(
         &self,
         tx: &mut ReadTx<'_>,
-        sought: &Search,
-        end: Clock,
-        first: bool,
+        query: &Search,
+        deadline: Instant,
+        with_dead_letters: bool,
     ) -> Result<ServiceResults> {
-        let service = tx.capabilities().service.clone();
         let mut results = ServiceResults {
-            service,
+            service: tx.capabilities().service.clone(),
             groups: Vec::new(),
             searched: Vec::new(),
         };
 
-        if let Some(id) = sought.phrase.id().filter(|_| self.places.is_empty()) {
+        if self.places.is_empty()
+            && let Some(id) = query.phrase.id()
+        {
             results.groups = by_id::find(tx, id).await?;
             results.groups.retain(|group| {
                 group
                     .hits()
                     .iter()
-                    .all(|hit| sought.admits_tenant(hit.tenant.as_deref()))
+                    .all(|hit| query.admits_tenant(hit.tenant.as_deref()))
             });
 
             // An index hit is the answer. A text search would only add the many messages that
@@ -188,59 +209,34 @@ impl Find {
         }
 
         for place in Place::ALL {
-            let wanted = self.places.is_empty() || self.places.contains(&SearchArea::of(place));
-            if !wanted || place == Place::DeadLetters && !first {
+            let is_wanted =
+                self.places.is_empty() || self.places.contains(&SearchArea::for_place(place));
+            if !is_wanted || (place == Place::DeadLetters && !with_dead_letters) {
                 continue;
             }
 
             // A large table must not use up the time of those after it.
-            let now = Clock::now();
-            let left = end.saturating_duration_since(now);
-            let until = if Some(&place) == Place::ALL.last() {
-                end
+            let now = Instant::now();
+            let place_deadline = if Some(&place) == Place::ALL.last() {
+                deadline
             } else {
-                now + left / 2
+                now + deadline.saturating_duration_since(now) / 2
             };
-            let mut searched = search(tx, place, sought, until).await?;
-            let hits = std::mem::take(&mut searched.hits);
+            let mut outcome = search(tx, place, query, place_deadline).await?;
 
+            let hits = std::mem::take(&mut outcome.hits);
             for group in group::of_hits(tx, place, hits).await? {
-                let unmerged = results
-                    .groups
-                    .iter_mut()
-                    .try_fold(group, |group, known| known.join(group));
-                results.groups.extend(unmerged);
+                results.add(group);
             }
-
-            results.searched.push((place, searched));
+            results.searched.push((place, outcome));
         }
 
         Ok(results)
     }
 
-    /// Works out what a replay would do with the dead letters that were found.
-    async fn judge(&self, context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
-        let letters = results.iter().flat_map(|results| {
-            let of = |group: &Group| group.letters(MAX_JUDGED);
-            results
-                .groups
-                .iter()
-                .flat_map(of)
-                .map(|letter| (results.service.clone(), letter))
-        });
-        let letters: Vec<_> = letters.collect();
-        let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
-        results
-            .iter_mut()
-            .flat_map(|results| &mut results.groups)
-            .for_each(|group| group.judge(&outlooks));
-
-        Ok(())
-    }
-
     /// The sagas whose id is the text. A failing query is ignored here, because other commands
     /// report it.
-    async fn sagas(&self, context: &mut Context<'_>, sought: &Search) -> Result<Vec<Group>> {
+    async fn sagas(&self, context: &mut Context<'_>, query: &Search) -> Result<Vec<Group>> {
         let mut found = Vec::new();
         if !self.places.is_empty() || context.store.scope().several() {
             return Ok(found);
@@ -249,7 +245,7 @@ impl Find {
         let mut definitions = context.settings.sagas.shown().value.clone();
         // The ids of the library's sagas are UUIDs, so other searches needn't look for their
         // tables.
-        if context.settings.library_sagas.value && parse_uuid(sought.phrase.text()).is_ok() {
+        if context.settings.library_sagas.value && parse_uuid(query.phrase.text()).is_ok() {
             let library = context
                 .store
                 .read(async |tx| {
@@ -260,7 +256,7 @@ impl Find {
         }
 
         for definition in definitions {
-            let ids = [sought.phrase.text().to_owned()];
+            let ids = [query.phrase.text().to_owned()];
             let sagas = context
                 .store
                 .read(async |tx| sagas::find(tx, &definition, &ids).await)
@@ -275,85 +271,86 @@ impl Find {
     fn report(
         &self,
         context: &mut Context<'_>,
-        sought: &Search,
+        query: &Search,
         results: Vec<ServiceResults>,
         sagas: Vec<Group>,
     ) -> Result<ExitStatus> {
-        let searched: Vec<Value> = results
-            .iter()
-            .flat_map(|results| results.searched.iter().map(move |one| (&results.service, one)))
-            .map(|(service, (place, searched))| {
-                json!({"service": service, "place": place.name(), "rows": searched.rows, "complete": searched.complete})
-            })
-            .collect();
-
-        let summary = Summary::from_iter([
-            ("text".to_owned(), json!(sought.phrase.text())),
-            (
-                "within".to_owned(),
-                json!(humantime::format_duration(self.within).to_string()),
-            ),
-            ("searched".to_owned(), Value::Array(searched)),
-        ]);
-
+        let summary = self.summary(query, &results);
         let extents = extents(&results);
-        let line = |service: &str, group: Group| {
+
+        let row = |service: &str, group: Group| {
             InService::new(
                 service,
                 SearchLine {
                     group,
-                    sought: sought.clone(),
+                    query: query.clone(),
                 },
             )
         };
-
-        let rows: Vec<_> = results
-            .into_iter()
-            .flat_map(|results| {
-                let service = results.service;
-                results
-                    .groups
-                    .into_iter()
-                    .map(move |group| line(&service, group))
-            })
-            .chain(sagas.into_iter().map(|group| line("", group)))
-            .collect();
-        let nothing = rows.is_empty();
+        let mut rows = Vec::new();
+        for ServiceResults {
+            service, groups, ..
+        } in results
+        {
+            rows.extend(groups.into_iter().map(|group| row(&service, group)));
+        }
+        rows.extend(sagas.into_iter().map(|group| row("", group)));
         let status = context.emit(&KIND, &rows, &summary)?;
 
-        if nothing && context.console.layout().is_for_people() {
+        if rows.is_empty() && context.console.layout().is_for_people() {
             context.console.print(&format!(
                 "No matches for `{}`.\n{}.\n",
-                sought.phrase.text(),
+                query.phrase.text(),
                 describe_extents(&extents)
             ))?;
         }
-
         for extent in extents.iter().filter(|extent| !extent.complete) {
-            let place = extent.place;
-            let within = self.longer_limit();
-            let place_name = place.name();
-            let text: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
-            let text = text.join(" ");
-            let tenant = group::tenant_flag(sought);
-            let again = command!("find {text}{tenant} --in {place_name} --within {within}");
-
-            context.console.note(&if extent.enough {
-                format!(
-                    "more than {ENOUGH} {} match; only the newest are counted",
-                    place.rows()
-                )
-            } else {
-                format!(
-                    "could not search all {} within {}; to search longer: {}",
-                    place.rows(),
-                    exact(self.within),
-                    again.line()
-                )
-            });
+            context.console.note(&self.incomplete_note(query, extent));
         }
 
         Ok(status)
+    }
+
+    fn summary(&self, query: &Search, results: &[ServiceResults]) -> Summary {
+        let mut searched = Vec::new();
+        for results in results {
+            for (place, outcome) in &results.searched {
+                searched.push(json!({
+                    "service": results.service,
+                    "place": place.name(),
+                    "rows": outcome.rows,
+                    "complete": outcome.complete,
+                }));
+            }
+        }
+
+        let within = humantime::format_duration(self.within).to_string();
+        Summary::from_iter([
+            ("text".to_owned(), json!(query.phrase.text())),
+            ("within".to_owned(), json!(within)),
+            ("searched".to_owned(), Value::Array(searched)),
+        ])
+    }
+
+    /// Says why an area was not searched completely.
+    fn incomplete_note(&self, query: &Search, extent: &SearchExtent) -> String {
+        let rows = extent.area.plural();
+        if extent.enough {
+            return format!("more than {ENOUGH} {rows} match; only the newest are counted");
+        }
+
+        let words: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
+        let text = words.join(" ");
+        let tenant = group::tenant_flag(query);
+        let area = extent.area.name();
+        let within = self.longer_limit();
+        let again = command!("find {text}{tenant} --in {area} --within {within}");
+
+        format!(
+            "could not search all {rows} within {}; to search longer: {}",
+            exact(self.within),
+            again.line()
+        )
     }
 
     /// The timeout to suggest for a retry.
@@ -362,37 +359,48 @@ impl Find {
     }
 }
 
-/// How far a place was searched, over all services.
-struct Extent {
-    place: SearchArea,
+/// Works out what a replay would do with the dead letters that were found.
+async fn judge_replays(context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
+    let mut letters = Vec::new();
+    for ServiceResults {
+        service, groups, ..
+    } in results.iter()
+    {
+        let ids = groups.iter().flat_map(|group| group.letters(MAX_JUDGED));
+        letters.extend(ids.map(|id| (service.clone(), id)));
+    }
+
+    let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
+    for group in results.iter_mut().flat_map(|results| &mut results.groups) {
+        group.judge(&outlooks);
+    }
+    Ok(())
+}
+
+/// How far an area was searched, over all services.
+struct SearchExtent {
+    area: SearchArea,
     rows: i64,
     complete: bool,
     /// Whether some search ended because it had found enough.
     enough: bool,
 }
 
-fn extents(results: &[ServiceResults]) -> Vec<Extent> {
-    let mut extents: Vec<Extent> = Vec::new();
-    for (place, searched) in results.iter().flat_map(|results| &results.searched) {
-        let place = SearchArea::of(*place);
-        let &SearchOutcome {
-            rows,
-            complete,
-            enough,
-            ..
-        } = searched;
-
-        match extents.iter_mut().find(|extent| extent.place == place) {
+fn extents(results: &[ServiceResults]) -> Vec<SearchExtent> {
+    let mut extents: Vec<SearchExtent> = Vec::new();
+    for (place, outcome) in results.iter().flat_map(|results| &results.searched) {
+        let area = SearchArea::for_place(*place);
+        match extents.iter_mut().find(|extent| extent.area == area) {
             Some(extent) => {
-                extent.rows += rows;
-                extent.complete &= complete;
-                extent.enough |= enough;
+                extent.rows += outcome.rows;
+                extent.complete &= outcome.complete;
+                extent.enough |= outcome.enough;
             }
-            None => extents.push(Extent {
-                place,
-                rows,
-                complete,
-                enough,
+            None => extents.push(SearchExtent {
+                area,
+                rows: outcome.rows,
+                complete: outcome.complete,
+                enough: outcome.enough,
             }),
         }
     }
@@ -400,13 +408,13 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
 }
 
 /// Says what was searched, such as `Searched 40 dead letters and 12 events`.
-fn describe_extents(extents: &[Extent]) -> String {
-    let seen: Vec<String> = extents
+fn describe_extents(extents: &[SearchExtent]) -> String {
+    let counts: Vec<String> = extents
         .iter()
-        .map(|extent| counted(extent.rows, extent.place.row(), extent.place.rows()))
+        .map(|extent| counted(extent.rows, extent.area.singular(), extent.area.plural()))
         .collect();
 
-    match seen.split_last() {
+    match counts.split_last() {
         Some((last, [])) => format!("Searched {last}"),
         Some((last, others)) => format!("Searched {} and {last}", others.join(", ")),
         None => "Nothing was searched".to_owned(),
@@ -416,7 +424,7 @@ fn describe_extents(extents: &[Extent]) -> String {
 /// A group of hits, with the search text that its suggested commands repeat.
 pub struct SearchLine {
     group: Group,
-    sought: Search,
+    query: Search,
 }
 
 pub static KIND: Kind<InService<SearchLine>> = Kind {
@@ -463,22 +471,10 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
             "message type of the first match, or the perspective name for a projection",
         )
         .wide()
-        .shows(|line| {
-            line.group
-                .hits()
-                .first()
-                .and_then(|hit| hit.message_type.clone())
-                .into()
-        }),
+        .shows(|line| line.group.first_message_type().into()),
         Column::new("stream_id", "stream ID of the first match")
             .wide()
-            .shows(|line| {
-                line.group
-                    .hits()
-                    .first()
-                    .and_then(|hit| hit.stream_id)
-                    .into()
-            }),
+            .shows(|line| line.group.first_stream_id().into()),
         Column::new("summary", "the type, tenant and status of the matches")
             .drawn()
             .shows(|line| line.group.summary().into()),
@@ -486,7 +482,7 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
             "next",
             "the next command to run, and what to know before running it",
         )
-        .shows(|line| line.group.next(&line.service, &line.sought).into()),
+        .shows(|line| line.group.next(&line.service, &line.query).into()),
         Column::new("tenants", "tenants of the matches")
             .wide()
             .shows(|line| line.group.tenants().into()),

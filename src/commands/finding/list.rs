@@ -1,5 +1,5 @@
 //! `whizbang finding list`: findings of invariant checks, newest first by default. It needs only
-//! our own schema, not a service.
+//! the `whizbang_operator` schema, not a service.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -53,7 +53,11 @@ struct FilterFlags {
     #[arg(long = "state", value_name = "STATE", value_parser = PossibleValuesParser::new(STATES))]
     states: Vec<String>,
     /// Only findings with this severity
-    #[arg(long = "severity", value_name = "SEVERITY", value_parser = PossibleValuesParser::new(Severity::ALL.map(Severity::name)))]
+    #[arg(
+        long = "severity",
+        value_name = "SEVERITY",
+        value_parser = PossibleValuesParser::new(Severity::ALL.map(Severity::name))
+    )]
     severities: Vec<String>,
     /// Only findings for this saga, by name or ID
     #[arg(long = "saga", value_name = "NAME|ID")]
@@ -62,25 +66,15 @@ struct FilterFlags {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let FilterFlags {
-            invariants,
-            since,
-            until,
-            states,
-            severities,
-            sagas,
-        } = self.filter;
-        let since = bound("--since", since)?;
-        let until = bound("--until", until)?;
-        let services = services(context);
+        let flags = self.filter;
         let filter = FindingFilter {
-            services,
-            invariants,
-            states,
-            severities,
-            sagas,
-            since,
-            until,
+            services: services(context),
+            invariants: flags.invariants,
+            states: flags.states,
+            severities: flags.severities,
+            sagas: flags.sagas,
+            since: bound("--since", flags.since)?,
+            until: bound("--until", flags.until)?,
         };
 
         let mut findings = Findings {
@@ -117,12 +111,12 @@ struct Findings {
 }
 
 /// When it was first seen, and its id.
-type Place = TimePlace<(Instant, Uuid)>;
+type FindingCursor = TimePlace<(Instant, Uuid)>;
 
 impl listing::List for Findings {
     type Row = Finding;
     type Line = Finding;
-    type Key = Place;
+    type Key = FindingCursor;
 
     fn kind(&self) -> &'static Kind<InService<Finding>> {
         &KIND
@@ -135,26 +129,20 @@ impl listing::List for Findings {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&After<FindingCursor>>,
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Finding>> {
-        findings::list(
-            tx,
-            &self.filter,
-            self.order,
-            after.map(|after| *after.key.key()),
-            limit,
-        )
-        .await
+        let after = after.map(|after| *after.key.key());
+        findings::list(tx, &self.filter, self.order, after, limit).await
     }
 
-    fn key(&self, row: &Finding) -> Place {
-        Place::of(self.order, (row.first_seen_at, row.finding_id))
+    fn key(&self, row: &Finding) -> FindingCursor {
+        FindingCursor::of(self.order, (row.first_seen_at, row.finding_id))
     }
 
-    fn in_order(&self, place: &Place) -> bool {
-        place.order() == self.order
+    fn in_order(&self, cursor: &FindingCursor) -> bool {
+        cursor.order() == self.order
     }
 
     fn note_shown(&mut self, row: &Finding) {

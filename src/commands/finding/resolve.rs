@@ -14,7 +14,9 @@ use crate::flags::reason::ChangeFlags;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("ids", |arg| arg.help("IDs of findings, or of the related messages or sagas; `-` reads IDs from standard input")))]
+#[command(mut_arg("ids", |arg| arg.help(
+    "IDs of findings, or of the related messages or sagas; `-` reads IDs from standard input"
+)))]
 pub struct Resolve {
     #[command(flatten)]
     ids: IdArgs,
@@ -32,28 +34,20 @@ impl Resolve {
             return Err(Error::usage("the evidence is empty")
                 .hint("describe how it was resolved: `--evidence 'refund 4711 booked'`"));
         }
-
         if contains_control(&evidence) {
             return Err(Error::usage("the evidence contains control characters")
                 .hint("use a single line of plain text"));
         }
 
         check_quotes(context, &self.ids.ids)?;
-        let named = self.ids.read(context.console)?;
+        let chosen = Chosen::named(self.ids.read(context.console)?);
 
-        // Settle all findings in one transaction, however many there are.
+        // Resolve all findings in one transaction, however many there are.
         let bulk = BulkFlags {
             chunk: Some(u32::MAX),
             ..BulkFlags::default()
         };
-
-        changes::run(
-            context,
-            &Resolving { evidence },
-            &Chosen::named(named),
-            &self.change,
-            &bulk,
-        )
-        .await
+        let verb = Resolving { evidence };
+        changes::run(context, &verb, &chosen, &self.change, &bulk).await
     }
 }

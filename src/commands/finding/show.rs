@@ -15,6 +15,7 @@ use crate::flags::ids::status_of_shown;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
 use crate::session::context::Context;
+use crate::store::ReadTx;
 use crate::store::operator::findings;
 
 #[derive(Args, Clone, Debug)]
@@ -27,73 +28,72 @@ pub struct Show {
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let services = services(context);
-        let words = &self.ids;
-        let ids: Vec<_> = words
-            .iter()
-            .filter_map(|word| parse_uuid(word).ok())
-            .collect();
-
-        // Keys that are UUIDs are stored in canonical form, so search for that too.
-        let keys: Vec<String> = words
-            .iter()
-            .cloned()
-            .chain(ids.iter().map(ToString::to_string))
-            .collect();
-        let (found, changes, related) = context
+        let sagas = &context.settings.sagas.shown().value;
+        let rows = context
             .store
-            .read_bare(async |tx| {
-                let found = findings::named(tx, &services, &ids, &keys).await?;
-                let ids: Vec<_> = found.iter().map(|finding| finding.finding_id).collect();
-                let sagas: Vec<String> = found
-                    .iter()
-                    .filter_map(|finding| finding.saga_id.clone())
-                    .collect();
-                let related = findings::named(tx, &services, &[], &sagas).await?;
-
-                Ok((found, findings::changes(tx, &ids).await?, related))
-            })
+            .read_bare(async |tx| find(tx, &services, &self.ids, sagas).await)
             .await?;
-
-        let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
-        for change in changes {
-            histories.entry(change.finding_id).or_default().push(change);
-        }
-
-        let about = |finding: &Finding, word: &str| {
-            let word = parse_uuid(word).map_or_else(|_| word.to_owned(), |id| id.to_string());
-            let keys = [Some(&finding.key), finding.saga_id.as_ref()];
-            finding.finding_id.to_string() == word
-                || keys.into_iter().flatten().any(|key| *key == word)
-        };
-
-        let unknown: Vec<&String> = words
-            .iter()
-            .filter(|word| !found.iter().any(|finding| about(finding, word)))
-            .collect();
-        let any_known = !found.is_empty();
-
-        let rows: Vec<_> = found
-            .into_iter()
-            .map(|finding| {
-                let history = histories.remove(&finding.finding_id).unwrap_or_default();
-                let remedy = remedy(&finding, &related, &context.settings.sagas.shown().value);
-                FindingWithHistory {
-                    finding,
-                    history,
-                    remedy,
-                }
-            })
-            .collect();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
 
+        let unknown: Vec<&String> = self
+            .ids
+            .iter()
+            .filter(|word| !rows.iter().any(|row| is_named_by(&row.finding, word)))
+            .collect();
         for word in &unknown {
             context
                 .console
                 .warn(&format!("no findings for '{}'", escape_terminal(word)));
         }
 
-        Ok(status_of_shown(status, any_known, !unknown.is_empty()))
+        Ok(status_of_shown(
+            status,
+            !rows.is_empty(),
+            !unknown.is_empty(),
+        ))
     }
+}
+
+async fn find(
+    tx: &mut ReadTx<'_>,
+    services: &[String],
+    words: &[String],
+    sagas: &[Definition],
+) -> Result<Vec<FindingWithHistory>> {
+    let ids: Vec<_> = words
+        .iter()
+        .filter_map(|word| parse_uuid(word).ok())
+        .collect();
+    // Keys that are UUIDs are stored in canonical form, so search for that too.
+    let mut keys = words.to_vec();
+    keys.extend(ids.iter().map(ToString::to_string));
+    let found = findings::named(tx, services, &ids, &keys).await?;
+
+    let saga_ids: Vec<String> = found
+        .iter()
+        .filter_map(|finding| finding.saga_id.clone())
+        .collect();
+    let related = findings::named(tx, services, &[], &saga_ids).await?;
+
+    let finding_ids: Vec<_> = found.iter().map(|finding| finding.finding_id).collect();
+    let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
+    for change in findings::changes(tx, &finding_ids).await? {
+        histories.entry(change.finding_id).or_default().push(change);
+    }
+
+    let rows = found.into_iter().map(|finding| FindingWithHistory {
+        history: histories.remove(&finding.finding_id).unwrap_or_default(),
+        remedy: remedy(&finding, &related, sagas),
+        finding,
+    });
+    Ok(rows.collect())
+}
+
+fn is_named_by(finding: &Finding, word: &str) -> bool {
+    let word = parse_uuid(word).map_or_else(|_| word.to_owned(), |id| id.to_string());
+    finding.finding_id.to_string() == word
+        || finding.key == word
+        || finding.saga_id.as_ref() == Some(&word)
 }
 
 pub struct FindingWithHistory {
@@ -108,11 +108,11 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
         return None;
     }
 
-    if let Some(known) = BuiltIn::ALL
+    if let Some(built_in) = BuiltIn::ALL
         .into_iter()
-        .find(|known| known.name() == finding.invariant)
+        .find(|built_in| built_in.name() == finding.invariant)
     {
-        return Some(known.remedy(&finding.key, &finding.service));
+        return Some(built_in.remedy(&finding.key, &finding.service));
     }
 
     // `reconcile` leaves such a saga alone, whatever else is wrong with it.
@@ -123,17 +123,14 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
             && reports_failed_compensation(other, sagas)
     });
 
-    let (what, command) = match finding
-        .saga
-        .as_deref()
-        .map(quote)
-        .zip(finding.saga_id.as_deref().map(quote))
-    {
-        Some((saga, id)) if compensation_failed => (
+    let saga = finding.saga.as_deref().map(quote);
+    let saga_id = finding.saga_id.as_deref().map(quote);
+    let (label, command) = match (saga, saga_id) {
+        (Some(saga), Some(id)) if compensation_failed => (
             "retry the compensation",
             command!("saga compensate {id} --saga {saga} --again"),
         ),
-        Some((saga, _)) if finding.repair != RepairPolicy::Human.name() => {
+        (Some(saga), Some(_)) if finding.repair != RepairPolicy::Human.name() => {
             ("repair its saga", command!("reconcile {saga} --apply"))
         }
         _ => (
@@ -142,10 +139,8 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
         ),
     };
 
-    Some(format!(
-        "{what}: {}",
-        command.of(finding.service.as_str()).line()
-    ))
+    let command = command.of(finding.service.as_str()).line();
+    Some(format!("{label}: {command}"))
 }
 
 /// Whether the finding is about a failed repair, or saw its saga in a `compensation_failed` state.

@@ -20,9 +20,9 @@ use crate::store::operator::findings::{InvariantCheck, RecordedFinding, unsettle
 use crate::store::service::health::invariants::{self, Answer};
 
 /// The timeout for a query, unless the invariant or the user sets one.
-const LIMIT: Duration = Duration::from_secs(5);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How many violations of each invariant are shown.
-const EXAMPLES: usize = 3;
+const MAX_EXAMPLES: usize = 3;
 
 #[derive(Args, Clone, Debug)]
 pub struct Check {
@@ -50,14 +50,25 @@ impl Check {
         let invariants = selection::named(context, &self.names)?;
         let record = !self.no_record;
         let services = services(context, record).await?;
-        let mut round = Round {
+        let mut round = InvariantRound {
             invariants,
             services,
             record,
         };
-        let Some(every) = self.every else {
-            return round.run(context).await;
-        };
+
+        match self.every {
+            Some(pause) => self.repeat(context, &mut round, pause).await,
+            None => round.run(context).await,
+        }
+    }
+
+    /// Runs rounds until an error occurs or another process holds the lock.
+    async fn repeat(
+        &self,
+        context: &mut Context<'_>,
+        round: &mut InvariantRound,
+        pause: Duration,
+    ) -> Result<ExitStatus> {
         let Some(mut lock) = self.alone.lock(context, &round.locks()).await? else {
             return Ok(ExitStatus::Ok);
         };
@@ -67,10 +78,10 @@ impl Check {
                 // A restart of the server releases the lock, and another run may have taken it
                 // since.
                 if lock.still_held().await.is_err() {
-                    let Some(again) = self.alone.lock(context, &round.locks()).await? else {
+                    let Some(new_lock) = self.alone.lock(context, &round.locks()).await? else {
                         return Ok(None);
                     };
-                    lock = again;
+                    lock = new_lock;
                 }
 
                 round.run(context).await.map(Some)
@@ -87,7 +98,7 @@ impl Check {
                 Err(error) => return Err(error),
             }
 
-            tokio::time::sleep(every).await;
+            tokio::time::sleep(pause).await;
         }
     }
 }
@@ -108,14 +119,14 @@ async fn services(context: &mut Context<'_>, record: bool) -> Result<Vec<String>
     })
 }
 
-struct Round {
+struct InvariantRound {
     invariants: Vec<Invariant>,
     services: Vec<String>,
     record: bool,
 }
 
 /// The result of checking one invariant in one service.
-pub struct CheckResult {
+pub struct InvariantResult {
     invariant: Invariant,
     service: String,
     verdict: Verdict,
@@ -126,15 +137,16 @@ pub struct CheckResult {
     recorded: Option<Vec<RecordedFinding>>,
 }
 
-impl Round {
+impl InvariantRound {
     /// One lock per service and invariant, so that overlapping runs exclude each other.
     fn locks(&self) -> Vec<String> {
-        let of = |service: &String| {
-            let lock =
-                |invariant: &Invariant| format!("invariant check {service} {}", invariant.name);
-            self.invariants.iter().map(lock).collect::<Vec<_>>()
-        };
-        self.services.iter().flat_map(of).collect()
+        let mut locks = Vec::new();
+        for service in &self.services {
+            for invariant in &self.invariants {
+                locks.push(format!("invariant check {service} {}", invariant.name));
+            }
+        }
+        locks
     }
 
     async fn run(&mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -160,33 +172,33 @@ async fn check(
     context: &mut Context<'_>,
     invariant: &Invariant,
     service: &str,
-) -> Result<CheckResult> {
+) -> Result<InvariantResult> {
     let statement = &context.settings.statement_timeout;
-    let limit = if statement.origin == Origin::Default {
-        LIMIT
+    let timeout = if statement.origin == Origin::Default {
+        DEFAULT_TIMEOUT
     } else {
         statement.value
     };
-    let begun = Clock::now();
 
-    let asked = context
+    let start = Clock::now();
+    let answer = context
         .store
         .read_of(service, async |tx| {
-            invariants::ask(tx, invariant, limit).await
+            invariants::ask(tx, invariant, timeout).await
         })
         .await;
 
-    let result = |verdict, answer, error| CheckResult {
+    let result = |verdict, answer, error| InvariantResult {
         invariant: invariant.clone(),
         service: service.to_owned(),
         verdict,
         answer,
         error,
-        elapsed: begun.elapsed(),
+        elapsed: start.elapsed(),
         recorded: None,
     };
 
-    match asked {
+    match answer {
         Ok(Some(answer)) if answer.violations.is_empty() => {
             Ok(result(Verdict::Holds, Some(answer), None))
         }
@@ -233,7 +245,7 @@ pub(in crate::commands) async fn violations(
     Ok(Ok(unsettled(found, &recorded)))
 }
 
-impl CheckResult {
+impl InvariantResult {
     fn violations(&self) -> &[Violation] {
         self.answer
             .as_ref()
@@ -268,78 +280,79 @@ impl CheckResult {
                 Ok(true)
             }
             Err(error) if error.status() == ExitStatus::Forbidden => {
-                let why = error.with_causes();
-                context
-                    .console
-                    .warn(&format!("findings were not recorded: {why}"));
+                context.console.warn(&format!(
+                    "findings were not recorded: {}",
+                    error.with_causes()
+                ));
                 Ok(false)
             }
             Err(error) => Err(error),
         }
     }
 
-    fn count(&self, of: impl Fn(&RecordedFinding) -> bool) -> Cell {
-        self.recorded.as_ref().map_or(Cell::None, |recorded| {
-            number(recorded.iter().filter(|one| of(one)).count())
-        })
+    fn count(&self, matches: impl Fn(&RecordedFinding) -> bool) -> Cell {
+        match &self.recorded {
+            Some(recorded) => number(recorded.iter().filter(|finding| matches(finding)).count()),
+            None => Cell::None,
+        }
     }
 
-    /// The number of unsettled violations.
+    /// The number of unresolved violations.
     fn open(&self) -> usize {
-        let settled: usize = self
+        let resolved = self
             .recorded
             .iter()
             .flatten()
-            .filter(|one| one.state == "resolved")
+            .filter(|finding| is_resolved(finding))
             .count();
-        self.violations().len().saturating_sub(settled)
+        self.violations().len().saturating_sub(resolved)
+    }
+
+    fn keys(&self) -> Vec<String> {
+        self.violations()
+            .iter()
+            .map(|violation| violation.key.clone())
+            .collect()
     }
 
     fn checked_at(&self) -> Option<Instant> {
         self.answer.as_ref().map(|answer| answer.at)
     }
 
-    /// The reason why the check failed, or a few violations, unsettled ones first.
+    /// The reason why the check failed, or a few violations, unresolved ones first.
     fn notes(&self) -> Vec<String> {
         if let Some(error) = &self.error {
             return vec![format!("unknown: {}", error.with_causes())];
         }
 
-        let known: BTreeMap<&str, &RecordedFinding> = self
+        let findings: BTreeMap<&str, &RecordedFinding> = self
             .recorded
             .iter()
             .flatten()
-            .map(|one| (one.key.as_str(), one))
+            .map(|finding| (finding.key.as_str(), finding))
             .collect();
-
-        let settled = |one: &&Violation| {
-            known
-                .get(one.key.as_str())
-                .is_some_and(|one| one.state == "resolved")
+        let was_resolved = |violation: &Violation| {
+            findings
+                .get(violation.key.as_str())
+                .is_some_and(|finding| is_resolved(finding))
         };
-        let mut shown: Vec<&Violation> = self.violations().iter().collect();
-        shown.sort_by_key(settled);
+        let mut violations: Vec<&Violation> = self.violations().iter().collect();
+        violations.sort_by_key(|violation| was_resolved(violation));
 
-        let mut notes: Vec<String> = shown
-            .iter()
-            .take(EXAMPLES)
-            .map(|violation| {
-                let mut note = format!("{}: {}", violation.key, in_words(&violation.details));
-                if let Query::BuiltIn(built_in) = self.invariant.query {
-                    note.push_str(&format!(
-                        "; {}",
-                        built_in.remedy(&violation.key, &self.service)
-                    ));
-                }
+        let mut notes = Vec::new();
+        for violation in violations.iter().take(MAX_EXAMPLES) {
+            let mut note = format!("{}: {}", violation.key, format_details(&violation.details));
+            if let Query::BuiltIn(built_in) = self.invariant.query {
+                let remedy = built_in.remedy(&violation.key, &self.service);
+                note.push_str(&format!("; {remedy}"));
+            }
+            if was_resolved(violation) {
+                note.push_str(" (resolved)");
+            }
+            notes.push(note);
+        }
 
-                if settled(violation) {
-                    note.push_str(" (resolved)");
-                }
-                note
-            })
-            .collect();
-
-        let more = shown.len().saturating_sub(EXAMPLES);
+        let more = violations.len().saturating_sub(MAX_EXAMPLES);
         if more > 0 {
             notes.push(format!("and {more} more"));
         }
@@ -351,7 +364,7 @@ impl CheckResult {
     }
 
     fn count_changes(&self, change: &str) -> Cell {
-        self.count(|one| one.change.as_deref() == Some(change))
+        self.count(|finding| finding.change.as_deref() == Some(change))
     }
 
     fn violation_count(&self) -> Cell {
@@ -362,24 +375,34 @@ impl CheckResult {
     }
 }
 
-/// Formats the details of one or more rows as `state: SHIPPED, paid: -`.
-fn in_words(details: &Value) -> String {
-    let value = |value: &Value| match value {
-        Value::Null => "-".to_owned(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    };
+fn is_resolved(finding: &RecordedFinding) -> bool {
+    finding.state == "resolved"
+}
 
+/// Formats the details of one or more rows as `state: SHIPPED, paid: -`.
+fn format_details(details: &Value) -> String {
     match details {
         Value::Object(columns) => {
             let columns: Vec<String> = columns
                 .iter()
-                .map(|(name, what)| format!("{name}: {}", value(what)))
+                .map(|(name, value)| format!("{name}: {}", format_value(value)))
                 .collect();
             columns.join(", ")
         }
-        Value::Array(several) => several.iter().map(in_words).collect::<Vec<_>>().join(" | "),
-        other => value(other),
+        Value::Array(rows) => rows
+            .iter()
+            .map(format_details)
+            .collect::<Vec<_>>()
+            .join(" | "),
+        other => format_value(other),
+    }
+}
+
+fn format_value(value: &Value) -> String {
+    match value {
+        Value::Null => "-".to_owned(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
     }
 }
 
@@ -387,7 +410,11 @@ fn number(count: usize) -> Cell {
     Cell::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> Result<ExitStatus> {
+fn report(
+    context: &mut Context<'_>,
+    results: &[InvariantResult],
+    record: bool,
+) -> Result<ExitStatus> {
     let count = |verdict| {
         results
             .iter()
@@ -397,7 +424,8 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
     let holds = count(Verdict::Holds);
     let violated = count(Verdict::Violated);
     let unknown = count(Verdict::Unknown);
-    let open: usize = results.iter().map(CheckResult::open).sum();
+    let open: usize = results.iter().map(InvariantResult::open).sum();
+
     let summary: Summary = [
         ("holds", json!(holds)),
         ("violated", json!(violated)),
@@ -410,10 +438,10 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
     .map(|(key, value)| (key.to_owned(), value))
     .collect();
     context.emit(&KIND, results, &summary)?;
+
     context.console.note(&format!(
         "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
     ));
-
     if open > 0 && record {
         context.next_step(
             "to see all open findings",
@@ -428,7 +456,7 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
     })
 }
 
-pub static KIND: Kind<CheckResult> = Kind {
+pub static KIND: Kind<InvariantResult> = Kind {
     name: "invariant-checks",
     version: 1,
     doc: "The result of checking one invariant",
@@ -471,7 +499,7 @@ pub static KIND: Kind<CheckResult> = Kind {
         )
         .right()
         .wide()
-        .shows(|check| check.count(|one| one.state == "resolved")),
+        .shows(|check| check.count(is_resolved)),
         Column::new("repair", "compensate, probe-and-complete or human")
             .wide()
             .shows(|check| check.invariant.repair.name().into()),
@@ -495,15 +523,7 @@ pub static KIND: Kind<CheckResult> = Kind {
             .shows(|check| check.error.as_ref().map(Error::with_causes).into()),
         Column::new("keys", "keys of all violations")
             .wide()
-            .shows(|check| {
-                Cell::List(
-                    check
-                        .violations()
-                        .iter()
-                        .map(|one| one.key.clone())
-                        .collect(),
-                )
-            }),
+            .shows(|check| Cell::List(check.keys())),
         Column::new(
             "notes",
             "the first few violations with suggested fixes, or why the check has no result",

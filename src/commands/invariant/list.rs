@@ -22,6 +22,7 @@ impl List {
             .store
             .read_each(async |tx| Ok((tx.capabilities().clone(), findings::last_checks(tx).await?)))
             .await?;
+
         let mut rows = Vec::new();
         for (capabilities, checks) in services {
             let checks: BTreeMap<String, LastCheck> = checks

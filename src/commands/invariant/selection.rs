@@ -8,19 +8,20 @@ use crate::session::context::Context;
 
 /// The invariants with these names, or all if `names` is empty.
 pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {
-    let all = context.invariants()?;
+    let mut invariants = context.invariants()?;
     let wanted: BTreeSet<&str> = names.iter().map(String::as_str).collect();
-    if let Some(unknown) = wanted
+
+    let available: Vec<&str> = invariants
         .iter()
-        .find(|name| !all.iter().any(|known| known.name == **name))
-    {
-        let known: Vec<&str> = all.iter().map(|known| known.name.as_str()).collect();
+        .map(|invariant| invariant.name.as_str())
+        .collect();
+    if let Some(unknown) = wanted.iter().find(|name| !available.contains(name)) {
         return Err(Error::usage(format!("unknown invariant '{unknown}'"))
-            .hint(format!("available invariants: {}", known.join(", "))));
+            .hint(format!("available invariants: {}", available.join(", "))));
     }
 
-    Ok(all
-        .into_iter()
-        .filter(|known| wanted.is_empty() || wanted.contains(known.name.as_str()))
-        .collect())
+    if !wanted.is_empty() {
+        invariants.retain(|invariant| wanted.contains(invariant.name.as_str()));
+    }
+    Ok(invariants)
 }

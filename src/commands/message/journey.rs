@@ -43,10 +43,10 @@ const SEARCHES: [(Place, &str, Duration); 2] = [
 
 /// The time for a search with `--thorough`. In practice the `--timeout` of the database comes
 /// first.
-const THOROUGH: Duration = Duration::from_secs(86_400);
+const THOROUGH_TIMEOUT: Duration = Duration::from_secs(86_400);
 
 /// The message that was asked for, as one service knows it.
-struct Start {
+struct LocatedMessage {
     message_id: Uuid,
     correlation: Option<Correlation>,
     /// The time of the message in milliseconds since 1970. Related messages are searched around it.
@@ -55,7 +55,7 @@ struct Start {
     command: String,
 }
 
-/// A place where a message failed or waits. The one to look at first sorts first.
+/// A place where a message failed or waits. The most relevant one sorts first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Trouble {
     only_waits: bool,
@@ -67,80 +67,40 @@ struct Trouble {
 impl Show {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let id = self.only_id(fleet)?;
-        let starts = fleet.ask(async |context: &mut Context<'_>| locate(context, id).await);
-        let starts: Vec<Start> = starts.into_iter().flat_map(|answer| answer.value).collect();
-        let Some(start) = starts.first() else {
-            return unknown(fleet, id);
+        let located = locate_in_fleet(fleet, id);
+        let Some(first) = located.first() else {
+            return report_unknown(fleet, id);
         };
-
-        let message = start.message_id;
-        // Only one service knows a dead letter's id, but another may have kept the correlation. So
-        // ask again by the message id.
-        let mut found: Vec<Correlation> = starts
-            .iter()
-            .filter_map(|start| start.correlation.clone())
-            .collect();
-
-        if message != id && found.iter().all(|correlation| correlation.is_trace) {
-            let others =
-                fleet.ask(async |context: &mut Context<'_>| locate(context, message).await);
-            found.extend(
-                others
-                    .into_iter()
-                    .flat_map(|answer| answer.value)
-                    .filter_map(|start| start.correlation),
-            );
-        }
-
-        let correlation = Correlation::best(found);
-        let around = starts.iter().filter_map(|start| start.around).min();
+        let message = first.message_id;
+        let correlation = best_correlation(fleet, id, message, &located);
+        let around = located.iter().filter_map(|found| found.around).min();
 
         // Keep the id that was given too. It finds a projection's work row even if the event is
         // missing.
         let mut ids = BTreeSet::from([message, id]);
         let mut left_out = Vec::new();
-        match (&correlation, around) {
-            (Some(correlation), Some(around)) => {
-                for answer in fleet.ask(async |context: &mut Context<'_>| {
-                    search(context, correlation, around).await
-                }) {
-                    for (what, related) in answer.value {
-                        left_out.extend(
-                            shortfall(related.reach)
-                                .map(|how| format!("{}: {what} {how}", answer.profile)),
-                        );
-                        ids.extend(related.ids);
-                    }
-                }
-            }
-            (Some(_), None) => left_out.push(
-                "the message has no timestamp, so related messages were not searched for"
-                    .to_owned(),
-            ),
-            (None, _) => {}
+        if let Some(correlation) = &correlation {
+            ids.extend(related_ids(fleet, correlation, around, &mut left_out));
         }
-
         let ids: Vec<Uuid> = ids.into_iter().collect();
+
         let mut services = Vec::new();
         let mut troubles = Vec::new();
-        for answer in
-            fleet.ask(async |context: &mut Context<'_>| gather(context, &ids, message).await)
-        {
+        for answer in fleet.ask(async |context| gather(context, &ids, message).await) {
             for (rows, trouble) in answer.value {
-                left_out.extend(
-                    rows.unread
-                        .iter()
-                        .map(|why| format!("{}: {why}", answer.profile)),
-                );
+                for reason in &rows.unread {
+                    left_out.push(format!("{}: {reason}", answer.profile));
+                }
                 troubles.extend(trouble);
                 services.push((answer.profile.clone(), rows));
             }
         }
 
-        let trouble: Option<Trouble> = troubles.into_iter().min();
-        let next = trouble
-            .as_ref()
-            .map_or(start.command.as_str(), |trouble| trouble.command.as_str());
+        let (label, next) = match troubles.iter().min() {
+            Some(trouble) if trouble.only_waits => ("view the waiting message", &trouble.command),
+            Some(trouble) => ("view the failure", &trouble.command),
+            None => ("view the full message", &first.command),
+        };
         let summary = summary(Some(message), correlation.as_ref(), &left_out, Some(next));
         fleet.emit(&KIND, &steps(&services, &ids, message), summary)?;
 
@@ -149,13 +109,7 @@ impl Show {
                 .console
                 .note(&format!("* marks the requested message: {message}"));
         }
-
         print_search_notes(fleet, correlation.as_ref(), &left_out);
-        let label = match &trouble {
-            Some(trouble) if trouble.only_waits => "view the waiting message",
-            Some(_) => "view the failure",
-            None => "view the full message",
-        };
         fleet.console.note(&format!("{label}: {next}"));
         Ok(ExitStatus::Ok)
     }
@@ -177,7 +131,61 @@ impl Show {
     }
 }
 
-async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
+fn locate_in_fleet(fleet: &mut Fleet<'_>, id: Uuid) -> Vec<LocatedMessage> {
+    let answers = fleet.ask(async |context| locate(context, id).await);
+    answers
+        .into_iter()
+        .flat_map(|answer| answer.value)
+        .collect()
+}
+
+fn best_correlation(
+    fleet: &mut Fleet<'_>,
+    id: Uuid,
+    message_id: Uuid,
+    located: &[LocatedMessage],
+) -> Option<Correlation> {
+    let mut correlations: Vec<Correlation> = located
+        .iter()
+        .filter_map(|found| found.correlation.clone())
+        .collect();
+
+    // Only one service knows a dead letter's id, but another may have kept the correlation. So
+    // ask again by the message id.
+    if message_id != id && correlations.iter().all(|correlation| correlation.is_trace) {
+        let others = locate_in_fleet(fleet, message_id);
+        correlations.extend(others.into_iter().filter_map(|found| found.correlation));
+    }
+
+    Correlation::best(correlations)
+}
+
+/// The ids of the messages with this correlation. Incomplete searches are described in `left_out`.
+fn related_ids(
+    fleet: &mut Fleet<'_>,
+    correlation: &Correlation,
+    around: Option<i64>,
+    left_out: &mut Vec<String>,
+) -> Vec<Uuid> {
+    let Some(around) = around else {
+        let reason = "the message has no timestamp, so related messages were not searched for";
+        left_out.push(reason.to_owned());
+        return Vec::new();
+    };
+
+    let mut ids = Vec::new();
+    for answer in fleet.ask(async |context| search(context, correlation, around).await) {
+        for (place, related) in answer.value {
+            if let Some(shortfall) = shortfall(related.reach) {
+                left_out.push(format!("{}: {place} {shortfall}", answer.profile));
+            }
+            ids.extend(related.ids);
+        }
+    }
+    ids
+}
+
+async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessage>> {
     let found = context
         .store
         .read_each(async |tx| {
@@ -194,7 +202,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
                 .of(tx.capabilities().service.as_str())
                 .line();
 
-            Ok(Some(Start {
+            Ok(Some(LocatedMessage {
                 message_id,
                 correlation,
                 around,
@@ -210,11 +218,10 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
 fn first_millis(trace: &MessageTrace) -> Option<i64> {
     let work = trace.work.iter().map(|row| row.created_at);
     let dead = trace.dead.iter().map(|row| row.letter.dead_lettered_at);
-    let times = work
-        .chain(dead)
-        .chain(trace.event.as_ref().map(|event| event.created_at));
+    let event = trace.event.iter().map(|event| event.created_at);
 
-    times
+    work.chain(dead)
+        .chain(event)
         .filter_map(Instant::unix_micros)
         .min()
         .map(|micros| micros / 1_000)
@@ -228,16 +235,16 @@ async fn search(
     around: i64,
 ) -> Result<Vec<(String, Related)>> {
     let mut found = Vec::new();
-    for (place, name, limit) in SEARCHES {
-        let limit = if context.globals.output.thorough {
-            THOROUGH
+    for (place, name, timeout) in SEARCHES {
+        let timeout = if context.globals.output.thorough {
+            THOROUGH_TIMEOUT
         } else {
-            limit
+            timeout
         };
 
         // The clock starts inside the first transaction, so that the time to connect does not
         // count.
-        let mut end: Option<Clock> = None;
+        let mut deadline: Option<Clock> = None;
         let searched = context
             .store
             .read_each(async |tx| {
@@ -245,12 +252,10 @@ async fn search(
                     return Ok(None);
                 }
 
-                let until = *end.get_or_insert_with(|| Clock::now() + limit);
+                let until = *deadline.get_or_insert_with(|| Clock::now() + timeout);
                 let related = journey::related(tx, place, correlation, around, until).await?;
-                Ok(Some((
-                    format!("the {name} of {}", tx.capabilities().service),
-                    related,
-                )))
+                let description = format!("the {name} of {}", tx.capabilities().service);
+                Ok(Some((description, related)))
             })
             .await?;
 
@@ -261,18 +266,15 @@ async fn search(
 
 /// Says how far a search got, if it stopped early.
 fn shortfall(reach: u64) -> Option<String> {
-    match reach {
-        0 => Some("were not fully searched".to_owned()),
-        _ if REACHES.last() == Some(&reach) => None,
-        1..60 => Some(format!(
-            "were searched only within {} of the message",
-            counted(reach, "second", "seconds")
-        )),
-        _ => Some(format!(
-            "were searched only within {} of the message",
-            counted(reach / 60, "minute", "minutes")
-        )),
-    }
+    let distance = match reach {
+        0 => return Some("were not fully searched".to_owned()),
+        _ if REACHES.last() == Some(&reach) => return None,
+        1..60 => counted(reach, "second", "seconds"),
+        _ => counted(reach / 60, "minute", "minutes"),
+    };
+    Some(format!(
+        "were searched only within {distance} of the message"
+    ))
 }
 
 async fn gather(
@@ -326,15 +328,16 @@ fn print_search_notes(
     correlation: Option<&Correlation>,
     left_out: &[String],
 ) {
-    fleet.console.note(&match correlation {
-        Some(correlation) => format!(
+    match correlation {
+        Some(correlation) => fleet.console.note(&format!(
             "followed {} {}, searching ids created within a day of the message",
             correlation.name(),
             correlation.id
+        )),
+        None => fleet.console.note(
+            "no correlation id or traceparent was found, so only the message id was followed",
         ),
-        None => "no correlation id or traceparent was found, so only the message id was followed"
-            .to_owned(),
-    });
+    }
 
     for sentence in left_out {
         fleet.console.warn(sentence);
@@ -348,7 +351,7 @@ fn print_search_notes(
     }
 }
 
-fn unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
+fn report_unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
     let others =
         fleet.ask(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
     fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
@@ -359,7 +362,14 @@ fn unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
         None => format!("{id} was not found in any database that responded"),
     };
     fleet.console.warn(&sentence);
-    Ok(status_of_shown(fleet.status_of_list(0), false, true))
+
+    let any_known = false;
+    let any_unknown = true;
+    Ok(status_of_shown(
+        fleet.status_of_list(0),
+        any_known,
+        any_unknown,
+    ))
 }
 
 fn summary(

@@ -6,11 +6,12 @@ use std::fmt::Write;
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{TracedMessage, find, of_operation};
+use super::show::{TracedMessage, find};
 use crate::base::text::counted;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::redact::{Redactor, redact_formats};
 use crate::domain::signature::signature;
+use crate::domain::trace::MessageTrace;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -22,6 +23,7 @@ use crate::reporting::payload::{Payload, redactor};
 use crate::reporting::view_log::{LookFlags, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::incarnations;
+use crate::store::service::messages::bodies::StoredBody;
 use crate::store::{Decoded, ReadTx};
 
 #[derive(Args, Clone, Debug)]
@@ -65,43 +67,37 @@ impl Report {
         }
 
         let named = self.ids.read(context.console)?;
-        let payload = Payload::new(context, false)?;
+        let raw = false;
+        let payload = Payload::new(context, raw)?;
         let redactor = redactor(&context.settings)?;
+
         let mut texts = Vec::new();
         let mut unknown = named.malformed;
-        let mut seen = ViewedMessages::default();
+        let mut viewed = ViewedMessages::default();
         for id in named.ids {
-            let mut found = find(context, id, true).await?.0;
+            let with_body = true;
+            let found = find(context, id, with_body).await?.found;
             if found.is_empty() {
-                for message in of_operation(context, id).await? {
-                    found.extend(find(context, message, true).await?.0);
-                }
+                unknown.push(other_ids::instead(context, id).await?);
             }
 
-            if found.is_empty() {
-                let other = other_ids::sentences(context, &[id]).await?.remove(&id);
-                unknown.push(other.unwrap_or_else(|| other_ids::nothing_known(id)));
+            for message in found {
+                message.mark_seen(&mut viewed);
+                texts.push(render(message, &payload, &redactor));
             }
-
-            found.iter().for_each(|found| found.mark_seen(&mut seen));
-            texts.extend(
-                found
-                    .into_iter()
-                    .map(|found| text(found, &payload, &redactor)),
-            );
         }
 
-        let any_known = !texts.is_empty();
-        seen.record(context, &self.look.why(&context.settings))
+        viewed
+            .record(context, &self.look.why(&context.settings))
             .await;
         context.console.print(&texts.join("\n---\n\n"))?;
-        unknown
-            .iter()
-            .for_each(|warning| context.console.warn(warning));
+        for warning in &unknown {
+            context.console.warn(warning);
+        }
 
         Ok(status_of_shown(
             ExitStatus::Ok,
-            any_known,
+            !texts.is_empty(),
             !unknown.is_empty(),
         ))
     }
@@ -115,8 +111,8 @@ pub(super) async fn whole_error(
 ) -> Result<Option<String>> {
     let id = newest.letter.dead_letter_id;
     let found = incarnations::of_messages(tx, &[id], true).await?;
-    let own = |row: &Incarnation| row.letter.dead_letter_id == id;
-    let Some(row) = found.into_iter().filter_map(Decoded::read).find(own) else {
+    let is_newest = |row: &Incarnation| row.letter.dead_letter_id == id;
+    let Some(row) = found.into_iter().filter_map(Decoded::read).find(is_newest) else {
         return Ok(None);
     };
 
@@ -125,84 +121,94 @@ pub(super) async fn whole_error(
         None => Vec::new(),
     };
 
-    Ok(row.whole_error.map(|error| {
-        [error]
-            .into_iter()
-            .chain(stack)
-            .collect::<Vec<_>>()
-            .join("\n")
-    }))
+    let Some(mut error) = row.whole_error else {
+        return Ok(None);
+    };
+    for frame in stack {
+        error.push('\n');
+        error.push_str(&frame);
+    }
+    Ok(Some(error))
 }
 
-fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String {
-    let TracedMessage {
-        service,
-        trace,
-        body,
-        whole_error,
-        trace_url,
-        ..
-    } = found;
+fn render(message: TracedMessage, payload: &Payload, redactor: &Redactor) -> String {
+    let trace = &message.trace;
+    let error = trace.dead.first().and_then(|newest| {
+        message
+            .whole_error
+            .as_deref()
+            .or(newest.letter.error_text.as_deref())
+    });
 
     let mut text = String::new();
-    let mut fact = |name: &str, value: Option<String>| {
-        if let Some(value) = value {
-            let _ = writeln!(text, "- {name}: {}", redactor.redact_text(&value));
-        }
-    };
-    fact("message", Some(trace.message_id.to_string()));
-    fact("type", trace.message_type().map(str::to_owned));
-    fact("service", Some(service));
-    fact("stream", trace.stream_id().map(|id| id.to_string()));
-
-    fact(
-        "event",
-        trace
-            .event_id()
-            .filter(|id| *id != trace.message_id)
-            .map(|id| id.to_string()),
-    );
-
-    fact("location", Some(trace.places().join("; ")));
-    let newest = trace.dead.first();
-    if let Some(Incarnation { letter, .. }) = newest {
-        fact("dead letter", Some(letter.dead_letter_id.to_string()));
-        fact(
-            "dead-lettered",
-            Some(format!(
-                "{} after {}",
-                letter.dead_lettered_at.rfc3339(),
-                counted(letter.attempts, "attempt", "attempts")
-            )),
-        );
-
-        fact("service build", Some(letter.generation.clone()));
-        fact("reason", Some(letter.failure_reason.to_string()));
+    for (name, value) in facts(&message, error) {
+        let _ = writeln!(text, "- {name}: {}", redactor.redact_text(&value));
     }
-
-    let dead = newest.and_then(|row| whole_error.or_else(|| row.letter.error_text.clone()));
-    fact(
-        "error signature",
-        dead.as_deref()
-            .and_then(signature)
-            .map(|signature| signature.to_string()),
-    );
-
     // The link is not redacted, because a trace id looks like a secret.
-    text.extend(trace_url.map(|url| format!("- trace: <{url}>\n")));
-    let redacted = |error: Option<&str>| error.map(|error| redactor.redact_text(error));
-    block(&mut text, "Error", "", redacted(dead.as_deref()).as_deref());
-
-    for row in &trace.work {
-        block(
-            &mut text,
-            &format!("Error ({})", place(row)),
-            "",
-            redacted(row.error.as_deref()).as_deref(),
-        );
+    if let Some(url) = &message.trace_url {
+        let _ = writeln!(text, "- trace: <{url}>");
     }
 
-    let stored = body.map(|body| body.stored).unwrap_or_default();
+    text.push_str(&error_block("Error", error, redactor));
+    for row in &trace.work {
+        let title = format!("Error ({})", describe_row(row));
+        text.push_str(&error_block(&title, row.error.as_deref(), redactor));
+    }
+
+    let stored = message.body.map(|body| body.stored).unwrap_or_default();
+    text.push_str(&body_blocks(stored, payload));
+    text.push_str(&markdown::block(
+        "History (UTC)",
+        "",
+        &history(trace, redactor),
+    ));
+    text
+}
+
+/// The list at the top of the report. `error` is that of the newest dead letter.
+fn facts(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static str, String)> {
+    let trace = &message.trace;
+
+    let mut facts = vec![("message", trace.message_id.to_string())];
+    if let Some(message_type) = trace.message_type() {
+        facts.push(("type", message_type.to_owned()));
+    }
+    facts.push(("service", message.service.clone()));
+    if let Some(id) = trace.stream_id() {
+        facts.push(("stream", id.to_string()));
+    }
+    if let Some(id) = trace.event_id()
+        && id != trace.message_id
+    {
+        facts.push(("event", id.to_string()));
+    }
+    facts.push(("location", trace.places().join("; ")));
+
+    if let Some(Incarnation { letter, .. }) = trace.dead.first() {
+        let time = letter.dead_lettered_at.rfc3339();
+        let attempts = counted(letter.attempts, "attempt", "attempts");
+        facts.extend([
+            ("dead letter", letter.dead_letter_id.to_string()),
+            ("dead-lettered", format!("{time} after {attempts}")),
+            ("service build", letter.generation.clone()),
+            ("reason", letter.failure_reason.to_string()),
+        ]);
+    }
+    if let Some(signature) = error.and_then(signature) {
+        facts.push(("error signature", signature.to_string()));
+    }
+    facts
+}
+
+fn error_block(title: &str, error: Option<&str>, redactor: &Redactor) -> String {
+    let error = error
+        .map(|error| redactor.redact_text(error))
+        .unwrap_or_default();
+    markdown::block(title, "", &error)
+}
+
+fn body_blocks(stored: StoredBody, payload: &Payload) -> String {
+    let mut text = String::new();
     for (title, document) in [
         ("Body", stored.body),
         ("Metadata", stored.metadata),
@@ -212,52 +218,32 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
             Cell::Json(value) => {
                 let pretty = serde_json::to_string_pretty(&value).unwrap_or_default();
                 // Keys and numbers can be email addresses and card numbers too.
-                block(&mut text, title, "json", Some(&redact_formats(&pretty)));
+                text.push_str(&markdown::block(title, "json", &redact_formats(&pretty)));
             }
-            Cell::Text(notice) => block(&mut text, title, "", Some(&notice)),
+            Cell::Text(notice) => text.push_str(&markdown::block(title, "", &notice)),
             _ => {}
         }
     }
+    text
+}
 
-    let history = trace.timeline().into_iter().map(|entry| {
+fn history(trace: &MessageTrace, redactor: &Redactor) -> String {
+    let mut text = String::new();
+    for entry in trace.timeline() {
         let time = entry
             .time
             .map_or_else(|| "-".to_owned(), |time| time.rfc3339());
-        format!(
-            "{time}  {}: {}\n",
-            entry.what,
-            redactor.redact_text(&entry.detail)
-        )
-    });
-
-    block(
-        &mut text,
-        "History (UTC)",
-        "",
-        Some(&history.collect::<String>()),
-    );
-
+        let detail = redactor.redact_text(&entry.detail);
+        let _ = writeln!(text, "{time}  {}: {detail}", entry.what);
+    }
     text
 }
 
 /// `projection OrderSummary, 23 attempts`.
-fn place(row: &WorkRow) -> String {
-    let name = row
-        .perspective_name
-        .as_ref()
-        .map(|name| format!("projection {name}"));
-
-    format!(
-        "{}, {}",
-        name.unwrap_or_else(|| row.table.name().to_owned()),
-        counted(row.attempts, "attempt", "attempts")
-    )
-}
-
-fn block(text: &mut String, title: &str, language: &str, content: Option<&str>) {
-    text.push_str(&markdown::block(
-        title,
-        language,
-        content.unwrap_or_default(),
-    ));
+fn describe_row(row: &WorkRow) -> String {
+    let attempts = counted(row.attempts, "attempt", "attempts");
+    match &row.perspective_name {
+        Some(name) => format!("projection {name}, {attempts}"),
+        None => format!("{}, {attempts}", row.table.name()),
+    }
 }

@@ -26,7 +26,7 @@ use crate::store::service::messages::{self, FoundBody, journey};
 use crate::store::service::streams::{self, delays};
 
 /// The most messages shown for one operation.
-const OF_OPERATION: usize = 50;
+const MAX_PER_OPERATION: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -48,214 +48,253 @@ pub(super) struct TracedMessage {
     pub whole_error: Option<String>,
     pub trace_url: Option<String>,
     /// Reasons for waiting that the message's own rows do not show.
-    held_up: Vec<String>,
+    delays: Vec<String>,
 }
 
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
         let payload = self.payload.wanted(context)?;
-        let mut rows = Vec::new();
-        let mut warnings = Vec::new();
-        let mut next = None;
-        let mut open_letter = None;
-        let mut seen = ViewedMessages::default();
+
         let mut unknown: Vec<String> = named
             .malformed
             .iter()
             .map(|word| format!("'{word}' is not a valid id"))
             .collect();
-
+        let mut rows = Vec::new();
+        let mut notes = Vec::new();
+        let mut viewed = ViewedMessages::default();
         for id in named.ids {
-            let (mut found, attempts) = find(context, id, payload.is_some()).await?;
-            if found.is_empty() {
-                for message in of_operation(context, id).await? {
-                    found.extend(find(context, message, payload.is_some()).await?.0);
-                }
-            }
-
+            let MessageSearch {
+                mut found,
+                only_attempted,
+            } = find(context, id, payload.is_some()).await?;
             if found.is_empty() {
                 match other_ids::sentences(context, &[id]).await?.remove(&id) {
                     Some(other) => unknown.push(other),
-                    // All we know is that somebody tried to change it.
-                    None if !attempts.is_empty() => found = attempts,
+                    None if !only_attempted.is_empty() => found = only_attempted,
                     None => unknown.push(other_ids::nothing_known(id)),
                 }
             }
 
             context.adopt_server_clock();
-            for found in found {
-                let notes = found
-                    .trace
-                    .unread()
-                    .chain(&found.trace.not_searched)
-                    .chain(&found.held_up);
-                warnings.extend(notes.cloned());
-                next = found.trace.next_command(&found.service);
-                open_letter = found
-                    .trace
-                    .open_dead_letter()
-                    .map(|letter| (found.service.clone(), letter));
-                found.mark_seen(&mut seen);
-
-                let TracedMessage {
-                    service,
-                    trace,
-                    body,
-                    trace_url,
-                    ..
-                } = found;
-
-                let details = MessageDetails {
-                    trace,
-                    body,
-                    trace_url,
-                    payload: payload.clone(),
-                    now: context.now(),
-                };
-
-                rows.push(InService::new(service, details));
+            for message in found {
+                notes.extend(message.notes().cloned());
+                message.mark_seen(&mut viewed);
+                rows.push(message.into_row(payload.clone(), context.now()));
             }
         }
+        notes.dedup();
 
-        let any_known = !rows.is_empty();
-        let next = match (next, open_letter) {
-            _ if rows.len() != 1 => None,
-            (None, Some(letter)) if context.console.layout().is_for_people() => {
-                suggest_replay(context, letter).await?
-            }
-            (next, _) => next,
+        let next = match rows.as_slice() {
+            [only] => suggest_next(context, &only.service, &only.trace).await?,
+            _ => None,
         };
-
-        seen.record(context, &self.payload.look.why(&context.settings))
+        viewed
+            .record(context, &self.payload.look.why(&context.settings))
             .await;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        warnings.dedup();
-        warnings
-            .iter()
-            .for_each(|warning| context.console.note(warning));
-        unknown
-            .iter()
-            .for_each(|warning| context.console.warn(warning));
-        next.iter().for_each(|next| context.console.note(next));
 
-        Ok(status_of_shown(status, any_known, !unknown.is_empty()))
+        for note in &notes {
+            context.console.note(note);
+        }
+        for warning in &unknown {
+            context.console.warn(warning);
+        }
+        if let Some(next) = next {
+            context.console.note(&next);
+        }
+
+        Ok(status_of_shown(
+            status,
+            !rows.is_empty(),
+            !unknown.is_empty(),
+        ))
+    }
+}
+
+async fn suggest_next(
+    context: &mut Context<'_>,
+    service: &str,
+    trace: &MessageTrace,
+) -> Result<Option<String>> {
+    match (trace.next_command(service), trace.open_dead_letter()) {
+        (None, Some(id)) if context.console.layout().is_for_people() => {
+            suggest_replay(context, service, id).await
+        }
+        (next, _) => Ok(next),
     }
 }
 
 /// Suggests the replay that would work for a dead letter of a service, or says why none would.
 async fn suggest_replay(
     context: &mut Context<'_>,
-    (service, id): (String, Uuid),
+    service: &str,
+    id: Uuid,
 ) -> Result<Option<String>> {
-    let mut outlooks = outlooks(
-        &mut context.store,
-        &context.settings,
-        &[(service.clone(), id)],
-    )
-    .await?;
+    let letters = [(service.to_owned(), id)];
+    let mut outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
     let Some(outlook) = outlooks.remove(&id) else {
         return Ok(None);
     };
 
-    Ok(Some(match outlook.flags.as_deref() {
+    let suggestion = match outlook.flags.as_deref() {
         Some([]) => {
-            format!(
-                "next: {} returns it to its original queue",
-                command!("replay {id}").of(service.as_str())
-            )
+            let replay = command!("replay {id}").of(service);
+            format!("next: {replay} returns it to its original queue")
         }
         Some(flags) => {
-            let replay = command!("replay {id} {}", flags.join(" ")).of(service.as_str());
+            let replay = command!("replay {id} {}", flags.join(" ")).of(service);
             format!(
                 "next: {replay} replays it despite this risk: {}",
                 outlook.why
             )
         }
         None => outlook.sentence(),
-    }))
+    };
+    Ok(Some(suggestion))
 }
 
 impl TracedMessage {
+    async fn read(
+        tx: &mut ReadTx<'_>,
+        id: Uuid,
+        with_body: bool,
+        url_template: Option<&str>,
+    ) -> Result<Self> {
+        let trace = messages::trace(tx, id).await?;
+        let trace_url = match url_template {
+            Some(template) if trace.found() => {
+                Correlation::link(template, &journey::correlations(tx, &trace).await?)
+            }
+            _ => None,
+        };
+
+        let body = if with_body {
+            messages::body(tx, &trace).await?
+        } else {
+            None
+        };
+        let whole_error = match trace.dead.first() {
+            Some(newest) if with_body => whole_error(tx, newest).await?,
+            _ => None,
+        };
+
+        let service = tx.capabilities().service.clone();
+        let delays = hidden_delays(tx, &trace, &service).await?;
+        Ok(Self {
+            service,
+            dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
+            trace,
+            body,
+            whole_error,
+            trace_url,
+            delays,
+        })
+    }
+
     /// Adds the message to the audit log entry for this view, if its body was fetched.
-    pub(super) fn mark_seen(&self, seen: &mut ViewedMessages) {
+    pub(super) fn mark_seen(&self, viewed: &mut ViewedMessages) {
         if self.body.is_some() {
             let letters = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
-            seen.add(
+            viewed.add(
                 &self.service,
                 std::iter::once(self.trace.message_id).chain(letters),
             );
         }
     }
+
+    fn notes(&self) -> impl Iterator<Item = &String> {
+        self.trace
+            .unread()
+            .chain(&self.trace.not_searched)
+            .chain(&self.delays)
+    }
+
+    fn into_row(self, payload: Option<Payload>, now: Instant) -> InService<MessageDetails> {
+        let details = MessageDetails {
+            trace: self.trace,
+            body: self.body,
+            trace_url: self.trace_url,
+            payload,
+            now,
+        };
+        InService::new(self.service, details)
+    }
 }
 
-/// Looks for a message in each service.
-///
-/// The first list has the services that know the message, the second those where only our
-/// operations mention it.
+/// The result of looking for an id in each service.
+pub(super) struct MessageSearch {
+    pub found: Vec<TracedMessage>,
+    /// The services where only the audit log mentions the id, because somebody tried to change it.
+    only_attempted: Vec<TracedMessage>,
+}
+
+/// Looks for the message with this id, or else for the messages of the operation with this id.
 pub(super) async fn find(
     context: &mut Context<'_>,
     id: Uuid,
     with_body: bool,
-) -> Result<(Vec<TracedMessage>, Vec<TracedMessage>)> {
-    let template = context.settings.trace_url.as_ref();
-    let found = context
+) -> Result<MessageSearch> {
+    let mut search = find_message(context, id, with_body).await?;
+    if search.found.is_empty() {
+        for message_id in of_operation(context, id).await? {
+            let more = find_message(context, message_id, with_body).await?;
+            search.found.extend(more.found);
+        }
+    }
+    Ok(search)
+}
+
+async fn find_message(
+    context: &mut Context<'_>,
+    id: Uuid,
+    with_body: bool,
+) -> Result<MessageSearch> {
+    let url_template = context
+        .settings
+        .trace_url
+        .as_ref()
+        .map(|setting| setting.value.as_str());
+    let traced = context
         .store
-        .read_each(async |tx| {
-            let trace = messages::trace(tx, id).await?;
-            let trace_url = match template.filter(|_| trace.found()) {
-                Some(template) => {
-                    Correlation::link(&template.value, &journey::correlations(tx, &trace).await?)
-                }
-                None => None,
-            };
-
-            let body = if with_body {
-                messages::body(tx, &trace).await?
-            } else {
-                None
-            };
-            let whole_error = match trace.dead.first().filter(|_| with_body) {
-                Some(newest) => whole_error(tx, newest).await?,
-                None => None,
-            };
-            let service = tx.capabilities().service.clone();
-            let held_up = held_up(tx, &trace, &service).await?;
-            let dead_letter_home = tx.capabilities().dead_letter_home().to_owned();
-
-            Ok(TracedMessage {
-                service,
-                dead_letter_home,
-                trace,
-                body,
-                whole_error,
-                trace_url,
-                held_up,
-            })
-        })
+        .read_each(async |tx| TracedMessage::read(tx, id, with_body, url_template).await)
         .await?;
 
-    let (mut found, mut attempts): (Vec<TracedMessage>, Vec<TracedMessage>) =
-        found.into_iter().partition(|found| found.trace.found());
-    attempts.retain(|found| !found.trace.operations.is_empty());
+    let (mut found, mut only_attempted): (Vec<_>, Vec<_>) = traced
+        .into_iter()
+        .partition(|message| message.trace.found());
+    only_attempted.retain(|message| !message.trace.operations.is_empty());
 
     // A shared dead letter does not show that the message belongs to a service, so it is not
     // repeated for each.
-    let known = found.iter().any(|found| found.trace.beyond_dead_letters());
-    let mut shared = known;
-    found.retain_mut(|found| {
-        if found.trace.beyond_dead_letters() || found.dead_letter_home == found.service {
+    let mut is_shown = found
+        .iter()
+        .any(|message| message.trace.beyond_dead_letters());
+    found.retain_mut(|message| {
+        if message.trace.beyond_dead_letters() || message.dead_letter_home == message.service {
             return true;
         }
-        found.service.clone_from(&found.dead_letter_home);
-        !std::mem::replace(&mut shared, true)
+        if is_shown {
+            return false;
+        }
+        message.service.clone_from(&message.dead_letter_home);
+        is_shown = true;
+        true
     });
 
-    Ok((found, attempts))
+    Ok(MessageSearch {
+        found,
+        only_attempted,
+    })
 }
 
 /// What keeps the message waiting although its own rows do not show it.
-async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Result<Vec<String>> {
+async fn hidden_delays(
+    tx: &mut ReadTx<'_>,
+    trace: &MessageTrace,
+    service: &str,
+) -> Result<Vec<String>> {
     let waiting: Vec<&WorkRow> = trace
         .work
         .iter()
@@ -267,37 +306,38 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
         return Ok(Vec::new());
     }
 
-    let around = streams::circumstances(tx).await?;
+    let circumstances = streams::circumstances(tx).await?;
     let mut notes = Vec::new();
     if in_inbox {
-        notes.extend(around.starved(Some(service)));
+        notes.extend(circumstances.starved(Some(service)));
     }
 
-    let claims_stopped =
-        !around.idle_instances.is_empty() || around.partition_map_valid == Some(false);
+    let claims_stopped = !circumstances.idle_instances.is_empty()
+        || circumstances.partition_map_valid == Some(false);
     if grouped
         || claims_stopped
-        || around.unstamped.first.is_some()
-        || !around.partitions.is_empty()
+        || circumstances.unstamped.first.is_some()
+        || !circumstances.partitions.is_empty()
     {
         let ids: Vec<Uuid> = waiting.iter().map(|row| row.message_id).collect();
         let rows = streams::surrounded(tx, &ids, None).await?;
         notes.extend(
             rows.into_iter()
-                .filter_map(|(_, row)| around.held_up(&row.read()?)),
+                .filter_map(|(_, row)| circumstances.held_up(&row.read()?)),
         );
     }
 
     Ok(notes)
 }
 
-/// The messages behind an id that names one of our operations, or a deleted dead letter that is in
-/// the audit log.
+/// The messages behind an id that names an operation, or a deleted dead letter that is in the audit
+/// log.
 pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
     let found = context
         .store
-        .read_each(async |tx| messages::of_operation(tx, id, OF_OPERATION as i64 + 1).await)
+        .read_each(async |tx| messages::of_operation(tx, id, MAX_PER_OPERATION as i64 + 1).await)
         .await?;
+
     let mut messages: Vec<Uuid> = Vec::new();
     for message in found.into_iter().flatten() {
         if !messages.contains(&message) {
@@ -305,11 +345,11 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
         }
     }
 
-    if messages.len() > OF_OPERATION {
-        messages.truncate(OF_OPERATION);
+    if messages.len() > MAX_PER_OPERATION {
+        messages.truncate(MAX_PER_OPERATION);
         context.console.warn(&format!(
-            "showing only {OF_OPERATION} of the operation's messages; to report on every message \
-             it changed, run {} | {}",
+            "showing only {MAX_PER_OPERATION} of the operation's messages; to report on every \
+             message it changed, run {} | {}",
             command!("audit show {id} --message-ids").line(),
             command!("message report -").line()
         ));
@@ -334,6 +374,17 @@ impl MessageDetails {
             name.map_or("Message", short_type),
             self.trace.places().join("; ")
         )
+    }
+
+    /// `None` unless the event is something other than the message itself.
+    fn event_id(&self) -> Option<Uuid> {
+        self.trace
+            .event_id()
+            .filter(|id| *id != self.trace.message_id)
+    }
+
+    fn next(&self, service: &str) -> String {
+        self.trace.next(self.now, service).join("; ")
     }
 
     /// One part of the stored message, redacted unless `--raw` was given.
@@ -425,26 +476,15 @@ pub static KIND: Kind<InService<MessageDetails>> = Kind {
         Column::new("message_type", "message type")
             .shows(|message| message.trace.message_type().into()),
         Column::new("stream_id", "its stream").shows(|message| message.trace.stream_id().into()),
-        Column::new("event_id", "the event that a perspective event refers to").shows(|message| {
-            message
-                .trace
-                .event_id()
-                .filter(|event| *event != message.trace.message_id)
-                .into()
-        }),
+        Column::new("event_id", "the event that a perspective event refers to")
+            .shows(|message| message.event_id().into()),
         Column::new("now", "description of where it is now")
             .wide()
             .shows(|message| message.trace.places().join("; ").into()),
         Column::new("next", "description of what happens to it next")
             .lead()
             .labelled("What's next")
-            .shows(|message| {
-                message
-                    .trace
-                    .next(message.now, &message.service)
-                    .join("; ")
-                    .into()
-            }),
+            .shows(|message| message.next(&message.service).into()),
         Column::new(
             "trace_url",
             "link to its trace; null without `trace_url` in the profile, or without a trace id",

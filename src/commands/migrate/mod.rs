@@ -1,4 +1,5 @@
-//! `whizbang migrate ..`: our own schema, and an empty Whizbang schema for a stand-alone database.
+//! `whizbang migrate ..`: the `whizbang_operator` schema, and an empty Whizbang schema for a
+//! stand-alone database.
 
 pub mod grants;
 pub mod plan;

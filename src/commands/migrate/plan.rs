@@ -19,9 +19,8 @@ impl Plan {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::prints_sql(context, "plan")?;
         let (status, stand_alone) = super::run::read_status(context, self.stand_alone).await?;
-        context
-            .console
-            .print(&migrate::script(&status, stand_alone.as_ref())?)?;
+        let script = migrate::script(&status, stand_alone.as_ref())?;
+        context.console.print(&script)?;
         Ok(ExitStatus::Ok)
     }
 }

@@ -1,4 +1,4 @@
-//! `whizbang migrate run`: applies the pending migrations of our own schema.
+//! `whizbang migrate run`: applies the pending migrations of the `whizbang_operator` schema.
 
 use clap::Args;
 use serde_json::json;
@@ -26,26 +26,20 @@ pub struct Run {
 impl Run {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         // The count is a precondition here, so that a dry run still lists the migrations.
-        let step = OneStep::new(
-            context,
-            Action::Migrate,
-            &ChangeFlags {
-                expect: None,
-                ..self.change.clone()
-            },
-        )?;
+        let flags = ChangeFlags {
+            expect: None,
+            ..self.change.clone()
+        };
+        let step = OneStep::new(context, Action::Migrate, &flags)?;
 
         let (status, stand_alone) = read_status(context, self.stand_alone).await?;
         status.require_known()?;
-        let planned = planned(&status, stand_alone.as_ref());
+        let planned = planned_outcomes(&status, stand_alone.as_ref());
         let up_to_date = planned.is_empty();
         let precondition = if up_to_date {
             // Deploy scripts run the same command again and again.
-            let unused = self
-                .change
-                .expect
-                .filter(|&expected| expected > 0)
-                .map(|_| "--expect");
+            let expects_some = self.change.expect.is_some_and(|expected| expected > 0);
+            let unused = expects_some.then_some("--expect");
             warn_of_unused(context.console, unused, "when no migration is pending");
             context
                 .console
@@ -62,7 +56,7 @@ impl Run {
 
         step.items(planned)
             .selection(json!({"migrations": versions}))
-            .parameters(json!({"stand_alone": stand_alone.map(|wanted| wanted.schema)}))
+            .parameters(json!({"stand_alone": stand_alone.map(|plan| plan.schema)}))
             .precondition(precondition)
             .run(context, async |context, request| {
                 let settled = if up_to_date {
@@ -90,21 +84,26 @@ async fn check_preconditions(
     context.store.require_direct().await
 }
 
-fn planned(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
+fn planned_outcomes(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
     let refused = stand_alone.is_some_and(StandAlone::is_refused);
     let result = if refused {
         ItemResult::Skipped
     } else {
         ItemResult::Pending
     };
-    let pending =
-        |migration| Outcome::new(migrate::item_name(migration), result, "would be applied");
-    let schema = stand_alone.and_then(|wanted| wanted.outcome(false));
 
-    schema
-        .into_iter()
-        .chain(status.pending().map(pending))
-        .collect()
+    let mut outcomes = Vec::new();
+    if let Some(stand_alone) = stand_alone {
+        outcomes.extend(stand_alone.outcome(false));
+    }
+    for migration in status.pending() {
+        outcomes.push(Outcome::new(
+            migrate::item_name(migration),
+            result,
+            "would be applied",
+        ));
+    }
+    outcomes
 }
 
 /// Reads the migration status and, if requested, the plan for the stand-alone schema.
@@ -122,12 +121,12 @@ pub(super) async fn read_status(
         .store
         .read_bare(async |tx| {
             let status = migrate::status(tx).await?;
-            let wanted = if stand_alone {
+            let plan = if stand_alone {
                 Some(migrate::stand_alone(tx, schema.as_deref(), &status).await?)
             } else {
                 None
             };
-            Ok((status, wanted))
+            Ok((status, plan))
         })
         .await
 }

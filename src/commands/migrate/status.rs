@@ -1,4 +1,4 @@
-//! `whizbang migrate status`: which migrations of our own schema are applied.
+//! `whizbang migrate status`: which migrations of the `whizbang_operator` schema are applied.
 
 use clap::Args;
 use serde_json::json;
@@ -18,6 +18,7 @@ impl Status {
             .store
             .read_bare(async |tx| migrate::status(tx).await)
             .await?;
+
         let up_to_date = status
             .migrations
             .iter()
@@ -25,18 +26,17 @@ impl Status {
         let mut summary = Summary::new();
         summary.insert("pending".to_owned(), json!(status.pending().count()));
         summary.insert("up_to_date".to_owned(), json!(up_to_date));
+        let exit_status = context.emit(&KIND, &status.migrations, &summary)?;
 
-        let ended = context.emit(&KIND, &status.migrations, &summary)?;
-        context.console.note(&if up_to_date {
-            "The whizbang_operator schema is up to date.".to_owned()
+        let note = if up_to_date {
+            "The whizbang_operator schema is up to date."
         } else if status.pending().next().is_some() {
-            run_migrations()
+            &run_migrations()
         } else {
             "The whizbang_operator schema was created by a different version of whizbang."
-                .to_owned()
-        });
-
-        Ok(ended)
+        };
+        context.console.note(note);
+        Ok(exit_status)
     }
 }
 

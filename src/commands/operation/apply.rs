@@ -24,7 +24,12 @@ pub struct Apply {
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
     /// Items per transaction [default: 500, or 2000 for a replay if the outbox has no stream index]
-    #[arg(long, help_heading = "Many items", value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    #[arg(
+        long,
+        help_heading = "Many items",
+        value_name = "N",
+        value_parser = clap::value_parser!(u32).range(1..=10_000)
+    )]
     chunk: Option<u32>,
     #[command(flatten)]
     pace: PaceFlags,
@@ -40,13 +45,14 @@ impl Apply {
 
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
         let action = step.action();
-        let left = operation.tally().pending;
+        let pending = operation.tally().pending;
         let pace = self.pace.pace(action, &operation.parameters)?;
         let canary_choice = if context.settings.is_production() {
-            self.pace.require_canary_choice(action, &pace, left)
+            self.pace.require_canary_choice(action, &pace, pending)
         } else {
             Ok(())
         };
+
         let plan: PlanOptions = recorded::options(&operation.parameters)?;
         repeat_warnings(context, &plan);
         pace.warn_of_unused(context.console);

@@ -1,4 +1,4 @@
-//! `whizbang operation cancel`: ends an operation; what is not done stays undone.
+//! `whizbang operation cancel`: ends an operation, leaving its remaining items unchanged.
 
 use clap::Args;
 use uuid::Uuid;
@@ -15,7 +15,7 @@ use crate::store::Request;
 use crate::store::operator::repairs;
 
 /// How many lock timeouts to wait for running chunks.
-const TRIES: u32 = 30;
+const MAX_RETRIES: u32 = 30;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
@@ -61,13 +61,15 @@ impl Cancel {
 
 async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
     let id = request.operation_id;
-    let by = bulk::by(request);
-    let mut tries = 0;
+    let actor = bulk::by(request);
+    let mut retries = 0;
     let tally = loop {
-        match context.store.cancel_operation(request, &by).await {
+        match context.store.cancel_operation(request, &actor).await {
             // A running chunk can outlast the lock timeout.
-            Err(error) if error.status() == ExitStatus::Conflict && tries < TRIES => tries += 1,
-            ended => break ended?,
+            Err(error) if error.status() == ExitStatus::Conflict && retries < MAX_RETRIES => {
+                retries += 1;
+            }
+            result => break result?,
         }
 
         find_open(context, id).await?;
@@ -76,8 +78,8 @@ async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusi
             .read_bare(async |tx| repairs::require_no_effect(tx, request).await)
             .await?;
     };
+
     let reported = report::report_recorded(context, id, request.action.name(), tally).await;
     follow_up(context.console, request.action, id, tally);
-
     reported.map(|()| ExitStatus::Ok.into())
 }

@@ -17,6 +17,7 @@ use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::Request;
 use crate::store::operator::approvals::Decision;
+use crate::store::operator::bulk::Operation;
 
 // Arguments of `operation approve` and `reject`.
 #[derive(Args, Clone, Debug)]
@@ -37,56 +38,54 @@ impl Decide {
         context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
-        let id = self.id;
-        let name = operation.action.as_str();
 
         // An approved plan can still be rejected, which withdraws the approval.
-        let open =
-            operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
-        let Some(digest) = operation.plan_digest.as_deref().filter(|_| open) else {
-            return Err(
-                Error::conflict("the operation is not waiting for approval").hint(format!(
-                    "check its status with {}",
-                    command!("operation show {id}")
-                )),
-            );
+        let can_decide =
+            operation.awaits || (decision == Decision::Rejected && operation.decision.is_some());
+        let digest = match &operation.plan_digest {
+            Some(digest) if can_decide => digest,
+            _ => {
+                let show = command!("operation show {}", self.id);
+                return Err(Error::conflict("the operation is not waiting for approval")
+                    .hint(format!("check its status with {show}")));
+            }
         };
 
-        let since = operation.started_at.ago(context.now());
-        context.console.note(&format!(
-            "{name} of {}, planned {since} by {} (role {}): {}",
-            counted(operation.matched, "item", "items"),
-            operation.actor,
-            operation.database_role,
-            operation.reason
-        ));
+        describe_plan(context, self.id, &operation)?;
 
-        context
-            .console
-            .note(&format!("selection: {}", operation.selection));
-
-        let options = options(&operation.parameters);
-        if !options.is_empty() {
-            context
-                .console
-                .note(&format!("options: {}", Value::Object(options)));
-        }
-
-        context
-            .console
-            .note(&format!("items: {}", command!("audit show {id}")));
-        repeat_warnings(context, &recorded::options(&operation.parameters)?);
-
-        step.prompt(if decision == Decision::Approved {
-            Prompt::Always
-        } else {
-            Prompt::Never
-        })
-        .run(context, async |context, request| {
-            decide(context, request, digest, decision).await
-        })
-        .await
+        let prompt = match decision {
+            Decision::Approved => Prompt::Always,
+            Decision::Rejected => Prompt::Never,
+        };
+        step.prompt(prompt)
+            .run(context, async |context, request| {
+                decide(context, request, digest, decision).await
+            })
+            .await
     }
+}
+
+fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &Operation) -> Result<()> {
+    let since = operation.started_at.ago(context.now());
+    let console = &mut *context.console;
+    console.note(&format!(
+        "{} of {}, planned {since} by {} (role {}): {}",
+        operation.action,
+        counted(operation.matched, "item", "items"),
+        operation.actor,
+        operation.database_role,
+        operation.reason
+    ));
+    console.note(&format!("selection: {}", operation.selection));
+
+    let options = options(&operation.parameters);
+    if !options.is_empty() {
+        console.note(&format!("options: {}", Value::Object(options)));
+    }
+    console.note(&format!("items: {}", command!("audit show {id}")));
+
+    repeat_warnings(context, &recorded::options(&operation.parameters)?);
+    Ok(())
 }
 
 async fn decide(
@@ -101,13 +100,14 @@ async fn decide(
         .decide(request, &bulk::by(request), digest, decision)
         .await?;
 
-    let now = find(context, id).await?;
-    report::report_recorded(context, id, request.action.name(), now.tally()).await?;
-    context.console.note(&match decision {
-        Decision::Approved if now.selection.get("runner").is_some() => {
+    let operation = find(context, id).await?;
+    report::report_recorded(context, id, request.action.name(), operation.tally()).await?;
+
+    let note = match decision {
+        Decision::Approved if operation.selection.get("runner").is_some() => {
             format!(
                 "approved; its requester (role {}) can now apply it within 24 hours",
-                now.database_role
+                operation.database_role
             )
         }
         Decision::Approved => {
@@ -116,27 +116,25 @@ async fn decide(
                 command!("operation apply {id}")
             )
         }
-        Decision::Rejected => match now.tally().done {
+        Decision::Rejected => match operation.tally().done {
             0 => "rejected; the operation has ended and nothing was changed".to_owned(),
             done => format!(
                 "rejected; the operation has ended, but {} already changed",
                 counted(done, "item was", "items were")
             ),
         },
-    });
+    };
+    context.console.note(&note);
 
     Ok(ExitStatus::Ok.into())
 }
 
 /// The recorded options, without the pace, the warnings and empty values.
 fn options(parameters: &Value) -> Map<String, Value> {
-    let says_nothing =
-        |value: &Value| [json!(null), json!(false), json!([]), json!({})].contains(value);
-    let given = parameters.as_object().into_iter().flatten();
-    given
-        .filter(|(name, value)| {
-            !["pace", "warnings"].contains(&name.as_str()) && !says_nothing(value)
-        })
-        .map(|(name, value)| (name.clone(), value.clone()))
-        .collect()
+    let empty_values = [json!(null), json!(false), json!([]), json!({})];
+    let mut options = parameters.as_object().cloned().unwrap_or_default();
+    options.retain(|name, value| {
+        name != "pace" && name != "warnings" && !empty_values.contains(value)
+    });
+    options
 }

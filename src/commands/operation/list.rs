@@ -19,14 +19,13 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let open = ["awaiting-approval", "planned", "running"]
-            .map(str::to_owned)
-            .to_vec();
-        operations(
-            context,
-            if self.ended { Vec::new() } else { open },
-            &self.page,
-        )
-        .await
+        let states = if self.ended {
+            Vec::new()
+        } else {
+            ["awaiting-approval", "planned", "running"]
+                .map(str::to_owned)
+                .to_vec()
+        };
+        operations(context, states, &self.page).await
     }
 }

@@ -1,5 +1,6 @@
 //! What has happened to the messages since an operation changed them.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde_json::json;
@@ -10,7 +11,7 @@ use crate::domain::outcome::Fate;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::invocation::suggest::{Command, command};
-use crate::output::format::{Column, Format, Kind, Shape, Summary, WordAt};
+use crate::output::format::{Cell, Column, Format, Kind, Shape, Summary, WordAt};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::operator::bulk::Operation;
@@ -30,10 +31,10 @@ pub const FEW: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
 /// How many messages were handled, wait, and failed again, as a sentence.
-pub fn sentence(all: &[ItemFate]) -> String {
-    let count = |is: fn(Fate) -> bool| all.iter().filter(|one| is(one.fate)).count();
+pub fn sentence(items: &[ItemFate]) -> String {
+    let count = |matches: fn(Fate) -> bool| items.iter().filter(|item| matches(item.fate)).count();
     let handled = count(|fate| matches!(fate, Fate::Processed | Fate::Settled));
-    let counts = [
+    let others = [
         (count(|fate| fate == Fate::Waiting), "still waiting"),
         (count(Fate::refailed), "failed again"),
         (
@@ -42,25 +43,22 @@ pub fn sentence(all: &[ItemFate]) -> String {
         ),
     ];
 
-    let counts = counts
-        .iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, what)| format!(", {count} {what}"));
-
-    format!(
-        "{handled} of {} handled{}",
-        all.len(),
-        counts.collect::<String>()
-    )
+    let mut sentence = format!("{handled} of {} handled", items.len());
+    for (count, label) in others {
+        if count > 0 {
+            sentence.push_str(&format!(", {count} {label}"));
+        }
+    }
+    sentence
 }
 
 /// Prints the new errors of the first few messages that failed again, with commands that show more.
 pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemFate]) {
-    for one in refailed.iter().take(FEW) {
-        let error = one.error.as_deref().map(first_line).unwrap_or_default();
+    for item in refailed.iter().take(FEW) {
+        let error = item.error.as_deref().map(first_line).unwrap_or_default();
         let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
-        console.warn(&format!("{} failed again: {error}", one.message_id));
-        console.note(&format!("  details: {}", details(one).line()));
+        console.warn(&format!("{} failed again: {error}", item.message_id));
+        console.note(&format!("  details: {}", details(item).line()));
     }
 
     if refailed.len() > FEW {
@@ -86,82 +84,28 @@ pub async fn report(
     each: bool,
 ) -> Result<()> {
     context.store.aim_at(&operation.service)?;
-    let all = context
+    let items = context
         .store
         .read(async |tx| outcomes::of_operation(tx, id, None).await)
         .await?;
     context.adopt_server_clock();
 
-    let result = if all.is_empty() {
+    let result = if items.is_empty() {
         "nothing to follow, because nothing was changed or all changes were undone".to_owned()
     } else {
-        sentence(&all)
+        sentence(&items)
     };
-    let mut fates: BTreeMap<Fate, i64> = BTreeMap::new();
-    let mut groups: Vec<Group> = Vec::new();
+    let summary = summary(id, &items);
+    let any_maybe_deleted = items.iter().any(|item| item.fate == Fate::MaybeDeleted);
     let each = each || context.console.layout().format == Format::Ids;
-    let mut places = BTreeMap::new();
-
-    for became in all {
-        *fates.entry(became.fate).or_default() += 1;
-        let refailed = became.fate.refailed();
-        let signature = became
-            .error
-            .as_deref()
-            .filter(|_| refailed)
-            .and_then(signature);
-        let own = each.then_some(became.ordinal);
-        let place = *places
-            .entry((became.fate, became.evidence, signature, own))
-            .or_insert(groups.len());
-
-        match groups.get_mut(place) {
-            Some(group) => {
-                group.count += 1;
-                group.incarnations = group.incarnations.max(became.incarnations);
-            }
-            None => {
-                let incarnations = became.incarnations;
-                groups.push(Group {
-                    operation: id,
-                    count: 1,
-                    incarnations,
-                    first: became,
-                    signature,
-                });
-            }
-        }
-    }
-
-    let rank = |fate: Fate| Fate::ALL.iter().position(|other| *other == fate);
-    groups.sort_by_key(|group| {
-        (
-            rank(group.first.fate),
-            std::cmp::Reverse(group.count),
-            group.first.ordinal,
-        )
-    });
-
-    let mut summary = Summary::new();
-    summary.insert("operation_id".to_owned(), json!(id));
-    for fate in Fate::ALL {
-        summary.insert(
-            fate.name().replace('-', "_"),
-            json!(fates.get(&fate).copied().unwrap_or(0)),
-        );
-    }
+    let groups = group(id, items, each);
 
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&result);
-    if let Some(first) = groups
-        .iter()
-        .map(|group| &group.first)
-        .find(|first| first.fate.refailed())
-    {
-        context.next_step("see the first failure", &details(first));
+    if let Some(group) = groups.iter().find(|group| group.first.fate.refailed()) {
+        context.next_step("see the first failure", &details(&group.first));
     }
-
-    if fates.contains_key(&Fate::MaybeDeleted) {
+    if any_maybe_deleted {
         context.console.note(
             "some messages may have been deleted without being handled; the service deletes inbox \
              rows that have no handler or aren't leased within its retention period",
@@ -169,6 +113,75 @@ pub async fn report(
     }
 
     Ok(())
+}
+
+/// Groups the items by outcome, evidence and new error, unless `each` is set. The groups are in the
+/// order of `Fate::ALL`, and then largest first.
+fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<Group> {
+    let mut groups: Vec<Group> = Vec::new();
+    let mut indexes = BTreeMap::new();
+    for item in items {
+        let signature = new_error(&item).and_then(signature);
+        let key = (
+            item.fate,
+            item.evidence,
+            signature,
+            each.then_some(item.ordinal),
+        );
+        let index = *indexes.entry(key).or_insert(groups.len());
+
+        match groups.get_mut(index) {
+            Some(group) => {
+                group.count += 1;
+                group.incarnations = group.incarnations.max(item.incarnations);
+            }
+            None => groups.push(Group {
+                operation,
+                count: 1,
+                incarnations: item.incarnations,
+                first: item,
+                signature,
+            }),
+        }
+    }
+
+    groups.sort_by_key(|group| {
+        let rank = Fate::ALL.iter().position(|fate| *fate == group.first.fate);
+        (rank, Reverse(group.count), group.first.ordinal)
+    });
+    groups
+}
+
+fn summary(operation: Uuid, items: &[ItemFate]) -> Summary {
+    let mut summary = Summary::new();
+    summary.insert("operation_id".to_owned(), json!(operation));
+    for fate in Fate::ALL {
+        let count = items.iter().filter(|item| item.fate == fate).count();
+        summary.insert(fate.name().replace('-', "_"), json!(count));
+    }
+    summary
+}
+
+/// The error of a message that has failed again.
+fn new_error(item: &ItemFate) -> Option<&str> {
+    if item.fate.refailed() {
+        item.error.as_deref()
+    } else {
+        None
+    }
+}
+
+fn outcome_cell(group: &Group) -> Cell {
+    let fate = group.first.fate;
+    Cell::from(WordAt {
+        word: fate.name(),
+        shown: fate.label(),
+        at: None,
+    })
+}
+
+fn signature_text(group: &Group) -> Option<String> {
+    group.signature.map(|signature| signature.to_string())
 }
 
 /// The report of `operation show --outcomes`.
@@ -186,14 +199,7 @@ pub static KIND: Kind<Group> = Kind {
              failed again), maybe-deleted (gone, possibly deleted without being handled), waiting, \
              settled (gone, with no new dead letter), or processed",
         )
-        .shows(|group| {
-            WordAt {
-                word: group.first.fate.name(),
-                shown: group.first.fate.label(),
-                at: None,
-            }
-            .into()
-        }),
+        .shows(outcome_cell),
         Column::new(
             "evidence",
             "evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the \
@@ -204,24 +210,13 @@ pub static KIND: Kind<Group> = Kind {
         Column::new("count", "number of messages")
             .right()
             .shows(|group| group.count.into()),
-        Column::new("signature", "signature of the new error").shows(|group| {
-            group
-                .signature
-                .map(|signature| signature.to_string())
-                .into()
-        }),
+        Column::new("signature", "signature of the new error")
+            .shows(|group| signature_text(group).into()),
         Column::new(
             "error",
             "the first message's new error, truncated to 4,000 characters",
         )
-        .shows(|group| {
-            group
-                .first
-                .error
-                .as_deref()
-                .filter(|_| group.first.fate.refailed())
-                .into()
-        }),
+        .shows(|group| new_error(&group.first).into()),
         Column::new("message_id", "the first message in the group")
             .shows(|group| group.first.message_id.into()),
         Column::new(

@@ -37,7 +37,30 @@ pub struct Show {
 
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let found = find(context, self.id).await?;
+        let id = self.id;
+        let operation = find(context, id).await?;
+        self.print_heading(context, &operation).await?;
+
+        if self.outcomes {
+            outcomes::report(context, &operation, id, self.each).await?;
+            return Ok(ExitStatus::Ok);
+        }
+
+        report::report_recorded(context, id, &operation.action, operation.tally()).await?;
+        print_outcomes(context, id, &operation).await;
+        if operation.is_open() {
+            let state = if operation.awaits {
+                "awaiting-approval"
+            } else {
+                &operation.state
+            };
+            next_steps::print(context.console, &steps_to_finish(id, state));
+        }
+        Ok(ExitStatus::Ok)
+    }
+
+    /// Says who planned the operation and why, and whether it was approved or pruned.
+    async fn print_heading(&self, context: &mut Context<'_>, operation: &Operation) -> Result<()> {
         let Operation {
             action,
             state,
@@ -46,51 +69,29 @@ impl Show {
             reason,
             started_at,
             ..
-        } = &found;
+        } = operation;
         let since = started_at.ago(context.now());
         context.console.note(&format!(
             "{action}, {state}; planned {since} by {actor} (role {database_role}): {reason}"
         ));
 
-        if let Some(approval) = approver::approval_status(&found, context.now()) {
+        if let Some(approval) = approver::approval_status(operation, context.now()) {
             context.console.note(&approval);
         }
 
-        let id = self.id;
         let pruned = context
             .store
-            .read_bare(async |tx| retention::pruned(tx, id).await)
+            .read_bare(async |tx| retention::pruned(tx, self.id).await)
             .await?;
-
         if let Some(pruned) = pruned {
-            let known = if self.outcomes {
-                "; their message types and attempt counts are unknown"
-            } else {
-                ""
-            };
             let items = counted(pruned.images, "item", "items");
-
-            context
-                .console
-                .note(&format!("the saved rows of {items} were {pruned}{known}"));
-        }
-
-        if self.outcomes {
-            outcomes::report(context, &found, self.id, self.each).await?;
-        } else {
-            report::report_recorded(context, self.id, action, found.tally()).await?;
-            print_outcomes(context, self.id, &found).await;
-            if found.is_open() {
-                let state = if found.awaits {
-                    "awaiting-approval"
-                } else {
-                    state
-                };
-                next_steps::print(context.console, &steps_to_finish(id, state));
+            let mut note = format!("the saved rows of {items} were {pruned}");
+            if self.outcomes {
+                note.push_str("; their message types and attempt counts are unknown");
             }
+            context.console.note(&note);
         }
-
-        Ok(ExitStatus::Ok)
+        Ok(())
     }
 }
 
@@ -113,20 +114,20 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
         return;
     }
 
-    let became = context
+    let items = context
         .store
         .read_of(&operation.service, async |tx| {
             of_operation(tx, id, None).await
         })
         .await;
 
-    match became {
-        Ok(became) if became.is_empty() => context.console.note("since then: undone"),
-        Ok(became) => {
+    match items {
+        Ok(items) if items.is_empty() => context.console.note("since then: undone"),
+        Ok(items) => {
             context
                 .console
-                .note(&format!("since then: {}", outcomes::sentence(&became)));
-            let refailed: Vec<_> = became.iter().filter(|one| one.fate.refailed()).collect();
+                .note(&format!("since then: {}", outcomes::sentence(&items)));
+            let refailed: Vec<_> = items.iter().filter(|item| item.fate.refailed()).collect();
             outcomes::print_refailed(context.console, id, &refailed);
         }
         // The requested report is already printed, so this is only a note.
@@ -161,14 +162,14 @@ pub(in crate::commands) async fn find_open(
         )));
     }
 
-    let why = match found.state.as_str() {
+    let message = match found.state.as_str() {
         "running" => "the operation is still running or was interrupted, and can't be resumed or \
                       cancelled"
             .to_owned(),
         state => format!("the operation has already ended ({state})"),
     };
 
-    Err(Error::conflict(why).hint(format!(
+    Err(Error::conflict(message).hint(format!(
         "view its results with {}",
         command!("operation show {id}")
     )))
@@ -188,9 +189,9 @@ pub(super) fn inherit_reason(
 
 /// Repeats the warnings that the planner of an operation saw.
 pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
-    plan.warnings
-        .iter()
-        .for_each(|warning| context.console.warn(&format!("when planned: {warning}")));
+    for warning in &plan.warnings {
+        context.console.warn(&format!("when planned: {warning}"));
+    }
 }
 
 /// Reads an operation. An unknown id is a conflict (6).
@@ -204,8 +205,8 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
     // Services in one database share the audit log. In a fleet, each answers only for its own
     // operations.
     let found = found.filter(|found| match context.store.scope() {
-        Scope::Named(own) if context.fleet_member().is_some() => {
-            found.service.is_empty() || own.contains(&found.service)
+        Scope::Named(services) if context.fleet_member().is_some() => {
+            found.service.is_empty() || services.contains(&found.service)
         }
         _ => true,
     });

@@ -17,7 +17,7 @@ use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::operator::outcomes::{ItemFate, of_operation};
 
-const EVERY: Duration = Duration::from_secs(2);
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Args, Clone, Debug)]
 pub struct Watch {
@@ -38,7 +38,7 @@ impl Watch {
     pub fn first_try(id: Uuid) -> Self {
         Self {
             id,
-            every: EVERY,
+            every: DEFAULT_INTERVAL,
             first_try: true,
         }
     }
@@ -47,61 +47,60 @@ impl Watch {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&outcomes::KIND)?;
         let id = self.id;
-        let mut last_printed = String::new();
-        let mut known = BTreeSet::new();
+        let mut last_progress = String::new();
+        let mut reported = BTreeSet::new();
         loop {
             let operation = find(context, id).await?;
             context.store.aim_at(&operation.service)?;
-            let became = context
+            let items = context
                 .store
                 .read(async |tx| of_operation(tx, id, None).await)
                 .await?;
-            let count = |is: fn(Fate) -> bool| became.iter().filter(|one| is(one.fate)).count();
-            let waits = if self.first_try {
-                |fate| fate == Fate::Waiting
-            } else {
-                Fate::waits
-            };
-            let waiting = count(waits);
-            let refailed = count(Fate::refailed);
 
-            let left = match operation.pending {
-                left if operation.is_open() => {
-                    format!(
-                        "; the {} has {} remaining",
-                        operation.action,
-                        counted(left, "item", "items")
-                    )
-                }
-                _ => String::new(),
-            };
-
-            if !operation.is_open() && waiting == 0 {
-                outcomes::report(context, &operation, id, false).await?;
-                return Ok(if refailed == 0 {
-                    ExitStatus::Ok
-                } else {
+            if !operation.is_open() && !items.iter().any(|item| self.waits_for(item.fate)) {
+                let each = false;
+                outcomes::report(context, &operation, id, each).await?;
+                let any_refailed = items.iter().any(|item| item.fate.refailed());
+                return Ok(if any_refailed {
                     ExitStatus::Partial
+                } else {
+                    ExitStatus::Ok
                 });
             }
 
-            let seen = format!("{}{left}", outcomes::sentence(&became));
-            if seen != last_printed {
-                context.console.note(&seen);
-                last_printed = seen;
+            let mut progress = outcomes::sentence(&items);
+            if operation.is_open() {
+                let remaining = counted(operation.pending, "item", "items");
+                progress.push_str(&format!(
+                    "; the {} has {remaining} remaining",
+                    operation.action
+                ));
+            }
+            if progress != last_progress {
+                context.console.note(&progress);
+                last_progress = progress;
             }
 
             // The first failures are an early warning. The report at the end has them all, grouped
             // by error.
-            if known.len() < outcomes::FEW {
-                let again = |one: &&ItemFate| {
-                    one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id))
-                };
-                let again: Vec<&ItemFate> = became.iter().filter(again).collect();
-                outcomes::print_refailed(context.console, id, &again);
+            if reported.len() < outcomes::FEW {
+                let new_failures: Vec<&ItemFate> = items
+                    .iter()
+                    .filter(|item| item.fate.refailed())
+                    .filter(|item| reported.insert((item.message_id, item.dead_letter_id)))
+                    .collect();
+                outcomes::print_refailed(context.console, id, &new_failures);
             }
 
             tokio::time::sleep(self.every).await;
+        }
+    }
+
+    fn waits_for(&self, fate: Fate) -> bool {
+        if self.first_try {
+            fate == Fate::Waiting
+        } else {
+            fate.waits()
         }
     }
 }

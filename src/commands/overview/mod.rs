@@ -9,8 +9,9 @@ use clap::Args;
 use serde_json::json;
 
 use super::stream::blocked::{SURVEY_FIELDS, survey_fields};
+use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::diagnosis::{Cause, Circumstances, Survey, SurveyScope};
+use crate::domain::diagnosis::{Cause, Survey, SurveyScope};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkState;
 use crate::error::{ExitStatus, Result};
@@ -23,12 +24,17 @@ use crate::store::service::dead_letters::totals::StatusCount;
 use crate::store::service::work_rows::overview::WorkCounts;
 
 /// How many blocked streams are listed.
-const WORST: usize = 5;
+const MAX_WORST_STREAMS: usize = 5;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Overview {
     /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(0_i32)
+    )]
     min_attempts: i32,
 }
 
@@ -52,84 +58,89 @@ impl Overview {
         let services = Vitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
 
-        let status = Vitals::status(&services);
-        let mut notes: Vec<String> = services
-            .iter()
-            .filter_map(|service| {
-                Some(
-                    service
-                        .circumstances
-                        .as_ref()?
-                        .service_notes(&service.service),
-                )
-            })
-            .flatten()
-            .collect();
+        let mut notes = Vec::new();
+        for service in &services {
+            if let Some(circumstances) = &service.circumstances {
+                notes.extend(circumstances.service_notes(&service.service));
+            }
+        }
 
         let layout = context.console.layout();
         if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
-            for service in &services {
-                // Don't repeat in a note what the screen already says.
-                let shown = screen::starving_row(service).and(service.circumstances.as_ref());
-                let shown =
-                    shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
-                notes.retain(|note| Some(note) != shown.as_ref());
+            // Don't repeat in a note what the screen already says.
+            for on_screen in services.iter().filter_map(starvation_note) {
+                notes.retain(|note| *note != on_screen);
             }
-
-            let database = context.store.target().database.value.as_str();
-            let draw = if context.fleet_member().is_some() {
-                screen::brief
-            } else {
-                screen::screen
-            };
-            let screens: Vec<String> = services
-                .iter()
-                .map(|service| draw(service, database, layout))
-                .collect();
-
-            context.console.print_styled(&screens.join("\n"))?;
+            print_screens(context, &services)?;
         } else {
-            let layout = context.console.layout_mut();
-            if layout.format == Format::Markdown && !layout.wide {
-                // A ticket should open with the problems, as the screen does.
-                let columns = ["service", "needs", "on_hold", "tables", "dead_letters"];
-                layout
-                    .columns
-                    .get_or_insert_with(|| columns.map(str::to_owned).into());
-            }
-
             report(context, &services)?;
         }
 
-        notes.iter().for_each(|note| context.console.note(note));
-        Ok(status)
+        for note in &notes {
+            context.console.note(note);
+        }
+        Ok(Vitals::status(&services))
     }
 }
 
+/// The note about a starved inbox, if the screen reports that problem too.
+fn starvation_note(service: &Vitals) -> Option<String> {
+    screen::starving_row(service)?;
+    service
+        .circumstances
+        .as_ref()?
+        .starved(Some(&service.service))
+}
+
+fn print_screens(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
+    let database = context.store.target().database.value.as_str();
+    let draw = if context.fleet_member().is_some() {
+        screen::brief
+    } else {
+        screen::screen
+    };
+    let screens: Vec<String> = services
+        .iter()
+        .map(|service| draw(service, database, context.console.layout()))
+        .collect();
+    context.console.print_styled(&screens.join("\n"))
+}
+
 fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
+    let layout = context.console.layout_mut();
+    if layout.format == Format::Markdown && !layout.wide && layout.columns.is_none() {
+        // A ticket should open with the problems, as the screen does.
+        let columns = ["service", "needs", "on_hold", "tables", "dead_letters"];
+        layout.columns = Some(columns.map(str::to_owned).into());
+    }
+
     let gaps: Vec<String> = services
         .iter()
         .filter_map(|service| service.streams.as_ref())
-        .flat_map(|it| it.gaps.clone())
+        .flat_map(|streams| streams.gaps.clone())
         .collect();
     let survey: Survey = services.iter().filter_map(Vitals::survey).sum();
     let summary: Summary = survey_fields(&survey)
         .chain([("not_searched".to_owned(), json!(gaps))])
         .collect();
     context.emit(&KIND, services, &summary)?;
-    gaps.iter().for_each(|gap| context.console.note(gap));
+
+    for gap in &gaps {
+        context.console.note(gap);
+    }
     Ok(())
 }
 
 fn verdict(service: &Vitals) -> Option<String> {
-    let circumstances = service.instances().and(service.circumstances.as_ref());
-    let standstill =
-        circumstances.map_or(Some("the instances are unknown"), Circumstances::standstill);
+    let standstill = match &service.circumstances {
+        Some(circumstances) if service.instances().is_some() => circumstances.standstill(),
+        _ => Some("the instances are unknown"),
+    };
     Some(service.survey()?.sentence(standstill, SurveyScope::All))
 }
 
 fn tables(service: &Vitals) -> Option<Rows> {
-    let row = |table: WorkTable| TableRow {
+    let row = |table: WorkTable| OverviewTableRow {
         table,
         counts: service.table(table),
         survey: service
@@ -156,23 +167,44 @@ fn worst_streams(service: &Vitals) -> Option<Rows> {
     service
         .streams
         .is_some()
-        .then(|| Rows::of(STREAMS, service.diagnosed_lanes().take(WORST)))
+        .then(|| Rows::of(STREAMS, service.diagnosed_lanes().take(MAX_WORST_STREAMS)))
 }
 
-struct TableRow {
+struct OverviewTableRow {
     table: WorkTable,
     counts: Option<WorkCounts>,
     survey: Option<Survey>,
 }
 
-impl TableRow {
+impl OverviewTableRow {
     fn count(&self, state: WorkState) -> Option<i64> {
         Some(self.counts?.rows(state))
     }
+
+    /// Only the outbox groups messages.
+    fn coalescing(&self) -> Option<i64> {
+        match self.table {
+            WorkTable::Outbox => self.count(WorkState::Coalescing),
+            _ => None,
+        }
+    }
+
+    fn blocked(&self) -> Option<i64> {
+        let blocked = self.survey?.blocked;
+        (self.table != WorkTable::Inbox || blocked > 0).then_some(blocked)
+    }
 }
 
-// Only the outbox groups messages. A column is null where it does not apply.
-const TABLES: &[Field<TableRow>] = &[
+fn perspective_name(row: &DiagnosedLane) -> Option<&str> {
+    Some(row.lane.place.perspective.as_str()).filter(|name| !name.is_empty())
+}
+
+fn scheduled_for(row: &DiagnosedLane) -> Option<Instant> {
+    row.lane.head.as_read()?.row.scheduled_for
+}
+
+// A column is null where it does not apply.
+const TABLES: &[Field<OverviewTableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
     Column::new(
         "waiting",
@@ -202,11 +234,7 @@ const TABLES: &[Field<TableRow>] = &[
     )
     .right()
     .spare()
-    .shows(|row| {
-        row.count(WorkState::Coalescing)
-            .filter(|_| row.table == WorkTable::Outbox)
-            .into()
-    }),
+    .shows(|row| row.coalescing().into()),
     Column::new("failed", "rows in any state with the Failed bit set")
         .right()
         .shows(|row| row.counts.unwrap_or_default().failed.into()),
@@ -222,12 +250,7 @@ const TABLES: &[Field<TableRow>] = &[
          unless an event blocks there",
     )
     .right()
-    .shows(|row| {
-        row.survey
-            .filter(|survey| row.table != WorkTable::Inbox || survey.blocked > 0)
-            .map(|survey| survey.blocked)
-            .into()
-    }),
+    .shows(|row| row.blocked().into()),
     Column::new(
         "stalled",
         "stream heads that are stuck until someone intervenes, whether or not they block other \
@@ -261,11 +284,7 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
         "perspective_name",
         "which perspective, for perspective events",
     )
-    .shows(|row| {
-        Some(row.lane.place.perspective.as_str())
-            .filter(|name| !name.is_empty())
-            .into()
-    }),
+    .shows(|row| perspective_name(row).into()),
     Column::new(
         "cause",
         "why the head is not progressing, as in stream-diagnosis",
@@ -284,13 +303,7 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
     )
     .ahead()
     .spare()
-    .shows(|row| {
-        row.lane
-            .head
-            .as_read()
-            .and_then(|head| head.row.scheduled_for)
-            .into()
-    }),
+    .shows(|row| scheduled_for(row).into()),
     Column::new(
         "followers",
         "unprocessed rows behind the head; null if it blocks none",

@@ -29,77 +29,67 @@ const SOON: Style = AnsiColor::Yellow.on_default();
 const CALM: Style = Style::new().dimmed();
 
 /// A line under a heading.
-struct Line {
+struct SectionLine {
     style: Style,
     text: String,
     command: Option<Command>,
 }
 
 /// The top of the screen: what needs attention, and what is unknown.
-fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
-    let mut screen = Screen {
+fn top(service: &Vitals, database: &str, layout: &Layout) -> OverviewScreen {
+    let mut screen = OverviewScreen {
         text: String::new(),
         width: layout.width.unwrap_or(WIDTH),
         colour: layout.colour,
     };
-    let now = needs(&service.findings);
+    let needs = needs(&service.findings);
     let on_hold = postponed(service);
-    let nothing = match (now.is_empty(), service.is_complete()) {
-        (false, _) => "",
-        (true, true) if on_hold.is_empty() => ": nothing needs attention",
-        (true, true) => ": some work is on hold",
-        (true, false) => ": no known problems",
-    };
 
+    let verdict = if !needs.is_empty() {
+        ""
+    } else if !service.is_complete() {
+        ": no known problems"
+    } else if on_hold.is_empty() {
+        ": nothing needs attention"
+    } else {
+        ": some work is on hold"
+    };
     screen.left_and_right(
-        &format!("{} on {database}{nothing}", service.service),
+        &format!("{} on {database}{verdict}", service.service),
         &instances(service, layout),
     );
-
-    if let Some(standby) = service
-        .standby()
-        .filter(|standby| standby.counts_as() == State::Ok)
+    if let Some(standby) = service.standby()
+        && standby.counts_as() == State::Ok
     {
         screen.line(CALM, &standby.message);
     }
 
-    let style = |state: State| {
-        if state == State::Critical {
-            URGENT
-        } else {
-            SOON
-        }
-    };
-
-    let now = now.into_iter().flat_map(|need| {
-        let style = style(need.finding.state);
-        let text = need.text.to_owned();
-        let remedy = need.remedy.map(|remedy| Line {
-            style: CALM,
-            text: remedy.to_owned(),
-            command: None,
-        });
-
-        [Line {
+    let mut attention = Vec::from_iter(starved(service));
+    for need in needs {
+        let style = match need.finding.state {
+            State::Critical => URGENT,
+            _ => SOON,
+        };
+        attention.push(SectionLine {
             style,
-            text,
+            text: need.text.to_owned(),
             command: Some(need.command),
-        }]
-        .into_iter()
-        .chain(remedy)
-    });
-
-    screen.section(
-        URGENT,
-        "NEEDS ATTENTION",
-        starved(service).into_iter().chain(now).collect(),
-    );
+        });
+        if let Some(remedy) = need.remedy {
+            attention.push(SectionLine {
+                style: CALM,
+                text: remedy.to_owned(),
+                command: None,
+            });
+        }
+    }
+    screen.section(URGENT, "NEEDS ATTENTION", attention);
     screen.section(SOON, "UNKNOWN", without_result(unknown(&service.findings)));
 
-    let on_hold = on_hold.into_iter().map(|one| Line {
+    let on_hold = on_hold.into_iter().map(|item| SectionLine {
         style: Style::new(),
-        text: one.text,
-        command: Some(one.command),
+        text: item.text,
+        command: Some(item.command),
     });
     screen.section(SOON, "ON HOLD", on_hold.collect());
     screen
@@ -120,19 +110,20 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
 
     if let Some(automatic) = automatic(service) {
         screen.text.push('\n');
-        wrap(&format!("No action needed: {automatic}."), screen.width)
-            .iter()
-            .for_each(|line| screen.line(CALM, line));
+        for line in wrap(&format!("No action needed: {automatic}."), screen.width) {
+            screen.line(CALM, &line);
+        }
     }
 
     // The problems must not scroll away, so leave out the figures if the prompt would not fit below
     // them.
+    let is_partial = !service.parts.is_empty();
+    let lines_below = if is_partial { 2 } else { 1 };
     let room = layout
         .height
         .unwrap_or(usize::MAX)
-        .saturating_sub(1 + usize::from(!service.parts.is_empty()));
-
-    for figures in [Screen::tables, Screen::dead_letter_chart] {
+        .saturating_sub(lines_below);
+    for figures in [OverviewScreen::tables, OverviewScreen::dead_letter_chart] {
         let end = screen.text.len();
         figures(&mut screen, service, layout);
         if screen.text.lines().count() > room {
@@ -141,7 +132,7 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
         }
     }
 
-    if !service.parts.is_empty() {
+    if is_partial {
         screen.line(
             SOON,
             "counts are partial and may be too low; use --thorough to count everything",
@@ -160,15 +151,13 @@ pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
         .then_some(starving_row)
 }
 
-fn starved(service: &Vitals) -> Option<Line> {
+fn starved(service: &Vitals) -> Option<SectionLine> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
-    let text = "the inbox is stuck behind a message with no stream; dead-letter it to unblock the \
-                inbox"
-        .to_owned();
-
-    Some(Line {
+    let text =
+        "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox";
+    Some(SectionLine {
         style: URGENT,
-        text,
+        text: text.to_owned(),
         command: Some(promote.of(service.service.as_str())),
     })
 }
@@ -178,19 +167,18 @@ pub(in crate::commands) fn live_instances(service: &Vitals) -> String {
         return "instances unknown".to_owned();
     };
 
-    let gone = if gone > 0 {
-        format!(", {gone} gone")
+    let live = counted(live, "live instance", "live instances");
+    if gone > 0 {
+        format!("{live}, {gone} gone")
     } else {
-        String::new()
-    };
-    counted(live, "live instance", "live instances") + &gone
+        live
+    }
 }
 
 fn instances(service: &Vitals, layout: &Layout) -> String {
     let mut text = live_instances(service);
-    if let Some(last) = service
-        .last_heartbeat()
-        .filter(|_| service.instances().is_some())
+    if service.instances().is_some()
+        && let Some(last) = service.last_heartbeat()
     {
         text.push_str(&format!(", last heartbeat {}", last.ago(layout.now)));
     }
@@ -198,19 +186,19 @@ fn instances(service: &Vitals, layout: &Layout) -> String {
 }
 
 /// Lists the checks that have no result. Checks with the same message share a line.
-fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> {
+fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<SectionLine> {
     let mut lines: Vec<(&Finding, Vec<&str>)> = Vec::new();
     for finding in findings {
         match lines
             .iter_mut()
-            .find(|(known, _)| known.message == finding.message)
+            .find(|(other, _)| other.message == finding.message)
         {
             Some((_, names)) => names.push(finding.name),
             None => lines.push((finding, vec![finding.name])),
         }
     }
 
-    let line = |(finding, names): (&Finding, Vec<&str>)| Line {
+    let line = |(finding, names): (&Finding, Vec<&str>)| SectionLine {
         style: Style::new(),
         text: format!("{}: {}", names.join(", "), finding.message),
         command: Some(Command::new(&finding.command).of(finding.service.as_str())),
@@ -218,13 +206,13 @@ fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> 
     lines.into_iter().map(line).collect()
 }
 
-struct Screen {
+struct OverviewScreen {
     text: String,
     width: usize,
     colour: bool,
 }
 
-impl Screen {
+impl OverviewScreen {
     fn line(&mut self, style: Style, text: &str) {
         self.styled(style, text.trim_end(), "");
     }
@@ -263,7 +251,7 @@ impl Screen {
 
     /// Writes a section. Commands go in a column beside their texts, or below them if there is no
     /// room.
-    fn section(&mut self, style: Style, title: &str, lines: Vec<Line>) {
+    fn section(&mut self, style: Style, title: &str, lines: Vec<SectionLine>) {
         if lines.is_empty() {
             return;
         }
@@ -281,13 +269,9 @@ impl Screen {
             .filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
         let column = short.max().unwrap_or_default() + 2;
 
-        for Line {
-            style,
-            text,
-            command,
-        } in &lines
-        {
-            let command = command.as_ref().map(Command::line).unwrap_or_default();
+        for line in &lines {
+            let SectionLine { style, text, .. } = line;
+            let command = line.command.as_ref().map(Command::line).unwrap_or_default();
             // A command that is too long for the column moves left, as far as the text allows.
             let start = column.min(self.width.saturating_sub(INDENT + command.width()));
             if let Some(gap) = start.checked_sub(text.width()).filter(|gap| *gap > 1) {
@@ -307,11 +291,15 @@ impl Screen {
     }
 
     fn tables(&mut self, service: &Vitals, layout: &Layout) {
-        for (index, line) in table(service, layout.now).iter().enumerate() {
-            if index == 0 {
-                self.text.push('\n');
-            }
-            self.line(if index == 0 { CALM } else { Style::new() }, line);
+        let lines = table(service, layout.now);
+        let Some((heading, rows)) = lines.split_first() else {
+            return;
+        };
+
+        self.text.push('\n');
+        self.line(CALM, heading);
+        for row in rows {
+            self.line(Style::new(), row);
         }
     }
 
@@ -321,11 +309,11 @@ impl Screen {
         };
 
         let hours = totals.by_hour();
-        let most = hours.into_iter().max().unwrap_or_default();
+        let peak = hours.into_iter().max().unwrap_or_default();
         let last = totals
             .last()
             .map(|last| format!("last: {}", last.ago(layout.now)));
-        let text = match (most, last) {
+        let text = match (peak, last) {
             (_, None) => "No dead letters".to_owned(),
             (0, Some(last)) => format!("No dead letters in the last 24h ({last})"),
             // Draw no chart, because the hours that were not read would look quiet.
@@ -340,70 +328,69 @@ impl Screen {
                 format!("Dead letters per hour, last 24h  {bars}  {last}")
             }
         };
-        self.text.push('\n');
 
+        self.text.push('\n');
         self.line(Style::new(), &truncate_width(&text, self.width));
     }
 }
 
+const HEADINGS: [&str; 6] = [
+    "waiting", "running", "retrying", "parked", "failing", "oldest",
+];
+
 /// The lines of the table of work rows, the heading first.
 pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> {
-    const HEADS: [&str; 6] = [
-        "waiting", "running", "retrying", "parked", "failing", "oldest",
-    ];
-
     if service.states.is_none() {
         return Vec::new();
     }
 
-    let rows = WorkTable::ALL.map(|table| {
-        let is_part = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
-        let more = if is_part { "+" } else { "" };
-        let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
-        let oldest = service
-            .oldest_waiting(table)
-            .and_then(|oldest| now.since(oldest));
-        let name = if table == WorkTable::Perspective {
-            "projections"
-        } else {
-            table.name()
+    let mut rows = vec![("", HEADINGS.map(str::to_owned))];
+    for table in WorkTable::ALL {
+        let name = match table {
+            WorkTable::Perspective => "projections",
+            _ => table.name(),
         };
+        rows.push((name, table_cells(service, table, now)));
+    }
 
-        let cells = [
-            count(service.rows(table, WorkState::Waiting)),
-            count(service.rows(table, WorkState::Leased)),
-            count(service.rows(table, WorkState::Retrying)),
-            count(service.rows(table, WorkState::Parked)),
-            count(service.poison(table)),
-            oldest.map_or_else(
-                || if is_part { "?" } else { "-" }.to_owned(),
-                |age| format!("{}{more}", coarse(age)),
-            ),
-        ];
+    let mut widths = [0; HEADINGS.len()];
+    for (_, cells) in &rows {
+        for (width, cell) in widths.iter_mut().zip(cells) {
+            *width = cell.len().max(*width);
+        }
+    }
 
-        (name, cells)
-    });
+    let mut lines = Vec::new();
+    for (name, cells) in rows {
+        let mut line = format!("{name:<12}");
+        for (cell, width) in cells.iter().zip(widths) {
+            line.push_str(&format!("  {cell:>width$}"));
+        }
+        lines.push(line);
+    }
+    lines
+}
 
-    let widths: Vec<usize> = (0..HEADS.len())
-        .map(|column| {
-            rows.iter()
-                .map(|(_, cells)| cells[column].len())
-                .max()
-                .unwrap_or(0)
-                .max(HEADS[column].len())
-        })
-        .collect();
+fn table_cells(service: &Vitals, table: WorkTable, now: Instant) -> [String; HEADINGS.len()] {
+    let is_partial = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
+    let more = if is_partial { "+" } else { "" };
+    let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
 
-    let aligned = |name: &str, cells: &[&str]| {
-        let cells = cells
-            .iter()
-            .zip(&widths)
-            .map(|(cell, width)| format!("  {cell:>width$}"));
-        format!("{name:<12}{}", cells.collect::<String>())
+    let age = service
+        .oldest_waiting(table)
+        .and_then(|oldest| now.since(oldest));
+    let oldest = match age {
+        Some(age) => format!("{}{more}", coarse(age)),
+        None if is_partial => "?".to_owned(),
+        None => "-".to_owned(),
     };
 
-    let lines = rows
-        .iter()
-        .map(|(name, cells)| aligned(name, &cells.each_ref().map(String::as_str)));
-    [aligned("", &HEADS)].into_iter().chain(lines).collect()
+    [
+        count(service.rows(table, WorkState::Waiting)),
+        count(service.rows(table, WorkState::Leased)),
+        count(service.rows(table, WorkState::Retrying)),
+        count(service.rows(table, WorkState::Parked)),
+        count(service.poison(table)),
+        oldest,
+    ]
 }

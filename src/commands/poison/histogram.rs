@@ -10,7 +10,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFlags;
 use crate::output::format::{InService, Kind};
-use crate::reporting::histogram::{self, Bar, GroupFlags};
+use crate::reporting::histogram::{self, Bar, GroupFlags, GroupListCommand};
 use crate::session::context::Context;
 use crate::store::service::work_rows::poison::{self, CountBy, Counted};
 
@@ -114,18 +114,20 @@ impl Histogram {
         } else {
             " --min-attempts 0"
         };
-        let list = format!(
-            "poison list{attempts} --failed-only{}",
-            self.filter.typed(by.flag().as_slice())
-        );
+        let flags = self.filter.typed(by.flag().as_slice());
+        let list = GroupListCommand {
+            command: format!("poison list{attempts} --failed-only{flags}"),
+            flag: by.flag(),
+        };
+
         let filter = self.filter.filter(&context.settings)?;
         let limit = self.groups.limit as usize;
         let histograms = context
             .store
             .read_each(async |tx| {
                 let mut tally = Tally::default();
-                let take = |counted| tally.add(group(counted, by));
-                poison::count(tx, &filter, by.column(), take).await?;
+                let add = |counted| tally.add(group(counted, by));
+                poison::count(tx, &filter, by.column(), add).await?;
 
                 let mut histogram = tally.histogram(by.order(), limit);
                 for group in &mut histogram.groups {
@@ -142,35 +144,31 @@ impl Histogram {
             by.name(),
             &filter.messages,
             histograms,
-            (list, by.flag()),
+            &list,
         )
     }
 }
 
 fn group(counted: Counted, by: GroupBy) -> Group {
-    let error = counted.error.as_deref();
     let (key, example) = match by {
         GroupBy::Signature => {
+            let error = counted.error.as_deref();
+            let key = error
+                .and_then(signature)
+                .map(|signature| signature.to_string());
             let example = error.map(normalized).filter(|text| !text.is_empty());
-            (
-                error
-                    .and_then(signature)
-                    .map(|signature| signature.to_string()),
-                example,
-            )
+            (key, example)
         }
         _ => (counted.key, None),
     };
 
-    let oldest = Some(counted.oldest);
-    let newest = Some(counted.newest);
     Group {
         key,
         example,
         count: counted.count,
         needs_decision: None,
-        oldest,
-        newest,
+        oldest: Some(counted.oldest),
+        newest: Some(counted.newest),
     }
 }
 

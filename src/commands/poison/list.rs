@@ -11,9 +11,8 @@ use uuid::Uuid;
 use crate::base::cursor::Position;
 use crate::base::instant::Instant;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, dies_in};
-use crate::domain::diagnosis::{RowFacts, cause};
+use crate::domain::diagnosis::cause;
 use crate::domain::filter::WorkFilter;
-use crate::domain::signature::signature;
 use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePlace};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::{WorkRow, WorkState};
@@ -26,7 +25,7 @@ use crate::reporting::listing::{self, After, PageFlags};
 use crate::reporting::next_steps::Step;
 use crate::reporting::verdicts::{
     ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell,
-    verdict_cell,
+    signature_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::service::streams;
@@ -35,12 +34,18 @@ use crate::store::service::work_rows::poison::{self, CandidateKey, Candidates, S
 use crate::store::{Decoded, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("min_attempts", |arg| arg.help("Minimum number of attempts, or of failures for \
-                                                  projections [default: 10, unless --attempts is \
-                                                  set]")))]
+#[command(mut_arg("min_attempts", |arg| arg.help(
+    "Minimum number of attempts, or of failures for projections \
+     [default: 10, unless --attempts is set]"
+)))]
 pub struct List {
     /// Number of attempts after which the service dead-letters a row; used to calculate `dies_in`
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(1_i32)
+    )]
     max_attempts: i32,
     /// List rows that repeatedly failed with the same error, instead of rows with 10 or more
     /// attempts
@@ -73,19 +78,18 @@ impl List {
         if self.by_signature {
             // A row without an error has no signature. Matching the empty string lets the database
             // skip those rows.
-            filter
-                .messages
-                .error_contains
-                .extend(filter.messages.error_contains.is_empty().then(String::new));
+            if filter.messages.error_contains.is_empty() {
+                filter.messages.error_contains.push(String::new());
+            }
         } else if !filter.messages.counts_attempts() {
             filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
             selection.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
         }
 
+        // With a minimum of zero, the list has healthy messages too.
+        let can_promote_all = !self.by_signature && filter.messages.attempts.least > Some(0);
         let mut list = PoisonCandidates {
-            // With a minimum of zero, the list has healthy messages too.
-            selection: (!self.by_signature && filter.messages.attempts.least > Some(0))
-                .then_some(selection),
+            selection: can_promote_all.then_some(selection),
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
@@ -117,7 +121,7 @@ pub struct Candidate {
 /// A position in one of the sort orders. It includes the table because the same id may be in two
 /// tables.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Place {
+enum PoisonCursor {
     /// Most tries first, then oldest.
     Attempts {
         tries: Reverse<i32>,
@@ -131,11 +135,11 @@ enum Place {
     },
 }
 
-impl Place {
-    fn of(key: &CandidateKey, order: CandidateOrder) -> Self {
+impl PoisonCursor {
+    fn new(key: &CandidateKey, order: CandidateOrder) -> Self {
         let stored = (key.created_at, key.message_id);
         let table = key.table;
-        let by = |order| Self::Time {
+        let by_time = |order| Self::Time {
             stored: TimePlace::of(order, stored),
             table,
         };
@@ -146,8 +150,8 @@ impl Place {
                 stored,
                 table,
             },
-            CandidateOrder::Newest => by(TimeOrder::Newest),
-            CandidateOrder::Oldest => by(TimeOrder::Oldest),
+            CandidateOrder::Newest => by_time(TimeOrder::Newest),
+            CandidateOrder::Oldest => by_time(TimeOrder::Oldest),
         }
     }
 
@@ -163,7 +167,7 @@ impl Place {
 
     /// Where the next page begins when this is the last row shown.
     fn start(&self, inclusive: bool) -> Start {
-        let (tries, (created_at, message_id), own) = match self {
+        let (tries, (created_at, message_id), last_table) = match self {
             Self::Attempts {
                 tries,
                 stored,
@@ -171,8 +175,10 @@ impl Place {
             } => (Some(tries.0), *stored, *table),
             Self::Time { stored, table } => (None, *stored.key(), *table),
         };
-        let still = |table: &WorkTable| *table > own || *table == own && inclusive;
-        let inclusive = WorkTable::ALL.into_iter().filter(still).collect();
+        let inclusive = WorkTable::ALL
+            .into_iter()
+            .filter(|table| *table > last_table || (*table == last_table && inclusive))
+            .collect();
 
         Start {
             tries,
@@ -183,22 +189,26 @@ impl Place {
     }
 }
 
-impl Position for Place {
+impl Position for PoisonCursor {
     fn parts(&self) -> Vec<String> {
-        let (tries, stored, table) = match self {
+        let mut parts = Vec::new();
+        let table = match self {
             Self::Attempts {
                 tries,
                 stored,
                 table,
-            } => (Some(tries.0.to_string()), stored.parts(), table),
-            Self::Time { stored, table } => (None, stored.parts(), table),
+            } => {
+                parts.push(tries.0.to_string());
+                parts.extend(stored.parts());
+                table
+            }
+            Self::Time { stored, table } => {
+                parts.extend(stored.parts());
+                table
+            }
         };
-
-        tries
-            .into_iter()
-            .chain(stored)
-            .chain([table.wh_name().to_owned()])
-            .collect()
+        parts.push(table.wh_name().to_owned());
+        parts
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
@@ -221,7 +231,7 @@ impl Position for Place {
 impl listing::List for PoisonCandidates {
     type Row = (CandidateKey, Decoded<Candidate>);
     type Line = Candidate;
-    type Key = Place;
+    type Key = PoisonCursor;
 
     fn kind(&self) -> &'static Kind<InService<Candidate>> {
         &KIND
@@ -230,7 +240,7 @@ impl listing::List for PoisonCandidates {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&After<PoisonCursor>>,
         limit: i64,
         shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
@@ -245,39 +255,40 @@ impl listing::List for PoisonCandidates {
         };
         let start = after.map(|After { key, inclusive }| key.start(*inclusive));
         let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
-        rows.sort_by_cached_key(|(key, _)| Place::of(key, self.order));
+        rows.sort_by_cached_key(|(key, _)| PoisonCursor::new(key, self.order));
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
 
         let now = tx.now();
         let stalled = stalled(tx, &rows).await?;
-        let found: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
-        let verdicts =
+        let has_dead_letters = tx.capabilities().dead_letters();
+        let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
+        let needs_verdicts =
             shown.needs(Lookup::Verdict) || !messages.verdicts.is_empty() || self.by_signature;
-        let mut judged = judged_rows(tx, messages, verdicts, &found)
+        let mut judgements = judged_rows(tx, messages, needs_verdicts, &readable)
             .await?
             .into_iter();
-        let dies = tx.capabilities().dead_letters();
-        let candidate = |(key, row): poison::Candidate| {
-            let stalls = !dies
-                || stalled.contains(&RowKey {
-                    table: key.table,
-                    message_id: key.message_id,
-                });
-            let judged = &mut judged;
-            let of = |row| {
-                candidate(
-                    row,
-                    self.max_attempts,
-                    stalls,
-                    now,
-                    judged.next().unwrap_or_default(),
-                )
+
+        let mut page = Vec::new();
+        for (key, row) in rows {
+            let row_key = RowKey {
+                table: key.table,
+                message_id: key.message_id,
             };
-
-            (key, row.map(of))
-        };
-
-        Ok(rows.into_iter().map(candidate).collect())
+            // A service without dead letters retries indefinitely.
+            let can_die = has_dead_letters && !stalled.contains(&row_key);
+            let candidate = row.map(|work| Candidate {
+                state: work.state(now),
+                dies_in: if can_die {
+                    time_to_dead_letter(&work, self.max_attempts, now)
+                } else {
+                    None
+                },
+                judged: judgements.next().unwrap_or_default(),
+                work,
+            });
+            page.push((key, candidate));
+        }
+        Ok(page)
     }
 
     fn keep(&self, (_, candidate): &Self::Row) -> bool {
@@ -292,12 +303,12 @@ impl listing::List for PoisonCandidates {
         }
     }
 
-    fn key(&self, (key, _): &Self::Row) -> Place {
-        Place::of(key, self.order)
+    fn key(&self, (key, _): &Self::Row) -> PoisonCursor {
+        PoisonCursor::new(key, self.order)
     }
 
-    fn in_order(&self, place: &Place) -> bool {
-        place.order() == self.order
+    fn in_order(&self, cursor: &PoisonCursor) -> bool {
+        cursor.order() == self.order
     }
 
     fn known(&self, (key, _): &Self::Row) -> Vec<(&'static str, Cell)> {
@@ -343,42 +354,36 @@ impl listing::List for PoisonCandidates {
 /// They are never dead-lettered, because the service dead-letters only what it claims.
 async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTreeSet<RowKey>> {
     let now = tx.now();
-    let rows = rows.iter().filter_map(|(_, row)| match row {
-        Decoded::Read(row) if row.state(now) == WorkState::Waiting => Some(row.message_id),
-        _ => None,
-    });
-    let waiting: Vec<Uuid> = rows.collect();
+    let waiting: Vec<Uuid> = rows
+        .iter()
+        .filter_map(|(_, row)| row.as_read())
+        .filter(|row| row.state(now) == WorkState::Waiting)
+        .map(|row| row.message_id)
+        .collect();
     if waiting.is_empty() {
         return Ok(BTreeSet::new());
     }
 
-    let around = streams::circumstances(tx).await?;
-    let facts = streams::surrounded(tx, &waiting, None).await?;
-    let stalls = |facts: Decoded<RowFacts>| {
-        facts
-            .read()
-            .is_some_and(|facts| cause(&facts, &around).stalls())
-    };
-
-    Ok(facts
-        .into_iter()
-        .filter_map(|(key, facts)| stalls(facts).then_some(key))
-        .collect())
+    let circumstances = streams::circumstances(tx).await?;
+    let mut stalled = BTreeSet::new();
+    for (key, facts) in streams::surrounded(tx, &waiting, None).await? {
+        if let Decoded::Read(facts) = facts
+            && cause(&facts, &circumstances).stalls()
+        {
+            stalled.insert(key);
+        }
+    }
+    Ok(stalled)
 }
 
-/// Works out the earliest dead-letter time. `stalls` means that there is none: no claim takes or
-/// finishes it, or the service keeps no dead letters and retries forever.
-fn candidate(
-    row: WorkRow,
-    max_attempts: i32,
-    stalls: bool,
-    now: Instant,
-    judged: Judged,
-) -> Candidate {
-    let state = row.state(now);
-    let dies_in = match state {
-        // A row that was never tried may well succeed.
-        _ if stalls || row.tries() == 0 => None,
+/// The shortest time until the service dead-letters the row, if it keeps failing.
+fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option<Duration> {
+    // A row that was never tried may well succeed.
+    if row.tries() == 0 {
+        return None;
+    }
+
+    match row.state(now) {
         WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => dies_in(
             row.table,
             row.counter(),
@@ -389,14 +394,17 @@ fn candidate(
         ),
         // The fate of a leased row is unknown until its worker reports.
         _ => None,
-    };
-
-    Candidate {
-        work: row,
-        state,
-        dies_in,
-        judged,
     }
+}
+
+fn type_or_perspective(row: &WorkRow) -> Option<&str> {
+    row.message_type
+        .as_deref()
+        .or(row.perspective_name.as_deref())
+}
+
+fn failure_reason(row: &WorkRow) -> Option<String> {
+    row.failure_reason.map(|reason| reason.to_string())
 }
 
 pub static KIND: Kind<InService<Candidate>> = Kind {
@@ -418,13 +426,7 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             "message type, or the perspective name for a perspective event",
         )
         .type_name()
-        .shows(|row| {
-            row.work
-                .message_type
-                .as_deref()
-                .or(row.work.perspective_name.as_deref())
-                .into()
-        }),
+        .shows(|row| type_or_perspective(&row.work).into()),
         Column::new(
             "tries",
             "the count used for sorting and dead-lettering: attempts, or failures for a projection",
@@ -451,12 +453,7 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             "the latest failure reason; new rows also start as unknown",
         )
         .spare()
-        .shows(|row| {
-            row.work
-                .failure_reason
-                .map(|reason| reason.to_string())
-                .into()
-        }),
+        .shows(|row| failure_reason(&row.work).into()),
         Column::new(
             "state",
             "waiting, leased, retrying, scheduled, parked or coalescing",
@@ -480,14 +477,7 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
         .shows(|row| row.dies_in.into()),
         Column::new("signature", "the error signature")
             .wide()
-            .shows(|row| {
-                row.work
-                    .error
-                    .as_deref()
-                    .and_then(signature)
-                    .map(|signature| signature.to_string())
-                    .into()
-            }),
+            .shows(|row| signature_cell(row.work.error.as_deref())),
         Column::new("error", "the latest error, truncated to 4,000 characters")
             .below()
             .shows(|row| row.work.error.clone().into()),

@@ -33,7 +33,12 @@ pub struct Set {
     action: String,
     /// Require approval for changes to more than N items, or log views of more than N messages; 0
     /// means always
-    #[arg(long, value_name = "N", required_unless_present = "never", value_parser = clap::value_parser!(i64).range(0..))]
+    #[arg(
+        long,
+        value_name = "N",
+        required_unless_present = "never",
+        value_parser = clap::value_parser!(i64).range(0..)
+    )]
     over: Option<i64>,
     /// Delete the rule
     #[arg(long, conflicts_with = "over")]
@@ -47,14 +52,16 @@ pub struct Set {
 
 /// The actions that can have a rule.
 fn actions_with_rules() -> impl Iterator<Item = &'static str> {
-    let ruled = Action::ALL
+    Action::ALL
         .iter()
-        .filter(|action| action.can_be_planned() || **action == Action::Look);
-    ruled.map(|action| action.name()).chain([ANY])
+        .filter(|action| action.can_be_planned() || **action == Action::Look)
+        .map(|action| action.name())
+        .chain([ANY])
 }
 
 impl Set {
-    /// Sets or deletes the rule, and records that. Only the owner of our schema may do so.
+    /// Sets or deletes the rule, and records that. Only the owner of the `whizbang_operator` schema
+    /// may do so.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let action = self.action;
         let environment = environment_name(&self.environment);
@@ -71,13 +78,17 @@ impl Set {
             ),
             None => "delete the rule".to_owned(),
         };
-
         let name = if environment == ANY {
             action.clone()
         } else {
             format!("{action} in {environment}")
         };
+
         let rule = json!({"action": action, "environment": environment, "over_items": self.over});
+        let item = Outcome {
+            after: rule.clone(),
+            ..Outcome::new(name, ItemResult::Pending, message)
+        };
         let set = async |tx: &mut AuditedTx<'_>| match self.over {
             Some(over_items) => {
                 let rule = Rule {
@@ -91,10 +102,7 @@ impl Set {
         };
 
         OneStep::new(context, Action::Policy, &self.change)?
-            .items(vec![Outcome {
-                after: rule.clone(),
-                ..Outcome::new(name, ItemResult::Pending, message)
-            }])
+            .items(vec![item])
             .parameters(rule)
             .write(context, set)
             .await

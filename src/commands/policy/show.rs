@@ -18,6 +18,7 @@ impl Show {
             .read_bare(async |tx| approvals::rules(tx).await)
             .await?;
         let status = context.emit(&KIND, &rules, &Summary::new())?;
+
         context.console.note(
             "All matching rules apply. Completing a saga or resolving a finding with money at risk \
              always needs approval.",

@@ -5,21 +5,21 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use super::{ByError, ErrorLine, error_text, fetch, lines};
+use super::{ByError, ErrorLine, ServiceGroups, error_text, fetch};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
 use crate::reporting::{next_steps, partial_reads};
-use crate::session::fleet::{self, Fleet};
+use crate::session::fleet::{self, Answer, Fleet};
 use crate::store::service::dead_letters::groups::Group;
 
 /// One error in all services. There is at least one share, and the largest comes first.
 pub struct FleetGroup {
-    shares: Vec<Share>,
+    shares: Vec<ServiceShare>,
 }
 
 /// One error in one service.
-struct Share {
+struct ServiceShare {
     profile: String,
     service: String,
     line: ErrorLine,
@@ -29,55 +29,38 @@ impl ByError {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let layout = fleet.console.layout().clone();
         layout.shown(&KIND)?;
+
         let answers = fleet.ask(async |context| {
             partial_reads::choose(context, layout.is_for_people())?;
             let filter = self.filter.clone().filter(&context.settings)?;
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
-            let homes = fetch(context, &filter, i64::MAX, self.work, false).await?;
-            filter
-                .messages
-                .local_times()
-                .iter()
-                .for_each(|note| context.console.note(note));
+            let verdicts = false;
+            let homes = fetch(context, &filter, i64::MAX, self.work, verdicts).await?;
+            for note in filter.messages.local_times() {
+                context.console.note(&note);
+            }
             partial_reads::warn(context);
             Ok(homes)
         });
 
         let short = layout.is_for_people() && !layout.wide;
-        let mut by_signature: BTreeMap<_, Vec<Share>> = BTreeMap::new();
-        for answer in answers {
-            for (service, (found, work)) in answer.value {
-                for line in lines(found.groups, work, found.group_count, short).0 {
-                    let share = Share {
-                        profile: answer.profile.clone(),
-                        service: service.clone(),
-                        line,
-                    };
-
-                    by_signature
-                        .entry(share.line.signature)
-                        .or_default()
-                        .push(share);
-                }
-            }
-        }
-
-        let mut groups: Vec<FleetGroup> = by_signature.into_values().map(FleetGroup::new).collect();
-        groups.sort_by_key(|group| Reverse(group.count()));
-        let all = groups.len();
+        let mut groups = merge(answers, short);
+        let group_count = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         groups.truncate(self.groups.limit as usize);
 
         let summary = Summary::from_iter([
-            ("groups".to_owned(), json!(all)),
+            ("groups".to_owned(), json!(group_count)),
             ("total".to_owned(), json!(total)),
         ]);
         fleet.emit(&KIND, &groups, summary)?;
 
-        if groups.len() < all {
-            fleet.console.mention_more_groups(all - groups.len());
+        if groups.len() < group_count {
+            fleet
+                .console
+                .mention_more_groups(group_count - groups.len());
         }
 
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
@@ -96,12 +79,36 @@ impl ByError {
             next_steps::print(fleet.console, &steps);
         }
 
-        Ok(fleet.status_of_list(all))
+        Ok(fleet.status_of_list(group_count))
     }
 }
 
+/// Merges the groups of all services by signature, largest first.
+fn merge(answers: Vec<Answer<BTreeMap<String, ServiceGroups>>>, short: bool) -> Vec<FleetGroup> {
+    let mut by_signature: BTreeMap<_, Vec<ServiceShare>> = BTreeMap::new();
+    for answer in answers {
+        for (service, groups) in answer.value {
+            let (lines, _) = groups.into_lines(short);
+            for line in lines {
+                by_signature
+                    .entry(line.signature)
+                    .or_default()
+                    .push(ServiceShare {
+                        profile: answer.profile.clone(),
+                        service: service.clone(),
+                        line,
+                    });
+            }
+        }
+    }
+
+    let mut groups: Vec<FleetGroup> = by_signature.into_values().map(FleetGroup::new).collect();
+    groups.sort_by_key(|group| Reverse(group.count()));
+    groups
+}
+
 impl FleetGroup {
-    fn new(mut shares: Vec<Share>) -> Self {
+    fn new(mut shares: Vec<ServiceShare>) -> Self {
         shares.sort_by_key(|share| Reverse(share.count()));
         Self { shares }
     }
@@ -117,36 +124,47 @@ impl FleetGroup {
     }
 
     fn count(&self) -> i64 {
-        self.shares.iter().map(Share::count).sum()
+        self.shares.iter().map(ServiceShare::count).sum()
+    }
+
+    fn signature(&self) -> Option<String> {
+        self.largest()
+            .signature
+            .map(|signature| signature.to_string())
+    }
+
+    fn needs_decision(&self) -> i64 {
+        self.letters().map(|letters| letters.needs_decision).sum()
+    }
+
+    fn work_rows(&self) -> Option<i64> {
+        self.shares.iter().map(|share| share.line.work_rows).sum()
     }
 
     /// `orders 12, payments 3`. The schema is named if the profile alone is ambiguous.
     fn spread(&self) -> String {
-        let describe = |share: &Share| match self
-            .shares
-            .iter()
-            .filter(|other| other.profile == share.profile)
-            .count()
-        {
-            1 => format!("{} {}", share.profile, share.count()),
-            _ => format!("{}/{} {}", share.profile, share.service, share.count()),
-        };
-
-        self.shares
-            .iter()
-            .map(describe)
-            .collect::<Vec<_>>()
-            .join(", ")
+        let mut parts = Vec::new();
+        for share in &self.shares {
+            let in_profile = self
+                .shares
+                .iter()
+                .filter(|other| other.profile == share.profile);
+            parts.push(match in_profile.count() {
+                1 => format!("{} {}", share.profile, share.count()),
+                _ => format!("{}/{} {}", share.profile, share.service, share.count()),
+            });
+        }
+        parts.join(", ")
     }
 }
 
-impl Share {
+impl ServiceShare {
     fn count(&self) -> i64 {
-        self.line.letters.as_ref().map_or(0, |group| group.count)
+        self.line.count()
     }
 }
 
-const SHARES: &[Field<Share>] = &[
+const SHARES: &[Field<ServiceShare>] = &[
     Column::new("profile", "database profile").shows(|share| share.profile.as_str().into()),
     Column::new("service", "service schema").shows(|share| share.service.as_str().into()),
     Column::new(
@@ -154,14 +172,8 @@ const SHARES: &[Field<Share>] = &[
         "number of dead letters with this error in the service",
     )
     .shows(|share| share.count().into()),
-    Column::new("sample_id", "ID of the newest dead letter").shows(|share| {
-        share
-            .line
-            .letters
-            .as_ref()
-            .map(|group| group.sample_id)
-            .into()
-    }),
+    Column::new("sample_id", "ID of the newest dead letter")
+        .shows(|share| share.line.letters_cell(|group| group.sample_id)),
 ];
 
 pub static KIND: Kind<FleetGroup> = Kind {
@@ -173,38 +185,19 @@ pub static KIND: Kind<FleetGroup> = Kind {
             "signature",
             "error signature, for use with `--signature`; null if there is no usable error text",
         )
-        .shows(|group| {
-            group
-                .largest()
-                .signature
-                .map(|signature| signature.to_string())
-                .into()
-        }),
+        .shows(|group| group.signature().into()),
         Column::new("count", "number of dead letters that match the filter")
             .right()
             .shows(|group| group.count().into()),
         Column::new("needs_you", "number of dead letters that need a decision")
             .right()
-            .shows(|group| {
-                group
-                    .letters()
-                    .map(|letters| letters.needs_decision)
-                    .sum::<i64>()
-                    .into()
-            }),
+            .shows(|group| group.needs_decision().into()),
         Column::new(
             "work_rows",
             "number of failed work rows with this error (requires --work)",
         )
         .right()
-        .shows(|group| {
-            group
-                .shares
-                .iter()
-                .map(|share| share.line.work_rows)
-                .sum::<Option<i64>>()
-                .into()
-        }),
+        .shows(|group| group.work_rows().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
             .spare()
             .shows(|group| group.letters().map(|letters| letters.oldest).min().into()),

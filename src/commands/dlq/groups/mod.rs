@@ -3,6 +3,7 @@
 pub mod fleet;
 mod suggestions;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use clap::Args;
@@ -13,7 +14,7 @@ use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalized, signature};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
-use crate::output::format::{Column, InService, Kind, Lookup, Shape, Summary, short_error};
+use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Summary, short_error};
 use crate::reporting::histogram::GroupFlags;
 use crate::reporting::next_steps;
 use crate::session::context::Context;
@@ -41,40 +42,49 @@ struct FailedRows {
 
 type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
 
+/// The groups of one schema that holds dead letters.
+struct ServiceGroups {
+    letters: Groups,
+    /// `None` without `--work`.
+    work: Option<FailedByError>,
+}
+
 impl ByError {
     /// Groups dead letters by error signature, including recovered ones unless the filter excludes
     /// them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = self.groups.limit;
-        let with_work = self.work;
         let layout = context.console.layout();
         let verdicts = layout.shown(&KIND)?.needs(Lookup::Verdict);
-        let short = layout.is_for_people() && !layout.wide;
         let for_people = layout.is_for_people();
+        let short = for_people && !layout.wide;
+
         let filter = self.filter.clone().filter(&context.settings)?;
-        let homes = fetch(context, &filter, limit.into(), with_work, verdicts).await?;
+        let homes = fetch(context, &filter, limit.into(), self.work, verdicts).await?;
         context.adopt_server_clock();
 
-        let mut groups = 0;
-        let mut total = 0;
-        let mut shown = 0;
-        let mut rows = Vec::new();
         let first = homes
             .iter()
-            .find(|(_, (found, _))| !found.groups.is_empty());
-        let steps = match first.filter(|_| for_people) {
-            Some((home, (found, _))) => {
-                suggestions::of(context, home, &self.filter, &found.groups).await
+            .find(|(_, found)| !found.letters.groups.is_empty());
+        let steps = match first {
+            Some((home, found)) if for_people => {
+                suggestions::of(context, home, &self.filter, &found.letters.groups).await
             }
-            None => Vec::new(),
+            _ => Vec::new(),
         };
+        let needs_decision: i64 = homes
+            .values()
+            .flat_map(|found| &found.letters.groups)
+            .map(|group| group.needs_decision)
+            .sum();
+        let total: i64 = homes.values().map(|found| found.letters.total).sum();
 
-        let each = homes.values().flat_map(|(found, _)| &found.groups);
-        let needs_decision: i64 = each.map(|group| group.needs_decision).sum();
-        for (home, (found, work)) in homes {
-            let (mut lines, all) = lines(found.groups, work, found.group_count, short);
-            groups = groups + all;
-            total = total + found.total;
+        let mut groups = 0;
+        let mut shown = 0;
+        let mut rows = Vec::new();
+        for (home, found) in homes {
+            let (mut lines, group_count) = found.into_lines(short);
+            groups += group_count;
             lines.truncate(limit as usize);
             shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
             rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
@@ -89,28 +99,19 @@ impl ByError {
         if shown < groups {
             context.console.mention_more_groups(groups - shown);
         }
-
         if needs_decision > 0 && shown == groups {
-            context.console.note(
-                &if needs_decision == total && context.store.left_out().is_empty() {
-                    format!(
-                        "{} a decision",
-                        counted(total, "dead letter needs", "dead letters need")
-                    )
-                } else {
-                    format!(
-                        "{} a decision, out of {total}",
-                        counted(needs_decision, "dead letter needs", "dead letters need")
-                    )
-                },
-            );
+            let subject = counted(needs_decision, "dead letter needs", "dead letters need");
+            let note = if needs_decision == total && context.store.left_out().is_empty() {
+                format!("{subject} a decision")
+            } else {
+                format!("{subject} a decision, out of {total}")
+            };
+            context.console.note(&note);
+        }
+        for note in filter.messages.local_times() {
+            context.console.note(&note);
         }
 
-        filter
-            .messages
-            .local_times()
-            .iter()
-            .for_each(|note| context.console.note(note));
         next_steps::print(context.console, &steps);
         Ok(status)
     }
@@ -123,15 +124,16 @@ async fn fetch(
     limit: i64,
     with_work: bool,
     verdicts: bool,
-) -> Result<BTreeMap<String, (Groups, Option<FailedByError>)>> {
+) -> Result<BTreeMap<String, ServiceGroups>> {
     if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
         return Err(Error::usage(
             "--work can't be combined with --status or --generation because work rows have neither",
         ));
     }
 
-    // Era B: every service of the database reads the same table, and each has work rows of its own.
-    let mut homes: BTreeMap<String, (Groups, Option<FailedByError>)> = BTreeMap::new();
+    // In era B, every service of the database reads the same dead-letter table, but each has work
+    // rows of its own.
+    let mut homes: BTreeMap<String, ServiceGroups> = BTreeMap::new();
     context
         .store
         .read_each(async |tx| {
@@ -141,11 +143,12 @@ async fn fetch(
                     verdicts,
                     first_appearance: true,
                 };
-                let groups = groups::groups(tx, filter, limit, details).await?;
-                homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
+                let letters = groups::groups(tx, filter, limit, details).await?;
+                let work = with_work.then(FailedByError::new);
+                homes.insert(home.clone(), ServiceGroups { letters, work });
             }
 
-            if let Some((_, Some(work))) = homes.get_mut(&home) {
+            if let Some(work) = homes.get_mut(&home).and_then(|found| found.work.as_mut()) {
                 add_failed(work, tx, filter).await?;
             }
             Ok(())
@@ -171,9 +174,8 @@ async fn add_failed(
         return Ok(());
     }
 
-    let messages = filter.messages.clone();
     let rows = WorkFilter {
-        messages,
+        messages: filter.messages.clone(),
         tables,
         ..WorkFilter::default()
     };
@@ -188,50 +190,50 @@ async fn add_failed(
     .await
 }
 
-/// Returns the rows of one service and its total number of groups. Errors that only work rows have
-/// come last.
-fn lines(
-    groups: Vec<Group>,
-    work: Option<FailedByError>,
-    all: i64,
-    short: bool,
-) -> (Vec<ErrorLine>, i64) {
-    let counted = work.is_some();
-    let mut work = work.unwrap_or_default();
-    let complete = i64::try_from(groups.len()).is_ok_and(|count| count == all);
-    let mut lines: Vec<ErrorLine> = groups
-        .into_iter()
-        .map(|group| {
+impl ServiceGroups {
+    /// Returns the rows and the total number of groups. Errors that only work rows have come last.
+    fn into_lines(self, short: bool) -> (Vec<ErrorLine>, i64) {
+        let Groups {
+            groups,
+            group_count,
+            ..
+        } = self.letters;
+        let is_complete = i64::try_from(groups.len()).is_ok_and(|count| count == group_count);
+        let counts_work = self.work.is_some();
+        let mut work = self.work.unwrap_or_default();
+
+        let mut lines = Vec::new();
+        for group in groups {
             let failed = work
                 .remove(&group.signature)
                 .map_or(0, |failed| failed.count);
-            ErrorLine {
+            lines.push(ErrorLine {
                 signature: group.signature,
                 error: group.error.clone(),
                 letters: Some(group),
-                work_rows: counted.then_some(failed),
+                work_rows: counts_work.then_some(failed),
                 short,
-            }
-        })
-        .collect();
+            });
+        }
 
-    // Unless all groups were fetched, we cannot tell which errors occur only in work rows.
-    if !complete {
-        return (lines, all);
+        // Unless all groups were fetched, we cannot tell which errors occur only in work rows.
+        if !is_complete {
+            return (lines, group_count);
+        }
+
+        let mut work_only: Vec<_> = work.into_iter().collect();
+        work_only.sort_by_key(|(_, failed)| Reverse(failed.count));
+        let group_count = group_count + i64::try_from(work_only.len()).unwrap_or(i64::MAX);
+        lines.extend(work_only.into_iter().map(|(signature, failed)| ErrorLine {
+            signature,
+            error: failed.error,
+            letters: None,
+            work_rows: Some(failed.count),
+            short,
+        }));
+
+        (lines, group_count)
     }
-
-    let mut alone: Vec<_> = work.into_iter().collect();
-    alone.sort_by_key(|(_, failed)| std::cmp::Reverse(failed.count));
-    let groups = all + i64::try_from(alone.len()).unwrap_or(i64::MAX);
-    lines.extend(alone.into_iter().map(|(signature, failed)| ErrorLine {
-        signature,
-        error: failed.error,
-        letters: None,
-        work_rows: Some(failed.count),
-        short,
-    }));
-
-    (lines, groups)
 }
 
 /// One error, with the dead letters and work rows that have it.
@@ -243,6 +245,26 @@ pub struct ErrorLine {
     work_rows: Option<i64>,
     /// Whether the error is shortened to fit a table.
     short: bool,
+}
+
+impl ErrorLine {
+    fn count(&self) -> i64 {
+        self.letters.as_ref().map_or(0, |group| group.count)
+    }
+
+    fn streams(&self) -> i64 {
+        self.letters.as_ref().map_or(0, |group| group.streams)
+    }
+
+    /// A table shows `none` for a missing signature, so that it can be passed to `--signature`.
+    fn signature_text(&self) -> Option<String> {
+        (self.short || self.signature.is_some()).then(|| ErrorGroupKey(self.signature).to_string())
+    }
+
+    /// One field of the group of dead letters, or null if only work rows have the error.
+    fn letters_cell<'a, T: Into<Cell>>(&'a self, field: impl FnOnce(&'a Group) -> T) -> Cell {
+        self.letters.as_ref().map(field).into()
+    }
 }
 
 /// The width to which an error is cut in a table.
@@ -265,17 +287,27 @@ fn error_text(line: &ErrorLine) -> Option<String> {
 }
 
 /// `quarantine`, or `quarantine 12, retry 2`.
-fn verdicts(group: &Group) -> String {
-    match group.verdicts[..] {
-        [(verdict, _)] => verdict.to_string(),
-        ref several => {
-            let each: Vec<String> = several
+fn verdicts(group: &Group) -> Option<String> {
+    match group.verdicts.as_slice() {
+        [] => None,
+        [(verdict, _)] => Some(verdict.to_string()),
+        several => {
+            let parts: Vec<String> = several
                 .iter()
                 .map(|(verdict, count)| format!("{verdict} {count}"))
                 .collect();
-            each.join(", ")
+            Some(parts.join(", "))
         }
     }
+}
+
+/// `None` if the generation in which the error first appeared is unknown.
+fn is_new(group: &Group) -> Option<bool> {
+    group.new_in.is_some().then_some(group.is_new)
+}
+
+fn sample_error(group: &Group) -> Option<&str> {
+    group.error.as_deref()?.lines().next()
 }
 
 pub static KIND: Kind<InService<ErrorLine>> = Kind {
@@ -289,14 +321,10 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
             "error signature, for use with `--signature`; null if there is no usable error text \
              (match these with `--signature none`)",
         )
-        .shows(|line| {
-            (line.short || line.signature.is_some())
-                .then(|| ErrorGroupKey(line.signature).to_string())
-                .into()
-        }),
+        .shows(|line| line.signature_text().into()),
         Column::new("count", "number of dead letters that match the filter")
             .right()
-            .shows(|line| line.letters.as_ref().map_or(0, |group| group.count).into()),
+            .shows(|line| line.count().into()),
         Column::new(
             "work_rows",
             "number of failed work rows with this error (requires --work)",
@@ -306,41 +334,25 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
         Column::new("streams", "number of streams affected")
             .right()
             .spare()
-            .shows(|line| {
-                line.letters
-                    .as_ref()
-                    .map_or(0, |group| group.streams)
-                    .into()
-            }),
+            .shows(|line| line.streams().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
             .spare()
-            .shows(|line| line.letters.as_ref().map(|group| group.oldest).into()),
+            .shows(|line| line.letters_cell(|group| group.oldest)),
         Column::new("last_seen", "when the last one was dead-lettered")
-            .shows(|line| line.letters.as_ref().map(|group| group.newest).into()),
+            .shows(|line| line.letters_cell(|group| group.newest)),
         Column::new(
             "new",
             "whether the error first appeared in the latest generation",
         )
         .spare()
-        .shows(|line| {
-            line.letters
-                .as_ref()
-                .filter(|group| group.new_in.is_some())
-                .map(|group| group.is_new)
-                .into()
-        }),
+        .shows(|line| line.letters_cell(is_new)),
         Column::new(
             "new_in",
             "service build in which the error first appeared, across all remaining dead letters \
              regardless of the filter",
         )
         .wide()
-        .shows(|line| {
-            line.letters
-                .as_ref()
-                .and_then(|group| group.new_in.clone())
-                .into()
-        }),
+        .shows(|line| line.letters_cell(|group| group.new_in.clone())),
         Column::new(
             "error",
             "error type and message, with IDs and numbers removed",
@@ -349,26 +361,16 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
         .shows(|line| error_text(line).into()),
         Column::new("sample_id", "ID of the newest dead letter")
             .wide()
-            .shows(|line| line.letters.as_ref().map(|group| group.sample_id).into()),
+            .shows(|line| line.letters_cell(|group| group.sample_id)),
         Column::new("sample_error", "first line of that dead letter's error")
             .wide()
-            .shows(|line| {
-                line.letters
-                    .as_ref()
-                    .and_then(|group| group.error.as_deref()?.lines().next())
-                    .into()
-            }),
+            .shows(|line| line.letters_cell(sample_error)),
         Column::new(
             "fingerprints",
             "up to ten error fingerprints computed by the service",
         )
         .wide()
-        .shows(|line| {
-            line.letters
-                .as_ref()
-                .map(|group| group.fingerprints.clone())
-                .into()
-        }),
+        .shows(|line| line.letters_cell(|group| group.fingerprints.clone())),
         Column::new(
             "verdict",
             "recommended action, as explained by `classify`; mixed verdicts are listed with \
@@ -376,13 +378,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
         )
         .wide()
         .needs(Lookup::Verdict)
-        .shows(|line| {
-            line.letters
-                .as_ref()
-                .map(verdicts)
-                .filter(|text| !text.is_empty())
-                .into()
-        }),
+        .shows(|line| line.letters_cell(verdicts)),
         Column::new(
             "needs_you",
             "number of dead letters that are waiting for an operator's decision because the \
@@ -390,12 +386,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
         )
         .labelled("To decide")
         .right()
-        .shows(|line| {
-            line.letters
-                .as_ref()
-                .map(|group| group.needs_decision)
-                .into()
-        }),
+        .shows(|line| line.letters_cell(|group| group.needs_decision)),
     ],
     id: "signature",
     shape: Shape::List,

@@ -20,7 +20,16 @@ use crate::store::service::dead_letters::groups::Group;
 use crate::store::{Decoded, ReadTx};
 
 /// How many groups are checked for a replay, each by its newest dead letter.
-const SAMPLED: usize = 20;
+const MAX_SAMPLES: usize = 20;
+
+/// What is known about the sampled dead letters.
+#[derive(Default)]
+struct JudgedSamples {
+    /// Those that a replay would accept.
+    replayable: BTreeSet<Uuid>,
+    /// Those whose errors are transient.
+    transient: BTreeSet<Uuid>,
+}
 
 /// Suggests what to do with the first group that needs a decision, or else with the first group.
 pub(super) async fn of(
@@ -39,14 +48,18 @@ pub(super) async fn of(
 
     let samples: Vec<Uuid> = groups
         .iter()
-        .take(SAMPLED)
+        .take(MAX_SAMPLES)
         .map(|group| group.sample_id)
         .collect();
 
     // The groups matter more than the suggestions, so an error here only leaves out the replay.
-    let (replayable, transient) = judge(context, service, &samples).await.unwrap_or_default();
+    let JudgedSamples {
+        replayable,
+        transient,
+    } = judge(context, service, &samples).await.unwrap_or_default();
+
     let signature = format!("--signature {}", ErrorGroupKey(group.signature));
-    let same = flags.typed(&["--signature"]);
+    let other_flags = flags.typed(&["--signature"]);
     let mut steps = vec![("inspect", command!("dlq show {}", group.sample_id))];
     if !replayable.is_disjoint(&transient) {
         let replay = command!(
@@ -55,18 +68,20 @@ pub(super) async fn of(
         );
         steps.push(("replay transient failures", replay));
     } else if replayable.contains(&group.sample_id) {
-        steps.push(("replay after a fix", command!("replay{same} {signature}")));
+        steps.push((
+            "replay after a fix",
+            command!("replay{other_flags} {signature}"),
+        ));
     }
 
     if group.needs_decision > 0 {
-        let open = format!(
+        let selection = format!(
             "--status needs-decision{} {signature}",
             flags.typed(&["--signature", "--status"])
         );
-
         steps.extend([
-            ("hold", command!("dlq hold {open}")),
-            ("give up", command!("dlq give-up {open}")),
+            ("hold", command!("dlq hold {selection}")),
+            ("give up", command!("dlq give-up {selection}")),
         ]);
     }
 
@@ -76,44 +91,51 @@ pub(super) async fn of(
         .collect()
 }
 
-/// The dead letters that a replay would accept, and those whose errors are transient.
-async fn judge(
-    context: &mut Context<'_>,
-    service: &str,
-    ids: &[Uuid],
-) -> Result<(BTreeSet<Uuid>, BTreeSet<Uuid>)> {
+async fn judge(context: &mut Context<'_>, service: &str, ids: &[Uuid]) -> Result<JudgedSamples> {
     let letters: Vec<_> = ids.iter().map(|id| (service.to_owned(), *id)).collect();
-    let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
-    let replayable = outlooks
+    let replayable = outlooks(&mut context.store, &context.settings, &letters)
+        .await?
         .into_iter()
         .filter(|(_, outlook)| outlook.replayable_in_bulk)
-        .map(|(id, _)| id);
+        .map(|(id, _)| id)
+        .collect();
+
     let filter = MessageFilter {
         judge: judge_for(&[], &context.settings)?,
         ..MessageFilter::default()
     };
-    let transient = async |tx: &mut ReadTx<'_>| {
-        let found = dead_letters::named(tx, ids)
-            .await?
-            .into_values()
-            .flat_map(|named| named.found);
-        let (ids, letters): (Vec<_>, Vec<_>) = found
-            .map(|found| (found.letter.dead_letter_id, Decoded::Read(found.letter)))
-            .unzip();
-        let judged = ids
-            .into_iter()
-            .zip(judged_letters(tx, &filter, true, &letters).await?);
-        let transient = judged.filter(|(_, found)| {
-            found
-                .as_ref()
-                .is_some_and(|found| found.verdict == Verdict::Retry)
-        });
+    let transient = context
+        .store
+        .read_of(service, async |tx| {
+            transient_letters(tx, ids, &filter).await
+        })
+        .await?;
 
-        Ok(transient.map(|(id, _)| id).collect())
-    };
+    Ok(JudgedSamples {
+        replayable,
+        transient,
+    })
+}
 
-    Ok((
-        replayable.collect(),
-        context.store.read_of(service, transient).await?,
-    ))
+async fn transient_letters(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    filter: &MessageFilter,
+) -> Result<BTreeSet<Uuid>> {
+    let (ids, letters): (Vec<_>, Vec<_>) = dead_letters::named(tx, ids)
+        .await?
+        .into_values()
+        .flat_map(|named| named.found)
+        .map(|found| (found.letter.dead_letter_id, Decoded::Read(found.letter)))
+        .unzip();
+    let needs_verdicts = true;
+    let judgements = judged_letters(tx, filter, needs_verdicts, &letters).await?;
+
+    let mut transient = BTreeSet::new();
+    for (id, judgement) in ids.into_iter().zip(judgements) {
+        if judgement.is_some_and(|judgement| judgement.verdict == Verdict::Retry) {
+            transient.insert(id);
+        }
+    }
+    Ok(transient)
 }

@@ -2,7 +2,7 @@
 
 mod reported;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use uuid::Uuid;
@@ -11,7 +11,6 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, Next};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
-use crate::domain::signature::signature;
 use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePlace};
 use crate::domain::tables::table_name;
 use crate::error::{Error, ExitStatus, Result};
@@ -21,7 +20,8 @@ use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown,
 use crate::reporting::listing::{self, After, PageFlags};
 use crate::reporting::next_steps::Step;
 use crate::reporting::verdicts::{
-    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judged_letters, rule_cell, verdict_cell,
+    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judged_letters, rule_cell,
+    signature_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::service::dead_letters;
@@ -57,74 +57,80 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if self.fail_if_new.is_some() && context.fleet_member().is_some() {
+        if self.fail_if_new.is_some() {
+            self.validate_fail_if_new(context)?;
+        }
+        self.filter.messages.warn_of_empty_text(context.console);
+
+        let mut list = DeadLetters {
+            filter_flags: self.filter.typed(&[]),
+            filter: self.filter.filter(&context.settings)?,
+            order: self.sort,
+            shown: Vec::new(),
+        };
+        let status = listing::run(context, &mut list, &self.page).await?;
+
+        if let Some(file) = &self.fail_if_new
+            && record_new(context, &mut list, self.page.limit, file).await?
+        {
+            return Ok(ExitStatus::Found);
+        }
+        Ok(status)
+    }
+
+    fn validate_fail_if_new(&self, context: &Context<'_>) -> Result<()> {
+        if context.fleet_member().is_some() {
             return Err(
                 Error::usage("`--fail-if-new` can only track one database").hint(
                     "use `--fail-if-found`, or run each `--profile` separately with its own file",
                 ),
             );
         }
-
-        if self.fail_if_new.is_some()
-            && (self.sort == TimeOrder::Oldest || self.page.after.is_some())
-        {
+        if self.sort == TimeOrder::Oldest || self.page.after.is_some() {
             return Err(
                 Error::usage("`--fail-if-new` lists the newest dead letters first")
                     .hint("remove `--sort` and `--after`"),
             );
         }
-
-        self.filter.messages.warn_of_empty_text(context.console);
-
-        let typed = self.filter.typed(&[]);
-        let filter = self.filter.filter(&context.settings)?;
-        let mut list = DeadLetters {
-            filter,
-            order: self.sort,
-            typed,
-            shown: Vec::new(),
-        };
-        let status = listing::run(context, &mut list, &self.page).await?;
-        let Some(file) = self.fail_if_new else {
-            return Ok(status);
-        };
-
-        let shown = std::mem::take(&mut list.shown);
-        let mut matches = shown.clone();
-        if shown.len() as u64 == self.page.limit {
-            listing::for_each(context, &mut list, |(position, _)| {
-                matches.push(position.id)
-            })
-            .await?;
-        }
-
-        let mut new = reported::record(&file, &matches)?;
-        let status = if new.is_empty() {
-            status
-        } else {
-            ExitStatus::Found
-        };
-
-        for id in &shown {
-            new.remove(id);
-        }
-
-        if let Some(example) = new.first() {
-            context.console.warn(&format!(
-                "new dead letters not shown: {}, such as {example}",
-                new.len()
-            ));
-        }
-
-        Ok(status)
+        Ok(())
     }
+}
+
+/// Records every matching dead letter in `file`, even beyond the page that was shown. Returns
+/// whether any of them is new.
+async fn record_new(
+    context: &mut Context<'_>,
+    list: &mut DeadLetters,
+    page_limit: u64,
+    file: &Path,
+) -> Result<bool> {
+    let shown = std::mem::take(&mut list.shown);
+    let mut matches = shown.clone();
+    if shown.len() as u64 == page_limit {
+        listing::for_each(context, list, |(position, _)| matches.push(position.id)).await?;
+    }
+
+    let mut new = reported::record(file, &matches)?;
+    let any_new = !new.is_empty();
+
+    for id in &shown {
+        new.remove(id);
+    }
+    if let Some(example) = new.first() {
+        context.console.warn(&format!(
+            "new dead letters not shown: {}, such as {example}",
+            new.len()
+        ));
+    }
+
+    Ok(any_new)
 }
 
 struct DeadLetters {
     filter: DeadLetterFilter,
     order: TimeOrder,
     /// The filter as command-line flags, for suggested commands.
-    typed: String,
+    filter_flags: String,
     /// The dead letters that were shown, for `--fail-if-new`.
     shown: Vec<Uuid>,
 }
@@ -137,12 +143,12 @@ pub struct ListedLetter {
     tenant: Option<String>,
 }
 
-type Place = TimePlace<DeadLetterPosition>;
+type DeadLetterListCursor = TimePlace<DeadLetterPosition>;
 
 impl listing::List for DeadLetters {
     type Row = (DeadLetterPosition, Decoded<ListedLetter>);
     type Line = ListedLetter;
-    type Key = Place;
+    type Key = DeadLetterListCursor;
 
     fn kind(&self) -> &'static Kind<InService<ListedLetter>> {
         &KIND
@@ -151,7 +157,7 @@ impl listing::List for DeadLetters {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&After<DeadLetterListCursor>>,
         limit: i64,
         shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
@@ -160,49 +166,47 @@ impl listing::List for DeadLetters {
         let listed = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
-        let verdicts = shown.needs(Lookup::Verdict) || !self.filter.messages.verdicts.is_empty();
-        let judgements = judged_letters(tx, &self.filter.messages, verdicts, &rows).await?;
-        let ids = rows
-            .iter()
-            .filter_map(Decoded::as_read)
-            .map(|row| row.dead_letter_id);
+        let needs_verdicts =
+            shown.needs(Lookup::Verdict) || !self.filter.messages.verdicts.is_empty();
+        let judgements = judged_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
+
         let ids: Vec<Uuid> = if shown.needs(Lookup::Tenant) {
-            ids.collect()
+            rows.iter()
+                .filter_map(Decoded::as_read)
+                .map(|row| row.dead_letter_id)
+                .collect()
         } else {
             Vec::new()
         };
         let mut tenants = tenants::of(tx, &ids).await?;
-        let letter = |(row, judgement): (Decoded<DeadLetter>, Option<Judgement>)| {
-            row.map(|row| ListedLetter {
-                next: row.next(recovery),
-                tenant: tenants.remove(&row.dead_letter_id),
-                letter: row,
+
+        let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
+            row.map(|letter| ListedLetter {
+                next: letter.next(recovery),
+                tenant: tenants.remove(&letter.dead_letter_id),
+                letter,
                 judgement,
             })
-        };
-        let letters = rows.into_iter().zip(judgements).map(letter);
-
+        });
         Ok(positions.into_iter().zip(letters).collect())
     }
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
-            Decoded::Read(ListedLetter {
-                letter, judgement, ..
-            }) => self
+            Decoded::Read(row) => self
                 .filter
                 .messages
-                .admits(letter.error_text.as_deref(), judgement.as_ref()),
+                .admits(row.letter.error_text.as_deref(), row.judgement.as_ref()),
             Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
         }
     }
 
-    fn key(&self, (position, _): &Self::Row) -> Place {
-        Place::of(self.order, *position)
+    fn key(&self, (position, _): &Self::Row) -> DeadLetterListCursor {
+        DeadLetterListCursor::of(self.order, *position)
     }
 
-    fn in_order(&self, place: &Place) -> bool {
-        place.order() == self.order
+    fn in_order(&self, cursor: &DeadLetterListCursor) -> bool {
+        cursor.order() == self.order
     }
 
     fn home(&self, capabilities: &Capabilities) -> String {
@@ -229,7 +233,7 @@ impl listing::List for DeadLetters {
             ),
             (
                 "group by error",
-                command!("dlq groups{}", self.typed).in_whole_fleet(),
+                command!("dlq groups{}", self.filter_flags).in_whole_fleet(),
             ),
         ]
     }
@@ -313,14 +317,7 @@ pub static KIND: Kind<InService<ListedLetter>> = Kind {
         .shows(|row| next_at(row.next).into()),
         Column::new("signature", "error signature")
             .wide()
-            .shows(|row| {
-                row.letter
-                    .error_text
-                    .as_deref()
-                    .and_then(signature)
-                    .map(|signature| signature.to_string())
-                    .into()
-            }),
+            .shows(|row| signature_cell(row.letter.error_text.as_deref())),
         Column::new("error", "first 4,000 characters of the error")
             .below()
             .shows(|row| row.letter.error_text.clone().into()),

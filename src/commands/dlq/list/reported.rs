@@ -17,17 +17,17 @@ use crate::output::terminal::Destination;
 /// A file that cannot be read or written is an error, because a dead letter might otherwise go
 /// unreported.
 pub fn record(file: &Path, found: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let known = read(file).map_err(|cause| file_error("read", file, cause))?;
+    let reported = read(file).map_err(|cause| file_error("read", file, cause))?;
     let found: BTreeSet<Uuid> = found.iter().copied().collect();
-    if found != known {
+    if found != reported {
         write(file, &found).map_err(|cause| file_error("write", file, cause))?;
     }
-    Ok(&found - &known)
+    Ok(&found - &reported)
 }
 
 fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
     match fs::metadata(file) {
-        Ok(found) if found.is_file() => {
+        Ok(metadata) if metadata.is_file() => {
             let text = read_file(file, MESSAGE_BYTES)?;
             text.lines()
                 .map(|line| parse_uuid(line).map_err(io::Error::other))
@@ -42,14 +42,15 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
 /// Replaces the file atomically, so a run that is killed leaves it unchanged.
 fn write(file: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
     let mut destination = Destination::create(file, true)?;
-    ids.iter()
-        .try_for_each(|id| destination.write(&format!("{id}\n")))?;
+    for id in ids {
+        destination.write(&format!("{id}\n"))?;
+    }
     destination.finish()
 }
 
-fn file_error(what: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error {
+fn file_error(verb: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error {
     let message = format!(
-        "could not {what} {}, which tracks the dead letters already reported",
+        "could not {verb} {}, which tracks the dead letters already reported",
         file.display()
     );
     Error::new(ExitStatus::Failed, message)

@@ -1,0 +1,234 @@
+//! `whizbang metrics`: the state of each service in Prometheus format.
+
+mod families;
+mod samples;
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+pub use self::families::names;
+
+use self::families::FAMILIES;
+use self::samples::OTHER;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::filter::DeadLetterFilter;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::at_least::at_least;
+use crate::health::CheckOptions;
+use crate::health::vitals::Vitals;
+use crate::output::format::{Exposition, Format};
+use crate::output::terminal::{Console, Destination};
+use crate::reporting::partial_reads;
+use crate::session::context::Context;
+use crate::session::fleet::{Answer, Fleet};
+use crate::store::operator::activity::{self, OperationCount};
+use crate::store::operator::findings::{self, LastCheck};
+use crate::store::service::dead_letters::counts::{self, CountBy};
+use crate::store::service::dead_letters::totals::unrecovered;
+use crate::store::{ReadTx, Store};
+
+#[derive(Args, Clone, Debug)]
+pub struct Metrics {
+    /// Write to this file for the node exporter's textfile collector, replacing it atomically
+    #[arg(long, value_name = "PATH")]
+    textfile: Option<PathBuf>,
+    /// Number of message types to report individually; the rest are grouped as "other"
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = at_least(0_i64))]
+    types: i64,
+    /// Number of attempts at which a message counts as repeatedly failing
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(0_i32)
+    )]
+    min_attempts: i32,
+}
+
+struct ServiceMetrics {
+    vitals: Vitals,
+    types: Option<TypeCounts>,
+    operations: Option<Vec<OperationCount>>,
+    /// The latest check of each invariant, where known.
+    checks: Vec<LastCheck>,
+}
+
+/// Unrecovered dead letters by message type.
+struct TypeCounts {
+    /// The most frequent types, which get a label of their own.
+    named: Vec<(String, i64)>,
+    /// The count of all types.
+    total: i64,
+}
+
+impl Metrics {
+    /// Prints or writes the metrics of each service in scope.
+    ///
+    /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves
+    /// the text file unchanged.
+    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let file = self.destination(context.console)?;
+        let (mut exposition, status) = match self.collect(context).await {
+            Ok((exposition, status)) => (exposition, Ok(status)),
+            Err(error) => (Exposition::of(FAMILIES), Err(error)),
+        };
+
+        let up = matches!(status, Ok(ExitStatus::Ok));
+        let mut liveness = Exposition::of(FAMILIES);
+        liveness.count(
+            "whizbang_up",
+            &[("database", &context.settings.target.database.value)],
+            up.into(),
+        );
+        exposition.append(&liveness);
+
+        // Keep the old file. Its age reveals the problem, whereas missing metrics would go
+        // unnoticed.
+        if file.is_none() || up {
+            write(context.console, file, &exposition)?;
+        }
+
+        status
+    }
+
+    /// One database must not silence the others, so the file is always written, and `whizbang_up`
+    /// shows which ones are missing.
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+        let file = self.destination(fleet.console)?;
+        let answers = fleet.ask(async |context| {
+            let for_people = false;
+            partial_reads::choose(context, for_people)?;
+            let collected = self.collect(context).await;
+            partial_reads::warn(context);
+            collected
+        });
+
+        let mut all = Exposition::of(FAMILIES);
+        let mut status = ExitStatus::Ok;
+        for Answer { profile, value } in answers {
+            let (exposition, profile_status) = value;
+            let up = profile_status == ExitStatus::Ok;
+            all.append(&exposition);
+            all.count("whizbang_up", &[("profile", &profile)], up.into());
+            if !up {
+                status = ExitStatus::Partial;
+            }
+        }
+        for (profile, _) in fleet.failures() {
+            all.count("whizbang_up", &[("profile", profile)], 0);
+        }
+
+        write(fleet.console, file, &all)?;
+        Ok(status)
+    }
+
+    /// Opens the file, if there is one, so that it is known to be writable before any database is
+    /// asked.
+    fn destination(&self, console: &mut Console) -> Result<Option<Destination>> {
+        if console.layout().format != Format::Table {
+            return Err(
+                Error::usage("metrics are always printed in Prometheus format")
+                    .hint("remove `--output`"),
+            );
+        }
+
+        let Some(path) = &self.textfile else {
+            return Ok(None);
+        };
+        let overwrite = true;
+        let file = Destination::create(path, overwrite)?;
+        if path.extension().is_none_or(|extension| extension != "prom") {
+            console.warn("the textfile collector only reads files ending in .prom");
+        }
+        Ok(Some(file))
+    }
+
+    async fn collect(&self, context: &mut Context<'_>) -> Result<(Exposition, ExitStatus)> {
+        let mut services = Vec::new();
+        let options = CheckOptions::of(context, self.min_attempts);
+        for vitals in Vitals::fetch(&mut context.store, &options).await? {
+            services.push(self.fetch(&mut context.store, vitals).await);
+        }
+
+        // Two databases may each have a service of the same name.
+        let mut labels = Vec::from_iter(context.fleet_member().map(|profile| ("profile", profile)));
+        labels.push(("database", &context.settings.target.database.value));
+        let mut exposition = Exposition::of(FAMILIES).labelled(&labels);
+        let partial_view = context.store.has_partial_view();
+        for metrics in &services {
+            metrics.expose(&mut exposition, partial_view);
+        }
+        exposition.comments.extend(partial_reads::warning(context));
+
+        for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
+            context.console.warn(&format!(
+                "some metrics were omitted: {}",
+                error.with_causes()
+            ));
+        }
+
+        let status = Vitals::status(services.iter().map(|metrics| &metrics.vitals));
+        Ok((exposition, status))
+    }
+
+    /// Fetches the data that only `metrics` reports.
+    async fn fetch(&self, store: &mut Store, mut vitals: Vitals) -> ServiceMetrics {
+        let types = if vitals.dead_letters.is_some() {
+            vitals
+                .ask(store, async |tx| self.count_types(tx).await)
+                .await
+        } else {
+            None
+        };
+        let operations = vitals
+            .ask(store, async |tx| activity::operations(tx).await)
+            .await
+            .flatten();
+        let checks = vitals
+            .ask(store, async |tx| findings::last_checks(tx).await)
+            .await
+            .unwrap_or_default();
+
+        ServiceMetrics {
+            vitals,
+            types,
+            operations,
+            checks,
+        }
+    }
+
+    async fn count_types(&self, tx: &mut ReadTx<'_>) -> Result<TypeCounts> {
+        let filter = DeadLetterFilter {
+            statuses: unrecovered(tx.capabilities().recovery()),
+            ..DeadLetterFilter::default()
+        };
+        // The total comes with each row, so at least one row is needed.
+        let limit = Some(self.types.max(1));
+
+        let mut named = Vec::new();
+        let mut total = 0;
+        counts::count(tx, &filter, CountBy::Type, limit, |counted| {
+            total = counted.total;
+            // A type that is literally named "other" joins the catch-all label.
+            if let Some(name) = counted.key
+                && name != OTHER
+            {
+                named.push((name, counted.count));
+            }
+        })
+        .await?;
+
+        named.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
+        Ok(TypeCounts { named, total })
+    }
+}
+
+fn write(console: &mut Console, file: Option<Destination>, exposition: &Exposition) -> Result<()> {
+    let Some(mut file) = file else {
+        return console.print(&exposition.text());
+    };
+    file.readable_by_all()?;
+    file.write(&exposition.text())?;
+    file.finish()
+}

@@ -1,0 +1,269 @@
+//! Turns what was read from one service into samples.
+
+use std::collections::BTreeMap;
+
+use super::{ServiceMetrics, TypeCounts};
+use crate::base::instant::Instant;
+use crate::domain::change::Action;
+use crate::domain::check::State;
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::status::RecoveryStatus;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
+use crate::health::Finding;
+use crate::health::vitals::Vitals;
+use crate::output::format::Exposition;
+use crate::store::operator::activity::OperationCount;
+use crate::store::operator::findings::LastCheck;
+
+/// Stands for every value that has no label of its own.
+pub(super) const OTHER: &str = "other";
+
+const ENDED_STATES: [&str; 4] = ["settled", "refused", "failed", "cancelled"];
+
+const ITEM_RESULTS: [&str; 3] = ["done", "skipped", "failed"];
+
+const RECOVERY_STATUSES: [RecoveryStatus; 5] = [
+    RecoveryStatus::PENDING,
+    RecoveryStatus::RECOVERING,
+    RecoveryStatus::HELD,
+    RecoveryStatus::RECOVERED,
+    RecoveryStatus::GIVEN_UP,
+];
+
+const WORK_STATES: [(WorkState, &str); 6] = [
+    (WorkState::Waiting, "waiting"),
+    (WorkState::Leased, "leased"),
+    (WorkState::Retrying, "retrying"),
+    (WorkState::Scheduled, "scheduled"),
+    (WorkState::Parked, "parked"),
+    (WorkState::Coalescing, "coalescing"),
+];
+
+/// The name and value of a label.
+type MetricLabel<'a> = (&'static str, &'a str);
+
+impl ServiceMetrics {
+    pub(super) fn expose(&self, out: &mut Exposition, partial_view: bool) {
+        let vitals = &self.vitals;
+        let service = ("service", vitals.service.as_str());
+
+        if let Some(micros) = vitals.now.unix_micros() {
+            out.add(
+                "whizbang_collected_timestamp_seconds",
+                &[service],
+                whole_seconds(micros),
+            );
+        }
+        for table in WorkTable::ALL {
+            expose_table(out, service, vitals, table);
+        }
+        for finding in &vitals.findings {
+            expose_check(out, service, finding);
+        }
+        if partial_view || !vitals.parts.is_empty() {
+            out.count("whizbang_partial", &[service], 1);
+        }
+
+        expose_dead_letters(out, service, vitals);
+        if let Some(types) = &self.types {
+            expose_types(out, service, types);
+        }
+        if let Some((live, gone)) = vitals.instances() {
+            out.count("whizbang_instances", &[service, ("state", "live")], live);
+            out.count("whizbang_instances", &[service, ("state", "gone")], gone);
+        }
+        expose_invariants(out, service, &self.checks);
+        if let Some(operations) = &self.operations {
+            expose_operations(out, service, operations);
+        }
+    }
+}
+
+fn expose_table(out: &mut Exposition, service: MetricLabel<'_>, vitals: &Vitals, table: WorkTable) {
+    let table_label = ("table", table.name());
+    let labels = [service, table_label];
+
+    if let Some(states) = vitals.table(table) {
+        for (state, name) in WORK_STATES {
+            // Only the outbox has rows that wait for the coalesce worker.
+            if state != WorkState::Coalescing || table == WorkTable::Outbox {
+                let labels = [service, table_label, ("state", name)];
+                let rows = vitals.rows(table, state).unwrap_or_default();
+                out.count("whizbang_work_rows", &labels, rows);
+            }
+        }
+
+        out.count("whizbang_failed_work_rows", &labels, states.failed);
+        out.count("whizbang_poison_candidates", &labels, states.poison);
+        if let Some(age) = age(vitals.now, vitals.oldest_waiting(table)) {
+            out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
+        }
+    }
+
+    // Omit counts that are incomplete.
+    if let Some(streams) = &vitals.streams
+        && let Some(survey) = streams.surveys.get(&table)
+        && !survey.partial
+    {
+        if table != WorkTable::Inbox {
+            out.count("whizbang_blocked_streams", &labels, survey.blocked);
+        }
+        out.count("whizbang_stalled_streams", &labels, survey.stalled);
+    }
+}
+
+fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, finding: &Finding) {
+    let check = ("check", finding.name);
+    let state = match finding.state {
+        State::Ok => 0,
+        State::Warning => 1,
+        State::Critical => 2,
+        State::Unknown => 3,
+    };
+    let acknowledged = finding.acknowledged.is_some().into();
+    out.count("whizbang_check_state", &[service, check], state);
+    out.count(
+        "whizbang_check_acknowledged",
+        &[service, check],
+        acknowledged,
+    );
+
+    if finding.partial {
+        return;
+    }
+    for measured in &finding.measured {
+        if let Some(value) = measured.value.number() {
+            let labels = [service, check, ("measure", measured.label.as_str())];
+            out.add("whizbang_check_value", &labels, value);
+        }
+    }
+}
+
+fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &Vitals) {
+    let Some(totals) = &vitals.dead_letters else {
+        return;
+    };
+
+    let by_status = totals.by_status();
+    for status in RECOVERY_STATUSES {
+        let count = by_status
+            .iter()
+            .find(|total| total.status == status)
+            .map_or(0, |total| total.count);
+        let labels = [service, ("status", &status.to_string())];
+        out.count("whizbang_dead_letters", &labels, count);
+    }
+
+    for (reason, count) in bounded_reasons(&totals.unrecovered_by_reason()) {
+        let labels = [service, ("reason", reason.as_str())];
+        out.count(
+            "whizbang_unrecovered_dead_letters_by_reason",
+            &labels,
+            count,
+        );
+    }
+}
+
+fn expose_types(out: &mut Exposition, service: MetricLabel<'_>, types: &TypeCounts) {
+    const METRIC: &str = "whizbang_unrecovered_dead_letters_by_type";
+
+    let mut other = types.total;
+    for (name, count) in &types.named {
+        out.count(METRIC, &[service, ("type", name)], *count);
+        other -= count;
+    }
+    out.count(METRIC, &[service, ("type", OTHER)], other);
+}
+
+fn expose_invariants(out: &mut Exposition, service: MetricLabel<'_>, checks: &[LastCheck]) {
+    let times = checks
+        .iter()
+        .filter_map(|check| check.checked_at.unix_micros());
+    let Some(latest) = times.max() else {
+        return;
+    };
+
+    let open: i64 = checks.iter().map(|check| check.open).sum();
+    let critical: i64 = checks.iter().map(|check| check.critical).sum();
+    for (severity, count) in [("critical", critical), ("warning", open - critical)] {
+        out.count(
+            "whizbang_open_findings",
+            &[service, ("severity", severity)],
+            count,
+        );
+    }
+    out.add(
+        "whizbang_invariants_checked_timestamp_seconds",
+        &[service],
+        whole_seconds(latest),
+    );
+}
+
+fn whole_seconds(micros: i64) -> f64 {
+    micros.div_euclid(1_000_000) as f64
+}
+
+/// The age in seconds: 0 if nothing waits, `None` if the time is -infinity.
+fn age(now: Instant, oldest: Option<Instant>) -> Option<f64> {
+    match oldest {
+        None => Some(0.0),
+        Some(oldest) if oldest >= now => Some(0.0),
+        Some(oldest) => now.since(oldest).map(|age| age.as_secs_f64()),
+    }
+}
+
+/// The known reasons by name, and the sum of all others.
+fn bounded_reasons(reasons: &[(FailureReason, i64)]) -> BTreeMap<String, i64> {
+    let mut named = BTreeMap::new();
+    for (reason, count) in reasons {
+        let name = reason.to_string();
+        let is_known = FailureReason::names().any(|known| known == name);
+        let label = if is_known { name } else { OTHER.to_owned() };
+        *named.entry(label).or_default() += count;
+    }
+    named
+}
+
+fn expose_operations(
+    out: &mut Exposition,
+    service: MetricLabel<'_>,
+    operations: &[OperationCount],
+) {
+    let actions = || Action::ALL.iter().map(|action| action.name());
+    let mut open = 0;
+    let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
+    let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();
+
+    // Prometheus sees no increase in a counter that first appears with a value above 0.
+    for action in actions().chain([OTHER]) {
+        ended.extend(ENDED_STATES.map(|state| ((action, state), 0)));
+        items.extend(ITEM_RESULTS.map(|result| ((action, result), 0)));
+    }
+
+    for group in operations {
+        let Some(state) = ENDED_STATES.into_iter().find(|state| *state == group.state) else {
+            open += group.operations;
+            continue;
+        };
+
+        let action = actions()
+            .find(|name| *name == group.action)
+            .unwrap_or(OTHER);
+        *ended.entry((action, state)).or_default() += group.operations;
+        let counts = [group.done, group.skipped, group.failed];
+        for (result, count) in ITEM_RESULTS.into_iter().zip(counts) {
+            *items.entry((action, result)).or_default() += count;
+        }
+    }
+
+    out.count("whizbang_open_operations", &[service], open);
+    for ((action, state), count) in ended {
+        let labels = [service, ("action", action), ("state", state)];
+        out.count("whizbang_operations_total", &labels, count);
+    }
+    for ((action, result), count) in items {
+        let labels = [service, ("action", action), ("result", result)];
+        out.count("whizbang_operation_items_total", &labels, count);
+    }
+}
