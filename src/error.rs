@@ -37,7 +37,7 @@ pub enum ExitStatus {
     Audit = 11,
     /// Something was found, and `--fail-if-found` or `--fail-if-new` was given.
     Found = 12,
-    /// A bug in this program.
+    /// A bug in whizbang.
     Bug = 70,
     /// Standard output could not be written.
     Output = 74,
@@ -140,8 +140,8 @@ impl Error {
         Self::new(ExitStatus::Conflict, message)
     }
 
-    /// Exit code 6: the database does not have what the command is about. Another one in a fleet
-    /// may.
+    /// Exit code 6: the command's subject is not in this database. Another database of a fleet may
+    /// have it.
     pub fn not_found(message: impl Into<String>) -> Self {
         Self {
             not_found: true,
@@ -154,7 +154,7 @@ impl Error {
         Self::new(ExitStatus::Schema, message)
     }
 
-    /// Exit code 70: a bug in this program.
+    /// Exit code 70: a bug in whizbang.
     pub fn bug(message: impl Into<String>) -> Self {
         Self::new(ExitStatus::Bug, message)
     }
@@ -251,12 +251,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn context_adds_words_and_keeps_causes_hints_and_the_exit_code() {
+    fn context_keeps_the_causes_hints_and_exit_code() {
         let missing = || std::io::Error::other("no such file");
-        let plain: Result<()> = Err(missing())
-            .context("cannot read the list")
-            .map_err(Error::from);
-        let plain = plain.unwrap_err();
+        let result: std::io::Result<()> = Err(missing());
+        let plain = Error::from(result.context("cannot read the list").unwrap_err());
         assert_eq!(plain.status(), ExitStatus::Failed);
         assert_eq!(plain.with_causes(), "cannot read the list: no such file");
 

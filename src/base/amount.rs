@@ -32,39 +32,40 @@ impl Amount {
     /// overflow, at about 38 digits.
     pub fn checked_add(self, other: Self) -> Option<Self> {
         let scale = self.scale.max(other.scale);
-        let digits = self.at(scale)?.checked_add(other.at(scale)?)?;
+        let digits = self
+            .digits_at_scale(scale)?
+            .checked_add(other.digits_at_scale(scale)?)?;
         Some(Self { digits, scale })
     }
 
     /// Compares by value: `12.5` equals `12.50`.
     pub fn is_as_much_as(self, other: Self) -> bool {
-        let plain = |mut amount: Self| {
-            while amount.scale > 0 && amount.digits % 10 == 0 {
-                amount = Self {
-                    digits: amount.digits / 10,
-                    scale: amount.scale - 1,
-                };
-            }
-            amount
-        };
-
-        plain(self) == plain(other)
+        self.normalized() == other.normalized()
     }
 
     /// Compares by value. Returns `false` if the difference overflows.
     pub fn exceeds(self, other: Self) -> bool {
-        self.checked_add(Self {
+        let negated = Self {
             digits: -other.digits,
             ..other
-        })
-        .is_some_and(Self::is_positive)
+        };
+        self.checked_add(negated).is_some_and(Self::is_positive)
     }
 
     pub fn is_positive(self) -> bool {
         self.digits > 0
     }
 
-    fn at(self, scale: u32) -> Option<i128> {
+    /// The same value without trailing zeros after the point.
+    fn normalized(mut self) -> Self {
+        while self.scale > 0 && self.digits % 10 == 0 {
+            self.digits /= 10;
+            self.scale -= 1;
+        }
+        self
+    }
+
+    fn digits_at_scale(self, scale: u32) -> Option<i128> {
         self.digits
             .checked_mul(10_i128.checked_pow(scale - self.scale)?)
     }
@@ -76,25 +77,22 @@ impl FromStr for Amount {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text = text.trim();
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
-        let (whole, part) = unsigned.split_once('.').unwrap_or((unsigned, ""));
+        let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
         let all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-        if !(all_digits(whole) && all_digits(part)) || whole.len() + part.len() == 0 {
+        if !(all_digits(whole) && all_digits(fraction)) || whole.len() + fraction.len() == 0 {
             return Err(InvalidAmount::NotDecimal);
         }
 
-        let digits: i128 = format!("{whole}{part}")
+        let magnitude: i128 = format!("{whole}{fraction}")
             .parse()
             .map_err(|_| InvalidAmount::TooLong)?;
-        let scale = u32::try_from(part.len()).map_err(|_| InvalidAmount::TooLong)?;
-
-        Ok(Self {
-            digits: if text.starts_with('-') {
-                -digits
-            } else {
-                digits
-            },
-            scale,
-        })
+        let digits = if text.starts_with('-') {
+            -magnitude
+        } else {
+            magnitude
+        };
+        let scale = u32::try_from(fraction.len()).map_err(|_| InvalidAmount::TooLong)?;
+        Ok(Self { digits, scale })
     }
 }
 
@@ -102,12 +100,12 @@ impl fmt::Display for Amount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scale = self.scale as usize;
         let digits = format!("{:0>width$}", self.digits.unsigned_abs(), width = scale + 1);
-        let (whole, part) = digits.split_at(digits.len() - scale);
+        let (whole, fraction) = digits.split_at(digits.len() - scale);
         let sign = if self.digits < 0 { "-" } else { "" };
-        if part.is_empty() {
+        if fraction.is_empty() {
             write!(f, "{sign}{whole}")
         } else {
-            write!(f, "{sign}{whole}.{part}")
+            write!(f, "{sign}{whole}.{fraction}")
         }
     }
 }
@@ -133,10 +131,8 @@ mod tests {
             assert_eq!(amount(text).to_string(), text);
         }
 
-        assert_eq!(
-            (amount("+.5").to_string(), amount("7.").to_string()),
-            ("0.5".to_owned(), "7".to_owned())
-        );
+        assert_eq!(amount("+.5").to_string(), "0.5");
+        assert_eq!(amount("7.").to_string(), "7");
     }
 
     #[test]
@@ -159,44 +155,42 @@ mod tests {
 
     #[test]
     fn the_same_money_may_be_written_in_several_ways() {
-        for (one, other, same) in [
+        for (left, right, same) in [
             ("12.5", "12.50", true),
             ("0", "-0.00", true),
             ("100", "1", false),
             ("1", "1.01", false),
         ] {
             assert_eq!(
-                amount(one).is_as_much_as(amount(other)),
+                amount(left).is_as_much_as(amount(right)),
                 same,
-                "{one} {other}"
+                "{left} {right}"
             );
         }
 
-        assert!(
-            amount("0.01").is_positive()
-                && !amount("0.00").is_positive()
-                && !amount("-1").is_positive()
-        );
+        assert!(amount("0.01").is_positive());
+        assert!(!amount("0.00").is_positive());
+        assert!(!amount("-1").is_positive());
     }
 
     #[test]
-    fn a_sum_is_exact_or_there_is_none() {
+    fn a_sum_is_exact_or_none_on_overflow() {
         let sum = |a: &str, b: &str| amount(a).checked_add(amount(b)).map(|sum| sum.to_string());
         assert_eq!(sum("0.1", "0.2").as_deref(), Some("0.3"));
         assert_eq!(sum("10", "-0.005").as_deref(), Some("9.995"));
-        let most = i128::MAX.to_string();
-        assert_eq!(sum(&most, "1"), None);
-        assert_eq!(sum(&most, "0.1"), None);
+        let max = i128::MAX.to_string();
+        assert_eq!(sum(&max, "1"), None);
+        assert_eq!(sum(&max, "0.1"), None);
     }
 
     proptest! {
         #[test]
-        fn any_text_is_an_amount_or_none(text in any::<String>()) {
+        fn parsing_never_panics(text in any::<String>()) {
             let _ = text.parse::<Amount>();
         }
 
         #[test]
-        fn an_amount_reads_back(digits: i64, scale in 0_u32..60) {
+        fn display_and_parse_round_trip(digits: i64, scale in 0_u32..60) {
             let written = Amount { digits: digits.into(), scale };
             prop_assert_eq!(written.to_string().parse::<Amount>(), Ok(written));
         }

@@ -1,4 +1,4 @@
-//! Cursors: the place of a row in a list, as text that needs no quotes in a shell.
+//! Cursors: the position of a row in a list, as text that needs no quotes in a shell.
 
 use std::fmt::{self, Write};
 use std::str::FromStr;
@@ -27,9 +27,14 @@ impl Cursor {
 
     /// Returns the key and the service.
     pub fn decode<K: Position>(&self) -> Result<(K, String), ForeignCursor> {
-        let parts: Option<Vec<String>> = self.0.split('~').map(unescape).collect();
-        let mut parts = parts.ok_or(ForeignCursor)?;
+        let mut parts = self
+            .0
+            .split('~')
+            .map(unescape)
+            .collect::<Option<Vec<String>>>()
+            .ok_or(ForeignCursor)?;
         let service = parts.pop().ok_or(ForeignCursor)?;
+
         let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
         Ok((K::from_parts(&parts).ok_or(ForeignCursor)?, service))
     }
@@ -116,8 +121,8 @@ mod tests {
                 "{cursor}"
             );
 
-            let read: Cursor = cursor.parse().unwrap();
-            assert_eq!(read.decode::<Name>(), Ok((key, name.to_owned())));
+            let parsed: Cursor = cursor.parse().unwrap();
+            assert_eq!(parsed.decode::<Name>(), Ok((key, name.to_owned())));
         }
 
         assert_eq!(

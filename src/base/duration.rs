@@ -28,8 +28,8 @@ pub fn argument(duration: Duration) -> String {
         .replace(' ', "")
 }
 
-/// Drops the second unit once the first reaches `alone_from`.
-fn render(duration: Duration, alone_from: u64) -> String {
+/// Drops the second unit once the count of the first reaches `single_unit_from`.
+fn render(duration: Duration, single_unit_from: u64) -> String {
     let seconds = duration.as_secs();
     for (index, (unit, length)) in UNITS.iter().enumerate() {
         let first = seconds / length;
@@ -39,7 +39,7 @@ fn render(duration: Duration, alone_from: u64) -> String {
 
         if let Some((next, next_length)) = UNITS.get(index + 1) {
             let second = seconds % length / next_length;
-            if second > 0 && first < alone_from {
+            if second > 0 && first < single_unit_from {
                 return format!("{first}{unit} {second}{next}");
             }
         }

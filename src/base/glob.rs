@@ -11,8 +11,10 @@ pub const MAX_PATTERN_BYTES: usize = 16 * 1024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Token {
     Literal(char),
-    One,
-    Many,
+    /// `?`
+    AnyChar,
+    /// `*`
+    AnyText,
 }
 
 /// A pattern that must match a whole text, case-sensitively.
@@ -41,8 +43,8 @@ impl Glob {
         let mut like = String::with_capacity(self.source.len() + 8);
         for token in &self.tokens {
             match token {
-                Token::Many => like.push('%'),
-                Token::One => like.push('_'),
+                Token::AnyText => like.push('%'),
+                Token::AnyChar => like.push('_'),
                 Token::Literal(c @ ('%' | '_' | '\\')) => like.extend(['\\', *c]),
                 Token::Literal(c) => like.push(*c),
             }
@@ -55,66 +57,74 @@ impl Glob {
     ///
     /// `OrderPlaced` then also matches `Shop.Orders.OrderPlaced, Shop`.
     pub fn with_last_parts(&self) -> Vec<Self> {
-        if self
+        let has_wildcard = self
             .tokens
             .iter()
-            .any(|token| !matches!(token, Token::Literal(_)))
-        {
+            .any(|token| !matches!(token, Token::Literal(_)));
+        if has_wildcard {
             return vec![self.clone()];
         }
 
-        let beginnings: [&[Token]; 3] = [
+        // Nothing, a namespace or an enclosing type.
+        let prefixes: [&[Token]; 3] = [
             &[],
-            &[Token::Many, Token::Literal('.')],
-            &[Token::Many, Token::Literal('+')],
+            &[Token::AnyText, Token::Literal('.')],
+            &[Token::AnyText, Token::Literal('+')],
         ];
-        let ends: [&[Token]; 2] = [&[], &[Token::Literal(','), Token::Many]];
-        let around = |before: &[Token], after: &[Token]| Self {
-            source: self.source.clone(),
-            tokens: [before, &self.tokens, after].concat(),
-        };
+        // Nothing, or an assembly name.
+        let suffixes: [&[Token]; 2] = [&[], &[Token::Literal(','), Token::AnyText]];
 
-        beginnings
-            .iter()
-            .flat_map(|before| ends.map(|after| around(before, after)))
-            .collect()
+        let mut variants = Vec::new();
+        for prefix in prefixes {
+            for suffix in suffixes {
+                variants.push(Self {
+                    source: self.source.clone(),
+                    tokens: [prefix, &self.tokens, suffix].concat(),
+                });
+            }
+        }
+        variants
     }
 
     pub fn matches_all(&self) -> bool {
-        self.tokens == [Token::Many]
+        self.tokens == [Token::AnyText]
     }
 
     /// Whether the whole `text` matches, as `LIKE` would say.
     pub fn matches(&self, text: &str) -> bool {
         // On a mismatch it is enough to let the last `*` take one more character, so no deeper
         // backtracking is needed.
-        let mut token = 0;
+        let mut index = 0;
         let mut rest = text;
-        let mut retry: Option<(usize, &str)> = None;
+        let mut backtrack: Option<(usize, &str)> = None;
         loop {
             let mut chars = rest.chars();
-            match (self.tokens.get(token), chars.next()) {
-                (Some(Token::Many), _) => {
-                    retry = Some((token + 1, rest));
-                    token += 1;
+            match (self.tokens.get(index), chars.next()) {
+                (Some(Token::AnyText), _) => {
+                    index += 1;
+                    backtrack = Some((index, rest));
                 }
                 (None, None) => return true,
-                (Some(Token::One), Some(_)) => (token, rest) = (token + 1, chars.as_str()),
-                (Some(Token::Literal(wanted)), Some(c)) if *wanted == c => {
-                    (token, rest) = (token + 1, chars.as_str());
+                (Some(Token::AnyChar), Some(_)) => {
+                    index += 1;
+                    rest = chars.as_str();
+                }
+                (Some(Token::Literal(expected)), Some(c)) if *expected == c => {
+                    index += 1;
+                    rest = chars.as_str();
                 }
                 _ => {
-                    let Some((after_many, from)) = retry else {
+                    let Some((after_star, unmatched)) = backtrack else {
                         return false;
                     };
-
-                    let mut longer = from.chars();
-                    if longer.next().is_none() {
+                    let mut unmatched = unmatched.chars();
+                    if unmatched.next().is_none() {
                         return false;
                     }
 
-                    retry = Some((after_many, longer.as_str()));
-                    (token, rest) = (after_many, longer.as_str());
+                    index = after_star;
+                    rest = unmatched.as_str();
+                    backtrack = Some((index, rest));
                 }
             }
         }
@@ -138,9 +148,9 @@ impl FromStr for Glob {
             let token = match c {
                 '\0' => return Err(InvalidGlob::Nul),
                 // Consecutive stars mean the same as one.
-                '*' if tokens.last() == Some(&Token::Many) => continue,
-                '*' => Token::Many,
-                '?' => Token::One,
+                '*' if tokens.last() == Some(&Token::AnyText) => continue,
+                '*' => Token::AnyText,
+                '?' => Token::AnyChar,
                 '\\' => match chars.next().ok_or(InvalidGlob::TrailingBackslash)? {
                     '\0' => return Err(InvalidGlob::Nul),
                     c => Token::Literal(c),
@@ -201,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_type_is_found_by_its_last_parts() {
+    fn a_plain_name_matches_qualified_type_names() {
         let finds = |pattern: &str, name: &str| {
             glob(pattern)
                 .with_last_parts()
@@ -252,7 +262,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_read_or_refused(pattern in any::<String>(), text in any::<String>()) {
+        fn parsing_and_matching_never_panic(pattern in any::<String>(), text in any::<String>()) {
             if let Ok(glob) = pattern.parse::<Glob>() {
                 let _ = (glob.matches(&text), glob.to_like());
             }

@@ -4,7 +4,7 @@ use uuid::{Uuid, Variant};
 
 use super::text::{abbreviate, escape_terminal, truncate_width};
 
-/// A word that is not a UUID; the text shows the word, escaped and cut to a readable length.
+/// A word that is not a UUID. The error shows the word, escaped and cut to a readable length.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not an id: `{0}`")]
 pub struct MalformedId(String);
@@ -20,6 +20,7 @@ impl MalformedId {
 pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
     let malformed =
         || MalformedId(truncate_width(&escape_terminal(&abbreviate(word)), 80).into_owned());
+
     let mut text = word.trim();
     if let Some((prefix, rest)) = text.split_at_checked(9)
         && prefix.eq_ignore_ascii_case("urn:uuid:")
@@ -65,9 +66,9 @@ impl ShortId {
     pub fn patterns(&self) -> [String; 2] {
         let digits = &self.digits;
         [format!("{digits:_<32}"), format!("{digits:_>32}")].map(|mut pattern| {
-            [20, 16, 12, 8]
-                .into_iter()
-                .for_each(|at| pattern.insert(at, '-'));
+            for index in [20, 16, 12, 8] {
+                pattern.insert(index, '-');
+            }
             pattern
         })
     }
@@ -163,7 +164,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_word_is_read_or_refused(word in any::<String>()) {
+        fn parsing_never_panics(word in any::<String>()) {
             let _ = parse_uuid(&word);
         }
 

@@ -1,5 +1,5 @@
-//! A point in time as PostgreSQL keeps it, with both infinities and years that no date library
-//! holds.
+//! A point in time as PostgreSQL stores it, including both infinities and years that no date
+//! library supports.
 //!
 //! `chrono` is the calendar. Its years end before PostgreSQL's do, so dates are shifted by whole
 //! cycles of 400 years, after which the calendar repeats. This module has no clock: callers pass
@@ -66,8 +66,8 @@ impl Instant {
     /// fit.
     pub fn from_date(year: i64, month: u32, day: u32, time: NaiveTime) -> Option<Self> {
         let cycles = year.checked_sub(PG_EPOCH_YEAR)?.div_euclid(CYCLE_YEARS);
-        let date =
-            NaiveDate::from_ymd_opt(i32::try_from(year - cycles * CYCLE_YEARS).ok()?, month, day)?;
+        let shifted_year = i32::try_from(year - cycles * CYCLE_YEARS).ok()?;
+        let date = NaiveDate::from_ymd_opt(shifted_year, month, day)?;
         let in_cycle = date.and_time(time).and_utc().timestamp_micros() - PG_EPOCH_UNIX_MICROS;
 
         cycles
@@ -96,16 +96,16 @@ impl Instant {
 
     /// RFC 3339 in UTC, without the fraction of a second.
     pub fn rfc3339_seconds(self) -> String {
-        self.chrono().map_or_else(
-            || self.rfc3339(),
-            |time| time.to_rfc3339_opts(SecondsFormat::Secs, true),
-        )
+        match self.to_chrono() {
+            Some(time) => time.to_rfc3339_opts(SecondsFormat::Secs, true),
+            None => self.rfc3339(),
+        }
     }
 
     /// As [`Instant::rfc3339`], with the offset of the local time zone. Years outside 0001..=9999
     /// stay in UTC.
     pub fn rfc3339_local(self) -> String {
-        match self.chrono() {
+        match self.to_chrono() {
             Some(time) => time
                 .with_timezone(&Local)
                 .to_rfc3339_opts(SecondsFormat::Micros, false),
@@ -113,25 +113,16 @@ impl Instant {
         }
     }
 
-    /// `3m 20s ago`, `in 2h`, `now`; `never` for infinity. Two units at most, one where the first
-    /// is 10 or more.
+    /// `3m 20s ago`, `in 2h`, `now`, or `never` for infinity. Uses at most two units, and only one
+    /// if the first is 10 or more.
     pub fn relative_to(self, now: Self) -> String {
         match (self, now) {
             (Self::Infinity, _) => "never".to_owned(),
-            (Self::At(_), Self::At(_)) => {
-                if let Some(ago) = now.since(self) {
-                    return if ago.as_secs() == 0 {
-                        "now".to_owned()
-                    } else {
-                        format!("{} ago", coarse(ago))
-                    };
-                }
-
-                match self.since(now) {
-                    Some(ahead) if ahead.as_secs() > 0 => format!("in {}", coarse(ahead)),
-                    _ => "now".to_owned(),
-                }
-            }
+            (Self::At(_), Self::At(_)) => match (now.since(self), self.since(now)) {
+                (Some(ago), _) if ago.as_secs() > 0 => format!("{} ago", coarse(ago)),
+                (_, Some(ahead)) if ahead.as_secs() > 0 => format!("in {}", coarse(ahead)),
+                _ => "now".to_owned(),
+            },
             _ => self.rfc3339(),
         }
     }
@@ -173,7 +164,7 @@ impl Instant {
         }
     }
 
-    /// How long after `earlier` this is; `None` where `earlier` is later, or one of them infinite.
+    /// The time elapsed since `earlier`. Returns `None` if that is later or either is infinite.
     pub fn since(self, earlier: Self) -> Option<Duration> {
         match (self, earlier) {
             (Self::At(Micros(this)), Self::At(Micros(other))) if this >= other => {
@@ -192,7 +183,7 @@ impl Instant {
         }))
     }
 
-    fn chrono(self) -> Option<DateTime<Utc>> {
+    fn to_chrono(self) -> Option<DateTime<Utc>> {
         DateTime::from_timestamp_micros(self.unix_micros()?)
             .filter(|time| (1..=9999).contains(&time.year()))
     }
@@ -221,11 +212,10 @@ impl fmt::Display for Instant {
 
         let month = time.month();
         let day = time.day();
-        let fraction = time.timestamp_subsec_micros();
         let hour = time.hour();
         let minute = time.minute();
         let second = time.second();
-
+        let fraction = time.timestamp_subsec_micros();
         write!(
             f,
             "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z"
@@ -260,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn known_times_have_their_known_text() {
+    fn times_are_formatted_as_rfc3339() {
         assert_eq!(
             Instant::from_pg_micros(0).rfc3339(),
             "2000-01-01T00:00:00.000000Z"
@@ -281,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn postgresql_s_first_and_last_times_are_exact() {
+    fn the_limits_of_postgresql_are_formatted_exactly() {
         let last = Instant::from_pg_micros(9_223_371_331_199_999_999);
         assert_eq!(last.rfc3339(), "+294276-12-31T23:59:59.999999Z");
         assert_eq!(last.to_pg_micros(), 9_223_371_331_199_999_999);
@@ -336,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn arithmetic_never_makes_an_infinity_nor_leaves_one() {
+    fn arithmetic_keeps_finite_times_finite_and_infinite_ones_infinite() {
         let far = NOON.saturating_add(Duration::MAX);
         assert!(matches!(far, Instant::At(_)));
         assert!(matches!(
@@ -362,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn json_is_the_text() {
+    fn an_instant_is_serialized_as_text() {
         assert_eq!(
             serde_json::to_string(&Instant::Infinity).unwrap(),
             "\"infinity\""
@@ -376,15 +366,23 @@ mod tests {
     proptest! {
         #[test]
         fn every_binary_value_survives_and_renders(a: i64, b: i64, seconds: u64) {
-            let (this, other) = (Instant::from_pg_micros(a), Instant::from_pg_micros(b));
+            let this = Instant::from_pg_micros(a);
+            let other = Instant::from_pg_micros(b);
             prop_assert_eq!(this.to_pg_micros(), a);
             prop_assert_eq!(this.cmp(&other), a.cmp(&b));
-            let _ = (this.rfc3339(), this.rfc3339_local(), this.relative_to(other), this.relative_exactly(other));
-            let _ = (this.saturating_add(secs(seconds)), this.saturating_sub(secs(seconds)));
+
+            let _ = this.rfc3339();
+            let _ = this.rfc3339_local();
+            let _ = this.relative_to(other);
+            let _ = this.relative_exactly(other);
+            let _ = this.saturating_add(secs(seconds));
+            let _ = this.saturating_sub(secs(seconds));
         }
 
         #[test]
-        fn the_calendar_agrees_with_chrono(micros in -62_135_596_800_000_000_i64..253_402_300_799_999_999) {
+        fn the_calendar_agrees_with_chrono(
+            micros in -62_135_596_800_000_000_i64..253_402_300_799_999_999,
+        ) {
             let expected = DateTime::from_timestamp_micros(micros).unwrap();
             prop_assert_eq!(
                 Instant::from_unix_micros(micros).rfc3339(),

@@ -55,146 +55,143 @@ pub struct Difference {
 ///
 /// Arrays are compared by position, after dropping their common prefix and suffix.
 pub fn differences(left: Side<'_>, right: Side<'_>, numbers: Numbers) -> Vec<Difference> {
-    let mut walk = Walk {
+    let mut differ = Differ {
         numbers,
-        ..Walk::default()
+        ..Differ::default()
     };
-    walk.at(left, right);
-    walk.found
+    differ.compare(left, right);
+    differ.differences
 }
 
 #[derive(Default)]
-struct Walk {
+struct Differ {
     numbers: Numbers,
     path: Vec<String>,
-    found: Vec<Difference>,
+    differences: Vec<Difference>,
 }
 
-impl Walk {
-    fn at(&mut self, left: Side<'_>, right: Side<'_>) {
-        if self.same(left.value, right.value) {
+impl Differ {
+    fn compare(&mut self, left: Side<'_>, right: Side<'_>) {
+        if self.are_equal(left.value, right.value) {
             return;
         }
 
-        match (object(left), object(right), array(left), array(right)) {
-            (Some(left), Some(right), ..) => self.objects(left, right),
-            (.., Some(left), Some(right)) => self.arrays(left, right),
-            _ => self.add_difference(Change::Changed, Some(left), Some(right)),
+        if let (Some(left), Some(right)) = (as_object(left), as_object(right)) {
+            self.compare_objects(left, right);
+        } else if let (Some(left), Some(right)) = (as_array(left), as_array(right)) {
+            self.compare_arrays(left, right);
+        } else {
+            self.add_difference(Change::Changed, Some(left), Some(right));
         }
     }
 
-    fn objects(&mut self, left: Part<'_, Map<String, Value>>, right: Part<'_, Map<String, Value>>) {
+    fn compare_objects(&mut self, left: ObjectSide<'_>, right: ObjectSide<'_>) {
         for (key, value) in left.value {
             let shown = left.shown.get(key).unwrap_or(&Value::Null);
-            let other = right.value.get(key).zip(right.shown.get(key));
-            self.within(key.clone(), |walk| match other {
-                Some((other, other_shown)) => {
-                    walk.at(
-                        Side { value, shown },
-                        Side {
-                            value: other,
-                            shown: other_shown,
-                        },
-                    );
-                }
-                None => walk.add_difference(Change::Removed, Some(Side { value, shown }), None),
-            });
+            let left_member = Side { value, shown };
+
+            self.path.push(key.clone());
+            if let (Some(value), Some(shown)) = (right.value.get(key), right.shown.get(key)) {
+                self.compare(left_member, Side { value, shown });
+            } else {
+                self.add_difference(Change::Removed, Some(left_member), None);
+            }
+            self.path.pop();
         }
 
-        for (key, value) in right
-            .value
-            .iter()
-            .filter(|(key, _)| !left.value.contains_key(*key))
-        {
+        for (key, value) in right.value {
+            if left.value.contains_key(key) {
+                continue;
+            }
+
             let shown = right.shown.get(key).unwrap_or(&Value::Null);
-            self.within(key.clone(), |walk| {
-                walk.add_difference(Change::Added, None, Some(Side { value, shown }))
-            });
+            self.path.push(key.clone());
+            self.add_difference(Change::Added, None, Some(Side { value, shown }));
+            self.path.pop();
         }
     }
 
-    fn arrays(&mut self, left: Part<'_, Vec<Value>>, right: Part<'_, Vec<Value>>) {
-        let pairs = || left.value.iter().zip(right.value);
-        let ahead = pairs().take_while(|(a, b)| self.same(a, b)).count();
-        let most = left.value.len().min(right.value.len()) - ahead;
-        let from_behind = left.value.iter().rev().zip(right.value.iter().rev());
-        let behind = from_behind
-            .take(most)
-            .take_while(|(a, b)| self.same(a, b))
+    fn compare_arrays(&mut self, left: ArraySide<'_>, right: ArraySide<'_>) {
+        let pairs = left.value.iter().zip(right.value);
+        let common_prefix = pairs.take_while(|(a, b)| self.are_equal(a, b)).count();
+
+        let reversed_pairs = left.value.iter().rev().zip(right.value.iter().rev());
+        let common_suffix = reversed_pairs
+            .take(left.value.len().min(right.value.len()) - common_prefix)
+            .take_while(|(a, b)| self.are_equal(a, b))
             .count();
-        let side = |of: &Part<'_, Vec<Value>>, at: usize| of.value.len() - behind > at;
 
-        for at in ahead..left.value.len().max(right.value.len()) - behind {
-            let of_left = side(&left, at);
-            let of_right = side(&right, at);
-            self.within(at.to_string(), |walk| match (of_left, of_right) {
-                (true, true) => walk.at(left.element(at), right.element(at)),
-                (true, false) => walk.add_difference(Change::Removed, Some(left.element(at)), None),
-                _ => walk.add_difference(Change::Added, None, Some(right.element(at))),
-            });
+        let left_end = left.value.len() - common_suffix;
+        let right_end = right.value.len() - common_suffix;
+        for index in common_prefix..left_end.max(right_end) {
+            self.path.push(index.to_string());
+            if index >= left_end {
+                self.add_difference(Change::Added, None, Some(right.element(index)));
+            } else if index >= right_end {
+                self.add_difference(Change::Removed, Some(left.element(index)), None);
+            } else {
+                self.compare(left.element(index), right.element(index));
+            }
+            self.path.pop();
         }
     }
 
-    fn same(&self, left: &Value, right: &Value) -> bool {
+    fn are_equal(&self, left: &Value, right: &Value) -> bool {
         match self.numbers {
-            Numbers::ByValue => same(left, right),
+            Numbers::ByValue => equal_by_value(left, right),
             Numbers::AsWritten => left == right,
         }
     }
 
-    fn within(&mut self, key: String, look: impl FnOnce(&mut Self)) {
-        self.path.push(key);
-        look(self);
-        self.path.pop();
-    }
-
     fn add_difference(&mut self, change: Change, left: Option<Side<'_>>, right: Option<Side<'_>>) {
-        let shown = |side: Option<Side<'_>>| side.map(|side| side.shown.clone());
-        let left = shown(left);
-        let right = shown(right);
-        self.found.push(Difference {
+        self.differences.push(Difference {
             path: self.path.clone(),
             change,
-            left,
-            right,
+            left: left.map(|side| side.shown.clone()),
+            right: right.map(|side| side.shown.clone()),
         });
     }
 }
 
-/// The same part of a document and of its redacted copy.
+/// An object and its redacted copy.
 #[derive(Clone, Copy)]
-struct Part<'v, T> {
-    value: &'v T,
-    shown: &'v T,
+struct ObjectSide<'v> {
+    value: &'v Map<String, Value>,
+    shown: &'v Map<String, Value>,
 }
 
-impl<'v> Part<'v, Vec<Value>> {
-    fn element(&self, at: usize) -> Side<'v> {
+/// An array and its redacted copy, which has the same length.
+#[derive(Clone, Copy)]
+struct ArraySide<'v> {
+    value: &'v [Value],
+    shown: &'v [Value],
+}
+
+impl<'v> ArraySide<'v> {
+    fn element(&self, index: usize) -> Side<'v> {
         Side {
-            value: &self.value[at],
-            shown: &self.shown[at],
+            value: &self.value[index],
+            shown: &self.shown[index],
         }
     }
 }
 
-/// Returns `None` if the value is not an object, or is redacted whole.
-fn object(side: Side<'_>) -> Option<Part<'_, Map<String, Value>>> {
-    Some(Part {
+/// Returns `None` if the value is not an object, or is redacted as a whole.
+fn as_object(side: Side<'_>) -> Option<ObjectSide<'_>> {
+    Some(ObjectSide {
         value: side.value.as_object()?,
         shown: side.shown.as_object()?,
     })
 }
 
-fn array(side: Side<'_>) -> Option<Part<'_, Vec<Value>>> {
-    let both = Part {
-        value: side.value.as_array()?,
-        shown: side.shown.as_array()?,
-    };
-    (both.value.len() == both.shown.len()).then_some(both)
+fn as_array(side: Side<'_>) -> Option<ArraySide<'_>> {
+    let value = side.value.as_array()?;
+    let shown = side.shown.as_array()?;
+    (value.len() == shown.len()).then_some(ArraySide { value, shown })
 }
 
 /// Whether the values are equal as JSON, as jsonb compares them.
-fn same(left: &Value, right: &Value) -> bool {
+fn equal_by_value(left: &Value, right: &Value) -> bool {
     match (left, right) {
         (Value::Number(left), Value::Number(right)) => left == right || same_number(left, right),
         (Value::Array(left), Value::Array(right)) => {
@@ -202,13 +199,15 @@ fn same(left: &Value, right: &Value) -> bool {
                 && left
                     .iter()
                     .zip(right)
-                    .all(|(left, right)| same(left, right))
+                    .all(|(left, right)| equal_by_value(left, right))
         }
         (Value::Object(left), Value::Object(right)) => {
             left.len() == right.len()
-                && left
-                    .iter()
-                    .all(|(key, value)| right.get(key).is_some_and(|other| same(value, other)))
+                && left.iter().all(|(key, value)| {
+                    right
+                        .get(key)
+                        .is_some_and(|other| equal_by_value(value, other))
+                })
         }
         _ => left == right,
     }
@@ -217,33 +216,46 @@ fn same(left: &Value, right: &Value) -> bool {
 /// Numbers are kept as they were written, so `1.0`, `1` and `10e-1` have to be compared by their
 /// value.
 fn same_number(left: &Number, right: &Number) -> bool {
-    let left = left.to_string();
-    let right = right.to_string();
-    decimal(&left).is_some_and(|left| Some(left) == decimal(&right))
+    let left = Decimal::parse(&left.to_string());
+    left.is_some() && left == Decimal::parse(&right.to_string())
 }
 
-/// Normalizes a number to its sign, its significant digits, and the power of ten of the last digit.
-fn decimal(text: &str) -> Option<(bool, String, i64)> {
-    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
-    let negative = mantissa.starts_with('-');
-    let (whole, fraction) = mantissa
-        .trim_start_matches('-')
-        .split_once('.')
-        .unwrap_or((mantissa.trim_start_matches('-'), ""));
-    let digits = format!("{whole}{fraction}");
-    let significant = digits.trim_end_matches('0');
-    let zeros = i64::try_from(digits.len() - significant.len()).ok()?;
-    let significant = significant.trim_start_matches('0');
-    if significant.is_empty() {
-        return Some((false, String::new(), 0));
-    }
+/// A number in a normal form, in which equal values have equal fields. The default is zero.
+#[derive(Default, PartialEq)]
+struct Decimal {
+    is_negative: bool,
+    /// The digits without leading and trailing zeros.
+    significant_digits: String,
+    /// The power of ten of the last digit.
+    exponent: i64,
+}
 
-    let power = exponent.parse::<i64>().ok()?.checked_add(zeros)?;
-    Some((
-        negative,
-        significant.to_owned(),
-        power.checked_sub(i64::try_from(fraction.len()).ok()?)?,
-    ))
+impl Decimal {
+    fn parse(text: &str) -> Option<Self> {
+        let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
+        let unsigned = mantissa.trim_start_matches('-');
+        let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
+
+        let digits = format!("{whole}{fraction}");
+        let trimmed = digits.trim_end_matches('0');
+        let trailing_zeros = i64::try_from(digits.len() - trimmed.len()).ok()?;
+        let significant_digits = trimmed.trim_start_matches('0');
+        if significant_digits.is_empty() {
+            return Some(Self::default());
+        }
+
+        let decimal_places = i64::try_from(fraction.len()).ok()?;
+        let exponent = exponent
+            .parse::<i64>()
+            .ok()?
+            .checked_add(trailing_zeros)?
+            .checked_sub(decimal_places)?;
+        Some(Self {
+            is_negative: mantissa.starts_with('-'),
+            significant_digits: significant_digits.to_owned(),
+            exponent,
+        })
+    }
 }
 
 #[cfg(test)]
@@ -262,12 +274,12 @@ mod tests {
 
         differences(side(&left), side(&right), Numbers::ByValue)
             .into_iter()
-            .map(|found| {
+            .map(|difference| {
                 (
-                    found.path.join("."),
-                    found.change.name(),
-                    found.left,
-                    found.right,
+                    difference.path.join("."),
+                    difference.change.name(),
+                    difference.left,
+                    difference.right,
                 )
             })
             .collect()
@@ -300,7 +312,7 @@ mod tests {
 
     #[test]
     fn numbers_can_be_compared_to_the_digit() {
-        let found = |left: &str, right: &str| {
+        let count_differences = |left: &str, right: &str| {
             let left: Value = serde_json::from_str(left).unwrap();
             let right: Value = serde_json::from_str(right).unwrap();
             let side = |value| Side {
@@ -310,14 +322,14 @@ mod tests {
             differences(side(&left), side(&right), Numbers::AsWritten).len()
         };
         assert_eq!(
-            found(
+            count_differences(
                 r#"{"a": [12345678901234567890.10], "b": 1}"#,
                 r#"{"b": 1, "a": [12345678901234567890.1]}"#
             ),
             1
         );
         assert_eq!(
-            found(r#"{"a": 1.0, "b": [2]}"#, r#"{"b": [2], "a": 1.0}"#),
+            count_differences(r#"{"a": 1.0, "b": [2]}"#, r#"{"b": [2], "a": 1.0}"#),
             0
         );
     }
@@ -357,9 +369,9 @@ mod tests {
             [("1".to_owned(), "removed", Some(json!(1)), None)]
         );
 
-        let one = diff(r#"[{"a":1},{"a":2}]"#, r#"[{"a":1},{"a":3}]"#);
+        let nested = diff(r#"[{"a":1},{"a":2}]"#, r#"[{"a":1},{"a":3}]"#);
         assert_eq!(
-            one,
+            nested,
             [("1.a".to_owned(), "changed", Some(json!(2)), Some(json!(3)))]
         );
     }
@@ -392,17 +404,23 @@ mod tests {
     proptest! {
         #[test]
         fn there_is_a_difference_unless_the_documents_are_equal(
-            left in prop::collection::vec(0..3u8, 0..6), right in prop::collection::vec(0..3u8, 0..6)
+            left in prop::collection::vec(0..3u8, 0..6),
+            right in prop::collection::vec(0..3u8, 0..6),
         ) {
-            let (a, b) = (json!({"items": left}), json!({"items": right}));
+            let a = json!({"items": left});
+            let b = json!({"items": right});
             let found = differences(
-                Side { value: &a, shown: &a }, Side { value: &b, shown: &b }, Numbers::ByValue,
+                Side { value: &a, shown: &a },
+                Side { value: &b, shown: &b },
+                Numbers::ByValue,
             );
             prop_assert_eq!(found.is_empty(), left == right);
-            let (added, removed) = [Change::Added, Change::Removed]
-                .map(|change| found.iter().filter(|one| one.change == change).count())
-                .into();
-            prop_assert_eq!(left.len() + added, right.len() + removed);
+
+            let count = |change| found.iter().filter(|found| found.change == change).count();
+            prop_assert_eq!(
+                left.len() + count(Change::Added),
+                right.len() + count(Change::Removed)
+            );
         }
     }
 }

@@ -36,7 +36,7 @@ pub enum InvalidWhere {
 }
 
 /// The readable names of scope keys, and their stored abbreviations (facts §3.6).
-const SCOPE: [(&str, &str); 8] = [
+const SCOPE_KEYS: [(&str, &str); 8] = [
     ("tenant", "t"),
     ("tenantId", "t"),
     ("user", "u"),
@@ -52,11 +52,11 @@ impl WhereClause {
     pub fn stored_path(&self) -> Vec<&str> {
         let path: Vec<&str> = self.path.iter().map(String::as_str).collect();
         match path[..] {
-            ["scope", named] => {
-                let short = SCOPE
+            ["scope", key] => {
+                let short = SCOPE_KEYS
                     .iter()
-                    .find(|(name, _)| *name == named)
-                    .map_or(named, |(_, short)| short);
+                    .find(|(name, _)| *name == key)
+                    .map_or(key, |(_, short)| short);
                 vec!["scope", short]
             }
             _ => path,
@@ -65,7 +65,10 @@ impl WhereClause {
 
     /// A hint for an empty result, because a wrong path prefix looks the same as no match.
     pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
-        (!conditions.is_empty()).then_some(
+        if conditions.is_empty() {
+            return None;
+        }
+        Some(
             "no message has these values. --tenant and --where are case-sensitive. A --where \
              condition looks like `payload.orderNumber=4711` or `scope.user=ada`",
         )
@@ -85,7 +88,8 @@ impl FromStr for WhereClause {
         let mut path = Vec::new();
         let mut rest = text;
         loop {
-            if !(path.is_empty() && rest.starts_with('[')) {
+            let starts_with_index = path.is_empty() && rest.starts_with('[');
+            if !starts_with_index {
                 let (key, after) = if let Some(quoted) = rest.strip_prefix('"') {
                     quoted_key(quoted)?
                 } else {
@@ -157,11 +161,11 @@ impl fmt::Display for WhereClause {
 
 /// A path as `--where` reads it.
 pub fn path_text(path: &[String]) -> String {
-    let plain = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '$');
+    let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '$');
     let keys: Vec<String> = path
         .iter()
         .map(|key| {
-            if !key.is_empty() && key.chars().all(plain) {
+            if !key.is_empty() && key.chars().all(is_plain) {
                 key.clone()
             } else {
                 format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\""))
@@ -176,7 +180,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn read(text: &str) -> Result<(Vec<String>, String), InvalidWhere> {
+    fn parse(text: &str) -> Result<(Vec<String>, String), InvalidWhere> {
         text.parse::<WhereClause>()
             .map(|clause| (clause.path, clause.value))
     }
@@ -198,7 +202,7 @@ mod tests {
             ("größe=日本", &["größe"], "日本"),
         ] {
             let path = path.iter().map(|key| (*key).to_owned()).collect();
-            assert_eq!(read(text), Ok((path, value.to_owned())), "{text}");
+            assert_eq!(parse(text), Ok((path, value.to_owned())), "{text}");
         }
     }
 
@@ -219,13 +223,13 @@ mod tests {
             ("a[0=1", InvalidWhere::BadIndex),
             ("a=\0", InvalidWhere::Nul),
         ] {
-            assert_eq!(read(text), Err(error), "{text}");
+            assert_eq!(parse(text), Err(error), "{text}");
         }
     }
 
     proptest! {
         #[test]
-        fn any_text_is_read_or_refused(text in any::<String>()) {
+        fn parsing_never_panics(text in any::<String>()) {
             let _ = text.parse::<WhereClause>();
         }
 

@@ -21,7 +21,6 @@ pub fn escape_terminal(text: &str) -> Cow<'_, str> {
     let (clean, rest) = text.split_at(first);
     let mut escaped = String::with_capacity(text.len() + 16);
     escaped.push_str(clean);
-
     for c in rest.chars() {
         match c {
             '\0' => escaped.push_str("\\0"),
@@ -51,11 +50,9 @@ pub fn escape_lines(text: &str) -> String {
         if harmless {
             escaped.push(c);
         } else {
-            escaped.extend(
-                c.encode_utf16(&mut [0; 2])
-                    .iter()
-                    .map(|unit| format!("\\u{unit:04x}")),
-            );
+            for unit in c.encode_utf16(&mut [0; 2]) {
+                escaped.push_str(&format!("\\u{unit:04x}"));
+            }
         }
     }
 
@@ -71,9 +68,9 @@ pub fn contains_control(text: &str) -> bool {
         .any(|c| is_unsafe(c) && !matches!(c, '\u{200c}' | '\u{200d}'))
 }
 
-/// Cuts `text` to `max_width` columns, the last of them an ellipsis where something was cut.
+/// Cuts `text` to `max_width` columns. If anything was cut, the last column is an ellipsis.
 ///
-/// Escape first. Looks no further than needed, so a text of megabytes costs nothing.
+/// Escape the text first. Only the beginning is scanned, so megabytes of text cost nothing.
 pub fn truncate_width(text: &str, max_width: usize) -> Cow<'_, str> {
     let budget = max_width.saturating_mul(CHARS_PER_COLUMN);
     let mut width = 0_usize;
@@ -113,6 +110,7 @@ pub fn abbreviate(message: &str) -> Cow<'_, str> {
     if message.len() <= 2 * BYTES_AT_EACH_END {
         return Cow::Borrowed(message);
     }
+
     let head = &message[..message.floor_char_boundary(BYTES_AT_EACH_END)];
     let tail = &message[message.ceil_char_boundary(message.len() - BYTES_AT_EACH_END)..];
     Cow::Owned(format!("{head}{ELLIPSIS}{tail}"))
@@ -157,10 +155,15 @@ fn is_unsafe(c: char) -> bool {
 /// A count with its noun: `1 row`, `2 rows`.
 pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(
     count: N,
-    one: &str,
-    many: &str,
+    singular: &str,
+    plural: &str,
 ) -> String {
-    format!("{count} {}", if count == N::from(1) { one } else { many })
+    let noun = if count == N::from(1) {
+        singular
+    } else {
+        plural
+    };
+    format!("{count} {noun}")
 }
 
 #[cfg(test)]
@@ -189,7 +192,8 @@ mod tests {
 
     #[test]
     fn bidirectional_and_invisible_characters_are_escaped() {
-        let hidden = "\u{202a}\u{202e}\u{2066}\u{2069}\u{200e}\u{200f}\u{61c}\u{200b}\u{200d}\u{2028}\u{2029}\u{feff}\u{e0041}";
+        let hidden = "\u{202a}\u{202e}\u{2066}\u{2069}\u{200e}\u{200f}\u{61c}\u{200b}\u{200d}\
+                      \u{2028}\u{2029}\u{feff}\u{e0041}";
         let escaped = escape_terminal(hidden);
         assert!(escaped.is_ascii());
         assert_eq!(escaped.matches("\\u{").count(), hidden.chars().count());

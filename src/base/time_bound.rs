@@ -10,7 +10,7 @@ use super::time_input::{Day, TypedTime, parse_duration};
 pub struct Bound {
     text: String,
     typed: TypedTime,
-    at: OnceCell<Instant>,
+    resolved: OnceCell<Instant>,
 }
 
 impl Bound {
@@ -26,13 +26,14 @@ impl Bound {
         Ok(Self {
             text: text.trim().to_owned(),
             typed,
-            at: OnceCell::new(),
+            resolved: OnceCell::new(),
         })
     }
 
     /// Fails if the bound is a local time such as `today 02:30` that a clock change skips.
     pub fn unless_skipped(self, now: Instant) -> Result<Self, String> {
-        self.typed.refuse_skipped(now).map(|()| self)
+        self.typed.refuse_skipped(now)?;
+        Ok(self)
     }
 
     /// A bound that is resolved already.
@@ -40,29 +41,25 @@ impl Bound {
         Self {
             text: time.to_string(),
             typed: TypedTime::Ago(std::time::Duration::ZERO),
-            at: time.into(),
+            resolved: time.into(),
         }
     }
 
     /// Resolves the bound on the first call and keeps the result, so that all pages and services
     /// agree.
     pub fn fix(&self, now: Instant) -> Instant {
-        *self.at.get_or_init(|| self.typed.nearest(now))
+        *self.resolved.get_or_init(|| self.typed.nearest(now))
     }
 
-    /// Says how a local time was understood; `None` for a text that means the same in every time
-    /// zone.
+    /// Says how a local time was interpreted. Returns `None` if the text means the same in every
+    /// time zone.
     pub fn local_time_note(&self) -> Option<String> {
-        let at = self
-            .at
-            .get()
-            .filter(|_| matches!(self.typed, TypedTime::Local(..)))?;
+        if !matches!(self.typed, TypedTime::Local(..)) {
+            return None;
+        }
 
-        Some(format!(
-            "`{}` is local time: {}",
-            self.text,
-            at.rfc3339_local().replace(".000000", "")
-        ))
+        let time = self.resolved.get()?.rfc3339_local().replace(".000000", "");
+        Some(format!("`{}` is local time: {time}", self.text))
     }
 }
 
@@ -95,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endless_bound_is_not_answered_with_a_command_that_changes_something() {
+    fn the_error_for_an_infinite_bound_does_not_suggest_a_change() {
         for text in ["infinity", "-infinity", " Never "] {
             let error = Bound::parse(text).unwrap_err();
             assert!(

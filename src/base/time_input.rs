@@ -16,14 +16,14 @@ use super::instant::Instant;
 use super::text::contains_control;
 
 /// The range that RFC 3339 can express: 0000-01-01 to the last microsecond of 9999.
-const FIRST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
-const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
+const EARLIEST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
+const LATEST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
 /// The hint for text that is not a time.
-const FORMS: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), \
+const FORMS_HINT: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), \
                      `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
 
-const SKIPPED: &str =
+const SKIPPED_BY_CLOCK_CHANGE: &str =
     "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
 /// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or
@@ -31,16 +31,16 @@ const SKIPPED: &str =
 ///
 /// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
 pub fn parse_time(text: &str, now: Instant) -> Result<Instant, String> {
-    typed(text)?.at(now)
+    parse_finite(text)?.at(now)
 }
 
 /// Like [`parse_time`], for a future time: `22:00` means its next occurrence.
 pub fn parse_coming_time(text: &str, now: Instant) -> Result<Instant, String> {
-    typed(text)?.on(Day::Next).at(now)
+    parse_finite(text)?.on(Day::Next).at(now)
 }
 
-fn typed(text: &str) -> Result<TypedTime, String> {
-    if is_endless(text) {
+fn parse_finite(text: &str) -> Result<TypedTime, String> {
+    if is_infinite(text) {
         return Err("the time can't be infinite; use a finite time such as `+2h`".to_owned());
     }
     text.parse()
@@ -77,31 +77,12 @@ impl TypedTime {
     /// Fails if it is outside the years 0000 to 9999, ambiguous, or skipped by a clock change.
     pub fn at(self, now: Instant) -> Result<Instant, String> {
         if let Self::Local(day, time) = self {
-            let local = on_day(day, time, now).ok_or_else(|| {
-                let time = time.format("%H:%M");
-                format!(
-                    "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
-                )
-            })?;
-
-            return match Local.from_local_datetime(&local) {
-                MappedLocalTime::Single(time) => {
-                    Ok(Instant::from_unix_micros(time.timestamp_micros()))
-                }
-                MappedLocalTime::Ambiguous(first, second) => Err(format!(
-                    "this local time occurs twice because of a clock change; use `{}` or `{}`",
-                    first.to_rfc3339(),
-                    second.to_rfc3339()
-                )),
-                MappedLocalTime::None => Err(SKIPPED.to_owned()),
-            };
+            return resolve_local(day, time, now);
         }
 
-        let time = self.saturated(now);
-        let fits = matches!(self, Self::At(_)) || (FIRST..=LAST).contains(&time);
-
         // A saturated time must not reach the database.
-        if fits {
+        let time = self.saturated(now);
+        if matches!(self, Self::At(_)) || (EARLIEST..=LATEST).contains(&time) {
             Ok(time)
         } else {
             Err("out of range; the year must be between 0000 and 9999".to_owned())
@@ -114,14 +95,14 @@ impl TypedTime {
             return Ok(());
         };
         match on_day(day, time, now).map(|local| Local.from_local_datetime(&local)) {
-            Some(MappedLocalTime::None) => Err(SKIPPED.to_owned()),
+            Some(MappedLocalTime::None) => Err(SKIPPED_BY_CLOCK_CHANGE.to_owned()),
             _ => Ok(()),
         }
     }
 
     /// Like [`at`](Self::at), but clamps to the supported range.
     pub fn nearest(self, now: Instant) -> Instant {
-        self.saturated(now).clamp(FIRST, LAST)
+        self.saturated(now).clamp(EARLIEST, LATEST)
     }
 
     /// Supplies the day for a local time that has none.
@@ -129,7 +110,7 @@ impl TypedTime {
     pub fn on(self, day: Day) -> Self {
         match self {
             Self::Local(Day::Unsaid, time) => Self::Local(day, time),
-            said => said,
+            other => other,
         }
     }
 
@@ -143,14 +124,34 @@ impl TypedTime {
             // first minute after the gap.
             Self::Local(day, time) => {
                 let local = on_day(day, time, now).unwrap_or_default();
-                let mut later = (0..=24 * 60)
-                    .filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)));
-                let moment = later.find_map(|local| Local.from_local_datetime(&local).earliest());
-                moment.map_or(now, |time| {
-                    Instant::from_unix_micros(time.timestamp_micros())
-                })
+                (0..=24 * 60)
+                    .filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)))
+                    .find_map(|local| Local.from_local_datetime(&local).earliest())
+                    .map_or(now, |time| {
+                        Instant::from_unix_micros(time.timestamp_micros())
+                    })
             }
         }
+    }
+}
+
+/// Fails unless the local time denotes exactly one instant.
+fn resolve_local(day: Day, time: NaiveTime, now: Instant) -> Result<Instant, String> {
+    let Some(local) = on_day(day, time, now) else {
+        let time = time.format("%H:%M");
+        return Err(format!(
+            "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
+        ));
+    };
+
+    match Local.from_local_datetime(&local) {
+        MappedLocalTime::Single(time) => Ok(Instant::from_unix_micros(time.timestamp_micros())),
+        MappedLocalTime::Ambiguous(first, second) => Err(format!(
+            "this local time occurs twice because of a clock change; use `{}` or `{}`",
+            first.to_rfc3339(),
+            second.to_rfc3339()
+        )),
+        MappedLocalTime::None => Err(SKIPPED_BY_CLOCK_CHANGE.to_owned()),
     }
 }
 
@@ -160,30 +161,20 @@ fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
         .with_timezone(&Local)
         .naive_local();
     let today = now.date();
-    let before = today.checked_sub_days(Days::new(1))?;
-    let after = today.checked_add_days(Days::new(1))?;
+    let yesterday = today.checked_sub_days(Days::new(1))?;
+    let tomorrow = today.checked_add_days(Days::new(1))?;
+
     let date = match day {
         Day::Date(date) => date,
-        Day::Yesterday => before,
+        Day::Yesterday => yesterday,
         Day::Today => today,
-        Day::Tomorrow => after,
-        Day::Last => {
-            if time <= now.time() {
-                today
-            } else {
-                before
-            }
-        }
-        Day::Next => {
-            if time > now.time() {
-                today
-            } else {
-                after
-            }
-        }
+        Day::Tomorrow => tomorrow,
+        Day::Last if time <= now.time() => today,
+        Day::Last => yesterday,
+        Day::Next if time > now.time() => today,
+        Day::Next => tomorrow,
         Day::Unsaid => return None,
     };
-
     Some(date.and_time(time))
 }
 
@@ -191,42 +182,36 @@ impl FromStr for TypedTime {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let text = plain(text)?;
+        let text = trim_and_validate(text)?;
         let lower = text.to_ascii_lowercase();
         if lower == "now" {
             return Ok(Self::Ahead(Duration::ZERO));
         }
-        if is_endless(text) {
+        if is_infinite(text) {
             return Err("an infinite time can't be used as a limit; omit it".to_owned());
         }
 
-        let ahead = text
-            .strip_prefix('+')
-            .or_else(|| lower.starts_with("in ").then(|| &text[3..]));
-        if let Some(duration) = ahead {
+        if let Some(duration) = text.strip_prefix('+') {
             return parse_duration(duration).map(Self::Ahead);
         }
+        if lower.starts_with("in ") {
+            return parse_duration(&text["in ".len()..]).map(Self::Ahead);
+        }
         if lower.ends_with(" ago") {
-            return parse_duration(&text[..text.len() - 4]).map(Self::Ago);
+            return parse_duration(&text[..text.len() - " ago".len()]).map(Self::Ago);
         }
 
         match DateTime::parse_from_rfc3339(text) {
             Ok(time) => Ok(Self::At(Instant::from_unix_micros(time.timestamp_micros()))),
-            Err(_) => local(&lower)?.ok_or_else(|| mistake(text)),
+            Err(_) => parse_local(&lower)?.ok_or_else(|| correction_hint(text)),
         }
     }
 }
 
 /// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start.
 /// Fails if ambiguous.
-fn local(lower: &str) -> Result<Option<TypedTime>, String> {
-    let clock = |text: &str| {
-        let formats = ["%H:%M", "%H:%M:%S%.f"];
-        formats
-            .iter()
-            .find_map(|format| NaiveTime::parse_from_str(text.trim(), format).ok())
-    };
-    if let Some(time) = clock(lower) {
+fn parse_local(lower: &str) -> Result<Option<TypedTime>, String> {
+    if let Some(time) = parse_time_of_day(lower) {
         return Ok(Some(TypedTime::Local(Day::Unsaid, time)));
     }
 
@@ -235,37 +220,42 @@ fn local(lower: &str) -> Result<Option<TypedTime>, String> {
         ("today", Day::Today),
         ("tomorrow", Day::Tomorrow),
     ];
-    let named = names
+    let named_day = names
         .iter()
         .find_map(|(name, day)| Some((*day, lower.strip_prefix(name)?)));
-    let Some((day, time)) = named.or(date(lower)?.map(|(date, rest)| (Day::Date(date), rest)))
-    else {
+    let date = parse_leading_date(lower)?.map(|(date, rest)| (Day::Date(date), rest));
+    let Some((day, rest)) = named_day.or(date) else {
         return Ok(None);
     };
 
-    let time = if time.is_empty() {
+    let time = if rest.is_empty() {
         Some(NaiveTime::MIN)
     } else {
-        time.trim_start_matches(',')
+        rest.trim_start_matches(',')
             .strip_prefix([' ', 't'])
-            .and_then(clock)
+            .and_then(parse_time_of_day)
     };
-
     Ok(time.map(|time| TypedTime::Local(day, time)))
+}
+
+fn parse_time_of_day(text: &str) -> Option<NaiveTime> {
+    ["%H:%M", "%H:%M:%S%.f"]
+        .iter()
+        .find_map(|format| NaiveTime::parse_from_str(text.trim(), format).ok())
 }
 
 /// Parses a leading date, and returns it with the remaining text.
 ///
 /// Accepts `2026-12-22`, `22 Dec 2026`, `22.12.2026` and `12/22/2026`. Fails if day and month could
 /// be swapped.
-fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
-    let read = |format: &str| {
+fn parse_leading_date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
+    let parse_as = |format: &str| {
         let found = NaiveDate::parse_and_remainder(text, format).ok();
         // Reject two-digit years.
         found.filter(|(date, _)| date.year() >= 1_000)
     };
 
-    let sure = [
+    let unambiguous_formats = [
         "%Y-%m-%d",
         "%Y/%m/%d",
         "%Y.%m.%d",
@@ -274,7 +264,7 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
         "%B %d, %Y",
         "%B %d %Y",
     ];
-    if let Some(found) = sure.into_iter().find_map(read) {
+    if let Some(found) = unambiguous_formats.into_iter().find_map(parse_as) {
         return Ok(Some(found));
     }
 
@@ -283,41 +273,41 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
         ["%d/%m/%Y", "%m/%d/%Y"],
         ["%d-%m-%Y", "%m-%d-%Y"],
     ] {
-        match (read(day_first), read(month_first)) {
-            (Some((one, _)), Some((other, _))) if one != other => {
-                return Err(format!("ambiguous time; use `{one}` or `{other}`"));
+        match (parse_as(day_first), parse_as(month_first)) {
+            (Some((first, _)), Some((second, _))) if first != second => {
+                return Err(format!("ambiguous time; use `{first}` or `{second}`"));
             }
             (None, None) => {}
-            (one, other) => return Ok(one.or(other)),
+            (first, second) => return Ok(first.or(second)),
         }
     }
 
     Ok(None)
 }
 
-fn is_endless(text: &str) -> bool {
-    let endless = ["infinity", "-infinity", "+infinity", "never", "forever"];
-    endless
+fn is_infinite(text: &str) -> bool {
+    let words = ["infinity", "-infinity", "+infinity", "never", "forever"];
+    words
         .iter()
         .any(|word| text.trim().eq_ignore_ascii_case(word))
 }
 
 /// Suggests a correction for an invalid time.
-fn mistake(text: &str) -> String {
-    if parse_duration(text.trim_start_matches('-')).is_ok() {
-        let duration = text.trim_start_matches('-');
+fn correction_hint(text: &str) -> String {
+    let duration = text.trim_start_matches('-');
+    if parse_duration(duration).is_ok() {
         return format!("expected a time, not a duration; use `+{duration}` or `{duration} ago`");
     }
-    format!("not a time; {FORMS}")
+    format!("not a time; {FORMS_HINT}")
 }
 
 /// Parses a humantime duration: `90s`, `1h 30m`, `2days`. `M` is a month, `m` a minute.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    humantime::parse_duration(plain(text)?)
+    humantime::parse_duration(trim_and_validate(text)?)
         .map_err(|_| "not a duration; use a value such as `90s`, `1h 30m` or `2d`".to_owned())
 }
 
-fn plain(text: &str) -> Result<&str, String> {
+fn trim_and_validate(text: &str) -> Result<&str, String> {
     let text = text.trim();
     if text.is_empty() {
         return Err("empty".to_owned());
@@ -425,23 +415,19 @@ mod tests {
         }
 
         let minute = chrono::TimeDelta::minutes(1);
-        let past =
-            |day| move |text: &str| text.parse::<TypedTime>().unwrap().on(day).at(NOW).unwrap();
         let [before, after] =
             [here - minute, here + minute].map(|time| time.format("%H:%M").to_string());
-        assert!(
-            past(Day::Last)(&before) < NOW
-                && NOW.since(past(Day::Last)(&before)).unwrap().as_secs() < 120
-        );
-        assert!(past(Day::Last)(&after) < NOW && parse_coming_time(&before, NOW).unwrap() > NOW);
-        assert!(
-            parse_coming_time(&after, NOW)
-                .unwrap()
-                .since(NOW)
-                .unwrap()
-                .as_secs()
-                < 120
-        );
+        let last_occurrence = |text: &str| {
+            let typed: TypedTime = text.parse().unwrap();
+            typed.on(Day::Last).at(NOW).unwrap()
+        };
+        let next_occurrence = |text: &str| parse_coming_time(text, NOW).unwrap();
+
+        assert!(last_occurrence(&before) < NOW);
+        assert!(NOW.since(last_occurrence(&before)).unwrap().as_secs() < 120);
+        assert!(last_occurrence(&after) < NOW);
+        assert!(next_occurrence(&before) > NOW);
+        assert!(next_occurrence(&after).since(NOW).unwrap().as_secs() < 120);
     }
 
     #[test]
@@ -455,13 +441,15 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_read_or_refused(text in any::<String>()) {
+        fn parsing_never_panics(text in any::<String>()) {
             let _ = parse_time(&text, NOW);
             let _ = parse_duration(&text);
         }
 
         #[test]
-        fn any_text_of_the_right_characters_is_read_or_refused(text in "[+-]?[0-9a-zA-Zäµ: .T-]{0,30}( ago)?") {
+        fn parsing_text_that_resembles_a_time_never_panics(
+            text in "[+-]?[0-9a-zA-Zäµ: .T-]{0,30}( ago)?",
+        ) {
             let _ = parse_time(&text, NOW);
         }
     }

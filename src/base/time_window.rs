@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::instant::Instant;
 
 /// The maximum number of whole periods. More bars could not be told apart on a phone.
-const PERIODS: u64 = 48;
+const MAX_PERIODS: u64 = 48;
 const ROUND_MINUTES: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440];
 
 #[derive(Clone, Debug)]
@@ -36,14 +36,17 @@ impl Series {
 impl Window {
     /// `None` unless both times are finite and `since` is the earlier one.
     pub fn new(since: Instant, until: Instant) -> Option<Self> {
-        until.since(since).filter(|length| !length.is_zero())?;
+        if until.since(since)?.is_zero() {
+            return None;
+        }
+
         let whole = Self {
             since,
             until,
             step: Duration::ZERO,
             edges: Vec::new(),
         };
-        let (step, inner) = whole.round_times(PERIODS, 0);
+        let (step, inner) = whole.round_times(MAX_PERIODS, 0);
 
         Some(Self {
             step,
@@ -56,24 +59,29 @@ impl Window {
         self.until.since(self.since).unwrap_or_default()
     }
 
-    /// Picks a round step, and returns it with up to `most` times inside the window. The times are
-    /// round in the time zone that is `offset` seconds ahead of UTC.
-    pub fn round_times(&self, most: u64, offset: i32) -> (Duration, Vec<Instant>) {
-        let least = self.length().as_secs().div_ceil(60 * most);
-        let minutes = ROUND_MINUTES.into_iter().find(|round| *round >= least);
-        let step = Duration::from_secs(60 * minutes.unwrap_or(least.next_multiple_of(1440)));
-        let on_clock = self
+    /// Picks a round step, and returns it with up to `max_count` times inside the window. The times
+    /// are round in the time zone that is `offset` seconds ahead of UTC.
+    pub fn round_times(&self, max_count: u64, offset: i32) -> (Duration, Vec<Instant>) {
+        let min_minutes = self.length().as_secs().div_ceil(60 * max_count);
+        let minutes = ROUND_MINUTES
+            .into_iter()
+            .find(|round| *round >= min_minutes)
+            .unwrap_or(min_minutes.next_multiple_of(1440));
+        let step = Duration::from_secs(60 * minutes);
+
+        let local_micros = self
             .since
             .unix_micros()
             .unwrap_or(0)
             .saturating_add(i64::from(offset) * 1_000_000);
-        let past = on_clock.rem_euclid(i64::try_from(step.as_micros()).unwrap_or(i64::MAX));
-        let first = self
-            .since
-            .saturating_add(step - Duration::from_micros(past.unsigned_abs()));
-        let times = std::iter::successors(Some(first), |time| Some(time.saturating_add(step)));
+        let step_micros = i64::try_from(step.as_micros()).unwrap_or(i64::MAX);
+        let into_step = Duration::from_micros(local_micros.rem_euclid(step_micros).unsigned_abs());
+        let first = self.since.saturating_add(step - into_step);
 
-        (step, times.take_while(|time| *time < self.until).collect())
+        let times = std::iter::successors(Some(first), |time| Some(time.saturating_add(step)))
+            .take_while(|time| *time < self.until)
+            .collect();
+        (step, times)
     }
 
     /// The number of the period of `time`, from 1. Earlier times have 0.
@@ -109,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_window_has_its_beginning_and_not_its_end() {
+    fn a_window_includes_its_start_and_excludes_its_end() {
         let window = Window::new(at(30), at(180)).unwrap();
         assert_eq!(window.edges, [30, 60, 120, 180].map(at));
 

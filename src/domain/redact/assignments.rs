@@ -6,11 +6,11 @@ use std::ops::Range;
 use super::Redactor;
 
 /// The longest key that is looked at, in characters.
-const MAX_KEY: usize = 80;
+const MAX_KEY_CHARS: usize = 80;
 /// URL parameters that hold a credential, but whose names are too common to be sensitive elsewhere.
 const URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"];
 /// What ends a value without quotes. A space does not, because passwords and names may contain one.
-const VALUE_ENDS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
+const VALUE_TERMINATORS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
 
 /// If the character at `at` separates a sensitive key from its value, returns the range of the
 /// value.
@@ -21,14 +21,16 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
         .filter(|c| matches!(c, '=' | ':' | '：' | '>'))?;
     let (before, key) = split_key(&text[..at]);
     let rest = text[at + separator.len_utf8()..].trim_start_matches([' ', '\t']);
+
     let in_url = separator == '=' && before.ends_with(['?', '&']);
     let sensitive = match separator {
         '=' => {
-            redactor.is_sensitive(key)
-                || in_url && URL_PARAMETERS.contains(&&*key.to_ascii_lowercase())
+            let is_credential_parameter =
+                in_url && URL_PARAMETERS.contains(&key.to_ascii_lowercase().as_str());
+            is_credential_parameter || redactor.is_sensitive(key)
         }
         '>' => before.ends_with('<') && redactor.is_sensitive(key),
-        _ => !is_code(key) && redactor.is_sensitive(key),
+        _ => !is_stack_trace_name(key) && redactor.is_sensitive(key),
     };
     if !sensitive {
         return None;
@@ -37,11 +39,10 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
     let value = match separator {
         '>' => 0..rest.find(&format!("</{key}>"))?,
         _ if in_url => {
-            0..rest
-                .find(|c: char| c.is_whitespace() || "&\"'".contains(c))
-                .unwrap_or(rest.len())
+            let end = rest.find(|c: char| c.is_whitespace() || "&\"'".contains(c));
+            0..end.unwrap_or(rest.len())
         }
-        _ => quoted(rest).unwrap_or_else(|| 0..unquoted_length(rest)),
+        _ => quoted_range(rest).unwrap_or_else(|| 0..unquoted_length(rest)),
     };
 
     let start = text.len() - rest.len();
@@ -52,20 +53,20 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
 /// parentheses.
 fn split_key(text: &str) -> (&str, &str) {
     let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
-    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
+    let is_key_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
     let start = text
         .char_indices()
         .rev()
-        .take(MAX_KEY)
-        .take_while(|(_, c)| is_part(*c))
-        .last();
-
-    text.split_at(start.map_or(text.len(), |(at, _)| at))
+        .take(MAX_KEY_CHARS)
+        .take_while(|(_, c)| is_key_char(*c))
+        .last()
+        .map_or(text.len(), |(at, _)| at);
+    text.split_at(start)
 }
 
 /// Whether this is a type or file in a stack trace, as in `SecurityTokenException: ..` and
 /// `Token.cs:line 5`.
-fn is_code(key: &str) -> bool {
+fn is_stack_trace_name(key: &str) -> bool {
     ["Exception", ".cs", ".vb", ".fs"]
         .iter()
         .any(|end| key.ends_with(end))
@@ -73,11 +74,12 @@ fn is_code(key: &str) -> bool {
 
 /// The inside of the quotes that a text begins with. Without a closing quote, it is the rest of the
 /// text.
-fn quoted(text: &str) -> Option<Range<usize>> {
+fn quoted_range(text: &str) -> Option<Range<usize>> {
     // JSON inside a JSON string has its quotes escaped.
     let quote = ["\"", "'", "\\\""]
         .into_iter()
         .find(|quote| text.starts_with(quote))?;
+
     let mut at = quote.len();
     while let Some(c) = text[at..].chars().next() {
         match text[at..].strip_prefix(quote) {
@@ -101,7 +103,11 @@ fn unquoted_length(text: &str) -> usize {
         match c {
             '{' | '[' | '(' if bracketed => depth += 1,
             '}' | ']' | ')' if depth > 0 => depth -= 1,
-            _ if depth == 0 && VALUE_ENDS.iter().any(|end| text[at..].starts_with(end)) => {
+            _ if depth == 0
+                && VALUE_TERMINATORS
+                    .iter()
+                    .any(|end| text[at..].starts_with(end)) =>
+            {
                 return at;
             }
             _ => {}

@@ -13,38 +13,38 @@ const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application
 /// and assignments to sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`).
 pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     let mut result = Vec::with_capacity(argv.len());
-    let mut value_of: Option<&str> = None;
+    let mut pending_option: Option<&str> = None;
     for argument in argv {
-        if let Some(option) = value_of.take() {
-            result.push(option_value(redactor, option, argument));
-            continue;
-        }
-
-        let Some((name, value)) = argument.split_once('=') else {
-            if takes_secret(redactor, argument) {
-                value_of = Some(argument);
-            }
-            result.push(redact_words(argument));
-            continue;
-        };
-
-        if takes_secret(redactor, name) {
-            result.push(format!("{name}={}", option_value(redactor, name, value)));
-        } else if !name.contains("://") && redactor.is_sensitive(name) {
-            result.push(format!("{name}={REDACTED}"));
-        } else if let Some(inner) = value
-            .split_once('=')
-            .map(|(key, _)| key)
-            .filter(|key| redactor.is_sensitive(key))
-        {
-            // The option's value is itself an assignment, as in `--where=customer.email=..`.
-            result.push(format!("{name}={inner}={REDACTED}"));
+        if let Some(option) = pending_option.take() {
+            result.push(redact_option_value(redactor, option, argument));
+        } else if let Some((name, value)) = argument.split_once('=') {
+            let redacted = redact_assignment(redactor, name, value);
+            result.push(redacted.unwrap_or_else(|| redact_urls_in(argument)));
         } else {
-            result.push(redact_words(argument));
+            if takes_secret(redactor, argument) {
+                pending_option = Some(argument);
+            }
+            result.push(redact_urls_in(argument));
         }
     }
-
     result
+}
+
+/// Redacts `name=value`. Returns `None` if no name in it is sensitive.
+fn redact_assignment(redactor: &Redactor, name: &str, value: &str) -> Option<String> {
+    if takes_secret(redactor, name) {
+        let value = redact_option_value(redactor, name, value);
+        return Some(format!("{name}={value}"));
+    }
+    if !name.contains("://") && redactor.is_sensitive(name) {
+        return Some(format!("{name}={REDACTED}"));
+    }
+
+    // The option's value may itself be an assignment, as in `--where=customer.email=..`.
+    let (inner_name, _) = value.split_once('=')?;
+    redactor
+        .is_sensitive(inner_name)
+        .then(|| format!("{name}={inner_name}={REDACTED}"))
 }
 
 /// Redacts a URL's password and sensitive parameters: `postgres://user:[redacted]@host/db`. A DSN
@@ -81,7 +81,7 @@ fn redact_address(url: &str) -> String {
             None => (rest[..end].to_owned(), &rest[end..]),
         },
     };
-    let Some((place, query)) = rest.split_once('?') else {
+    let Some((location, query)) = rest.split_once('?') else {
         return format!("{scheme}://{user}{rest}");
     };
 
@@ -96,20 +96,20 @@ fn redact_address(url: &str) -> String {
         })
         .collect();
 
-    format!("{scheme}://{user}{place}?{}", query.join("&"))
+    format!("{scheme}://{user}{location}?{}", query.join("&"))
 }
 
 /// Finds the `@` that ends the user and password.
 pub(super) fn end_of_user(rest: &str) -> Option<usize> {
-    let last = rest.rfind('@')?;
+    let last_at = rest.rfind('@')?;
     let authority = &rest[..rest.find(['/', '?', '#']).unwrap_or(rest.len())];
-    if authority.contains('@') || last < authority.len() {
+    if authority.contains('@') || last_at < authority.len() {
         // A later `@` means that the password contains an unencoded slash or question mark.
-        return Some(last);
+        return Some(last_at);
     }
 
-    let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-    let parameters_hold_it = query
+    let (location, query) = rest.split_once('?').unwrap_or((rest, ""));
+    let only_in_known_parameters = query
         .split('&')
         .filter(|parameter| parameter.contains('@'))
         .all(|parameter| {
@@ -117,19 +117,18 @@ pub(super) fn end_of_user(rest: &str) -> Option<usize> {
                 .split_once('=')
                 .is_some_and(|(key, _)| PARAMETERS_WITH_AT.contains(&key))
         });
-
-    let has_port = authority
+    let port_is_valid = authority
         .rsplit_once(':')
         .is_none_or(|(_, port)| port.parse::<u16>().is_ok());
-    let no_user = has_port && parameters_hold_it && !place.contains('@');
-    if no_user { None } else { Some(last) }
+    let has_no_user = port_is_valid && only_in_known_parameters && !location.contains('@');
+    if has_no_user { None } else { Some(last_at) }
 }
 
 fn takes_secret(redactor: &Redactor, option: &str) -> bool {
     ADDRESS_OPTIONS.contains(&option) || (option.starts_with("--") && redactor.is_sensitive(option))
 }
 
-fn option_value(redactor: &Redactor, option: &str, value: &str) -> String {
+fn redact_option_value(redactor: &Redactor, option: &str, value: &str) -> String {
     if redactor.is_sensitive(option) {
         REDACTED.to_owned()
     } else {
@@ -138,7 +137,7 @@ fn option_value(redactor: &Redactor, option: &str, value: &str) -> String {
 }
 
 /// Redacts the URLs in a text, preserving whitespace.
-fn redact_words(text: &str) -> String {
+fn redact_urls_in(text: &str) -> String {
     if !text.contains("://") {
         return text.to_owned();
     }
@@ -220,7 +219,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
 
-        for (given, expected) in [
+        for (arguments, expected) in [
             (
                 &[
                     "whizbang",
@@ -269,7 +268,7 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                redact_argv(&argv(given), &Redactor::default()),
+                redact_argv(&argv(arguments), &Redactor::default()),
                 argv(expected)
             );
         }
@@ -277,13 +276,16 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_password_survives_whatever_it_is_made_of(before in "[a-z/?#@:&%.]{0,6}", after in "[a-z/?#@:&%.]{0,6}") {
+        fn a_password_is_redacted_whatever_it_contains(
+            before in "[a-z/?#@:&%.]{0,6}",
+            after in "[a-z/?#@:&%.]{0,6}",
+        ) {
             let url = format!("postgres://ops:{before}HUNTER2{after}@db.internal/shop");
             prop_assert!(!redact_url(&url).contains("HUNTER2"), "{}", redact_url(&url));
         }
 
         #[test]
-        fn any_arguments_are_taken(argv in prop::collection::vec(any::<String>(), 0..5)) {
+        fn no_argument_is_dropped(argv in prop::collection::vec(any::<String>(), 0..5)) {
             prop_assert_eq!(redact_argv(&argv, &Redactor::default()).len(), argv.len());
         }
     }

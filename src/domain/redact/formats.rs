@@ -1,4 +1,4 @@
-//! Recognizes secrets and personal data by their form, wherever they stand.
+//! Recognizes secrets and personal data by their form, wherever they appear.
 
 use std::ops::Range;
 
@@ -21,22 +21,22 @@ const TOKEN_PREFIXES: [&str; 14] = [
     "xoxb-",
     "xoxp-",
 ];
-const MIN_TOKEN: usize = 20;
+const MIN_TOKEN_LENGTH: usize = 20;
 /// The shortest credential after `Bearer` or `Basic`.
-const MIN_CREDENTIAL: usize = 8;
-/// The longest URL, and the longest part of an email address, that is looked at. It keeps long
-/// texts fast.
-const MAX_URL: usize = 2_048;
-const MAX_EMAIL_PART: usize = 255;
+const MIN_CREDENTIAL_LENGTH: usize = 8;
+/// The longest URL that is examined. The limit keeps long texts fast.
+const MAX_URL_LENGTH: usize = 2_048;
+/// The longest part of an email address that is examined.
+const MAX_EMAIL_PART_LENGTH: usize = 255;
 
 /// If a URL's `://` is at `at`, returns the range of its password.
 pub(super) fn url_password(text: &str, at: usize) -> Option<Range<usize>> {
     let start = at + "://".len();
-    let url = run(text[at..].strip_prefix("://")?, MAX_URL, |c| {
-        !c.is_whitespace()
-    });
+    let after_scheme = text[at..].strip_prefix("://")?;
+    let url = prefix_while(after_scheme, MAX_URL_LENGTH, |c| !c.is_whitespace());
     let end = end_of_user(url)?;
-    Some(start + url[..end].find(':')? + 1..start + end)
+    let colon = url[..end].find(':')?;
+    Some(start + colon + 1..start + end)
 }
 
 /// Returns the range of the secret that is announced by the text at `at`.
@@ -49,161 +49,172 @@ pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
         return None;
     }
 
-    let whole = || {
-        token(rest)
-            .or_else(|| private_key(rest))
-            .or_else(|| iban(rest))
-            .or_else(|| card(rest))
-    };
-    let found = credential(rest).or_else(|| whole().map(|length| 0..length))?;
+    if let Some(range) = credential(rest) {
+        return Some(at + range.start..at + range.end);
+    }
 
-    Some(at + found.start..at + found.end)
+    let length = token_length(rest)
+        .or_else(|| private_key_length(rest))
+        .or_else(|| iban_length(rest))
+        .or_else(|| card_number_length(rest))?;
+    Some(at..at + length)
 }
 
 /// The beginning of a text, up to `limit` characters that pass the test.
-fn run(text: &str, limit: usize, test: impl Fn(char) -> bool) -> &str {
-    &text[..text
+fn prefix_while(text: &str, limit: usize, test: impl Fn(char) -> bool) -> &str {
+    let length = text
         .chars()
         .take(limit)
         .take_while(|c| test(*c))
         .map(char::len_utf8)
-        .sum()]
+        .sum();
+    &text[..length]
 }
 
-fn token_run(text: &str) -> &str {
-    run(text, usize::MAX, |c| {
-        c.is_ascii_alphanumeric() || "-._~+/=%".contains(c)
-    })
-    .trim_end_matches('.')
+fn token_prefix(text: &str) -> &str {
+    let is_token_char = |c: char| c.is_ascii_alphanumeric() || "-._~+/=%".contains(c);
+    prefix_while(text, usize::MAX, is_token_char).trim_end_matches('.')
 }
 
 fn email(text: &str, at: usize) -> Option<Range<usize>> {
     let in_name = |c: &char| c.is_alphanumeric() || "._%+-".contains(*c);
-    let name: usize = text[..at]
+    let name_length: usize = text[..at]
         .chars()
         .rev()
-        .take(MAX_EMAIL_PART)
+        .take(MAX_EMAIL_PART_LENGTH)
         .take_while(in_name)
         .map(char::len_utf8)
         .sum();
 
-    let domain = run(&text[at + 1..], MAX_EMAIL_PART, |c| {
+    let domain = prefix_while(&text[at + 1..], MAX_EMAIL_PART_LENGTH, |c| {
         c.is_alphanumeric() || ".-".contains(c)
     });
     let domain = domain.trim_end_matches(['.', '-']);
 
     // `package@1.2.3` is a version.
     let (_, top_level) = domain.rsplit_once('.')?;
-    (name > 0 && top_level.starts_with(char::is_alphabetic))
-        .then(|| at - name..at + 1 + domain.len())
+    (name_length > 0 && top_level.starts_with(char::is_alphabetic))
+        .then(|| at - name_length..at + 1 + domain.len())
 }
 
 /// The credential in `Bearer ..` or `Basic ..`. An ordinary word, as in `Basic authentication`, is
 /// not one.
 fn credential(text: &str) -> Option<Range<usize>> {
-    let begins = |scheme: &&str| {
+    let starts_with_scheme = |scheme: &&str| {
         text.get(..scheme.len())
             .is_some_and(|word| word.eq_ignore_ascii_case(scheme))
     };
-    let start = ["Bearer ", "Basic "].into_iter().find(begins)?.len();
-    let value = token_run(&text[start..]);
-    let is_word =
-        value.len() < MIN_TOKEN && value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
+    let start = ["Bearer ", "Basic "]
+        .into_iter()
+        .find(starts_with_scheme)?
+        .len();
+    let value = token_prefix(&text[start..]);
+    let is_word = value.len() < MIN_TOKEN_LENGTH
+        && value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
 
-    (value.len() >= MIN_CREDENTIAL && !is_word).then(|| start..start + value.len())
+    (value.len() >= MIN_CREDENTIAL_LENGTH && !is_word).then(|| start..start + value.len())
 }
 
-fn token(text: &str) -> Option<usize> {
-    TOKEN_PREFIXES
-        .iter()
-        .find(|prefix| text.starts_with(*prefix))?;
-    Some(token_run(text).len()).filter(|length| *length >= MIN_TOKEN)
+fn token_length(text: &str) -> Option<usize> {
+    if !TOKEN_PREFIXES.iter().any(|prefix| text.starts_with(prefix)) {
+        return None;
+    }
+
+    let length = token_prefix(text).len();
+    (length >= MIN_TOKEN_LENGTH).then_some(length)
 }
 
 /// A private key in PEM format, which may have been cut off.
-fn private_key(text: &str) -> Option<usize> {
+fn private_key_length(text: &str) -> Option<usize> {
     const END_OF_LABEL: &str = "PRIVATE KEY-----";
 
-    let label = run(text.strip_prefix("-----BEGIN ")?, 40, |c| c != '-');
-    let last = || {
-        text.match_indices(END_OF_LABEL)
-            .nth(1)
-            .map_or(text.len(), |(at, end)| at + end.len())
-    };
-    label.ends_with("PRIVATE KEY").then(last)
+    let label = prefix_while(text.strip_prefix("-----BEGIN ")?, 40, |c| c != '-');
+    if !label.ends_with("PRIVATE KEY") {
+        return None;
+    }
+
+    let closing_label = text.match_indices(END_OF_LABEL).nth(1);
+    Some(closing_label.map_or(text.len(), |(at, label)| at + label.len()))
 }
 
 /// An IBAN with valid check digits, written in one piece or in groups.
-fn iban(text: &str) -> Option<usize> {
+fn iban_length(text: &str) -> Option<usize> {
     let [a, b, c, d, ..] = text.as_bytes() else {
         return None;
     };
-
-    if !(a.is_ascii_alphabetic()
-        && b.is_ascii_alphabetic()
-        && c.is_ascii_digit()
-        && d.is_ascii_digit())
-    {
+    let has_country = a.is_ascii_alphabetic() && b.is_ascii_alphabetic();
+    let has_check_digits = c.is_ascii_digit() && d.is_ascii_digit();
+    if !has_country || !has_check_digits {
         return None;
     }
 
     // One hexadecimal id in 97 would pass the check. They are in lower case, which IBANs rarely
     // are.
     let may_be_id = a.is_ascii_lowercase() && a.is_ascii_hexdigit() && b.is_ascii_hexdigit();
-    let is_iban = |iban: &str| {
+    longest_grouped(text, 34, |iban| {
         let is_id = may_be_id && iban.bytes().skip(4).any(|byte| byte.is_ascii_alphabetic());
-        let values = iban[4..]
-            .chars()
-            .chain(iban[..4].chars())
-            .filter_map(|c| c.to_digit(36));
-        let remainder = values.fold(0, |sum, value| {
-            (sum * if value < 10 { 10 } else { 100 } + value) % 97
-        });
+        iban.len() >= 15 && has_valid_iban_checksum(iban) && !is_id
+    })
+}
 
-        iban.len() >= 15 && remainder == 1 && !is_id
-    };
-
-    longest_grouped(text, 34, is_iban)
+fn has_valid_iban_checksum(iban: &str) -> bool {
+    let (head, account) = iban.split_at(4);
+    let mut remainder = 0;
+    for value in account
+        .chars()
+        .chain(head.chars())
+        .filter_map(|c| c.to_digit(36))
+    {
+        // A letter counts as two digits.
+        let shift = if value < 10 { 10 } else { 100 };
+        remainder = (remainder * shift + value) % 97;
+    }
+    remainder == 1
 }
 
 /// A payment card number with a valid Luhn digit, written in one piece or in groups.
-fn card(text: &str) -> Option<usize> {
+fn card_number_length(text: &str) -> Option<usize> {
     // Other first digits and lengths are left alone, because they include Unix times and .NET
     // ticks.
     if !text.starts_with(['2', '3', '4', '5', '6']) {
         return None;
     }
 
-    let is_card = |number: &str| {
-        let weighted = |(place, c): (usize, char)| {
-            let value = c.to_digit(10)? * if place % 2 == 1 { 2 } else { 1 };
-            Some(value / 10 + value % 10)
-        };
-        let sum: Option<u32> = number.chars().rev().enumerate().map(weighted).sum();
-        matches!(number.len(), 13..=16 | 19) && sum.is_some_and(|sum| sum % 10 == 0)
-    };
-
-    longest_grouped(text, 19, is_card)
+    longest_grouped(text, 19, |number| {
+        matches!(number.len(), 13..=16 | 19) && has_valid_luhn_checksum(number)
+    })
 }
 
-/// The length of the longest beginning of a text whose letters and digits are `valid` and at most
-/// `limit`.
+fn has_valid_luhn_checksum(number: &str) -> bool {
+    let mut sum = 0;
+    for (index, c) in number.chars().rev().enumerate() {
+        let Some(digit) = c.to_digit(10) else {
+            return false;
+        };
+        let weighted = if index % 2 == 1 { 2 * digit } else { digit };
+        sum += weighted / 10 + weighted % 10;
+    }
+    sum % 10 == 0
+}
+
+/// The length of the longest prefix of a text whose letters and digits pass `is_valid` and number
+/// at most `limit`.
 ///
 /// They may be in groups, of which all but the last have four to six characters. That excludes
 /// dates and UUIDs.
-fn longest_grouped(text: &str, limit: usize, valid: impl Fn(&str) -> bool) -> Option<usize> {
+fn longest_grouped(text: &str, limit: usize, is_valid: impl Fn(&str) -> bool) -> Option<usize> {
     let mut joined = String::new();
     let mut at = 0;
     let mut longest = None;
     loop {
-        let group = run(&text[at..], limit + 1, |c| c.is_ascii_alphanumeric());
+        let group = prefix_while(&text[at..], limit + 1, |c| c.is_ascii_alphanumeric());
         if group.is_empty() || joined.len() + group.len() > limit || (at > 0 && group.len() > 6) {
             return longest;
         }
 
         joined.push_str(group);
         at += group.len();
-        if valid(&joined) {
+        if is_valid(&joined) {
             longest = Some(at);
         }
         if !(4..=6).contains(&group.len()) || !text[at..].starts_with([' ', '-']) {

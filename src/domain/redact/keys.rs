@@ -2,7 +2,7 @@
 
 /// Up to this length a name must be a word of its own: `card` is part of `discard`, `ssn` of
 /// `classname`.
-const WORD_LENGTH: usize = 4;
+const MAX_SHORT_NAME_LENGTH: usize = 4;
 /// Words that are often joined to a short name without a separator.
 const COMPANIONS: [&str; 22] = [
     "credit", "debit", "payment", "bank", "gift", "id", "user", "client", "customer", "employee",
@@ -21,17 +21,16 @@ impl KeyRules {
         let names = names
             .into_iter()
             .map(|name| words(name.as_ref()).concat())
-            .filter(|name| !name.is_empty());
-        Self {
-            names: names.collect(),
-        }
+            .filter(|name| !name.is_empty())
+            .collect();
+        Self { names }
     }
 
     pub(super) fn matches(&self, key: &str) -> bool {
         let words = words(key);
         let joined = words.concat();
         self.names.iter().any(|name| {
-            if name.chars().count() > WORD_LENGTH {
+            if name.chars().count() > MAX_SHORT_NAME_LENGTH {
                 joined.contains(name.as_str())
             } else {
                 joined == *name || words.iter().any(|word| is_word(word, name))
@@ -42,13 +41,15 @@ impl KeyRules {
     /// Whether a sensitive name occurs anywhere in free text.
     pub(super) fn occur_in(&self, text: &str) -> bool {
         let lower = text.to_lowercase();
-        self.names.iter().any(|name| lower.contains(name.as_str())) || {
-            // Also find names that are split by punctuation, such as `e-mail` and `pass_word`.
-            let joined: String = lower.chars().filter(|c| c.is_alphanumeric()).collect();
-            self.names
-                .iter()
-                .any(|name| name.chars().count() > WORD_LENGTH && joined.contains(name.as_str()))
+        if self.names.iter().any(|name| lower.contains(name.as_str())) {
+            return true;
         }
+
+        // Also find names that are split by punctuation, such as `e-mail` and `pass_word`.
+        let joined: String = lower.chars().filter(|c| c.is_alphanumeric()).collect();
+        self.names.iter().any(|name| {
+            name.chars().count() > MAX_SHORT_NAME_LENGTH && joined.contains(name.as_str())
+        })
     }
 }
 
@@ -57,11 +58,13 @@ impl KeyRules {
 fn is_word(word: &str, name: &str) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
     [word, singular].into_iter().any(|word| {
-        word.strip_prefix(name)
-            .is_some_and(|rest| rest.is_empty() || COMPANIONS.contains(&rest))
-            || word
-                .strip_suffix(name)
-                .is_some_and(|rest| COMPANIONS.contains(&rest))
+        let begins_with_name = word
+            .strip_prefix(name)
+            .is_some_and(|rest| rest.is_empty() || COMPANIONS.contains(&rest));
+        let ends_with_name = word
+            .strip_suffix(name)
+            .is_some_and(|rest| COMPANIONS.contains(&rest));
+        begins_with_name || ends_with_name
     })
 }
 
@@ -69,17 +72,19 @@ fn is_word(word: &str, name: &str) -> bool {
 pub(super) fn words(key: &str) -> Vec<String> {
     let chars: Vec<char> = key.chars().collect();
     let lower_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
+
     let mut words = Vec::new();
     let mut word = String::new();
     let mut previous = ' ';
     for (index, &c) in chars.iter().enumerate() {
         // The last capital of a run starts the next word (`IDCard`), unless only a plural `s`
         // follows (`SSNs`).
-        let plural = chars.get(index + 1) == Some(&'s') && !lower_at(index + 2);
-        let begins = c.is_uppercase()
+        let is_plural = chars.get(index + 1) == Some(&'s') && !lower_at(index + 2);
+        let begins_word = c.is_uppercase()
             && (previous.is_lowercase()
-                || (previous.is_uppercase() && lower_at(index + 1) && !plural));
-        if (begins || !c.is_alphabetic()) && !word.is_empty() {
+                || (previous.is_uppercase() && lower_at(index + 1) && !is_plural));
+
+        if (begins_word || !c.is_alphabetic()) && !word.is_empty() {
             words.push(std::mem::take(&mut word));
         }
         if c.is_alphabetic() {
@@ -91,7 +96,6 @@ pub(super) fn words(key: &str) -> Vec<String> {
     if !word.is_empty() {
         words.push(word);
     }
-
     words
 }
 
@@ -155,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn configured_names_are_taken_in_any_spelling_and_empty_ones_dropped() {
+    fn configured_names_match_in_any_spelling_and_empty_ones_are_ignored() {
         let rules = KeyRules::new(["card-number", "Tax_ID", "  "]);
         assert!(rules.matches("cardNumber") && rules.matches("taxid"));
         assert!(!rules.matches("") && !rules.matches("other"));

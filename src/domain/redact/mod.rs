@@ -11,7 +11,7 @@ mod keys;
 mod personal;
 mod text;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use keys::KeyRules;
 pub use text::redact_formats;
@@ -46,14 +46,15 @@ pub const DEFAULT_KEYS: [&str; 21] = [
 
 /// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a
 /// sensitive key.
-const MAX_EMBEDDED: usize = 8;
+const MAX_EMBEDDING_DEPTH: usize = 8;
 
+/// Where a value is within the document.
 #[derive(Clone, Copy, Default)]
-struct Place {
+struct Nesting {
     /// The number of enclosing JSON strings.
-    embedded: usize,
+    embedding_depth: usize,
     /// Whether the value is inside an object about a person.
-    of_person: bool,
+    in_person: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -70,8 +71,8 @@ impl Default for Redactor {
 impl Redactor {
     /// A redactor for these names, in any case and spelling (`card-number` means `cardNumber` too).
     ///
-    /// A name of up to four letters must be a word of the key, so that `card` hits `cardNumber` and
-    /// `creditcard` but not `discard`; a longer one may stand anywhere in it.
+    /// A name of up to four letters must be a word of the key, so that `card` matches `cardNumber`
+    /// and `creditcard` but not `discard`. A longer name may appear anywhere in the key.
     pub fn new(keys: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self {
             rules: KeyRules::new(keys),
@@ -96,66 +97,60 @@ impl Redactor {
     /// Also handles free text and JSON in strings, and pairs such as
     /// `{"name": "Authorization", "value": ".."}`.
     pub fn redact(&self, value: &mut Value) -> usize {
-        self.redact_at(value, Place::default())
+        self.redact_nested(value, Nesting::default())
     }
 
-    fn redact_at(&self, value: &mut Value, place: Place) -> usize {
+    fn redact_nested(&self, value: &mut Value, nesting: Nesting) -> usize {
         match value {
-            Value::Object(object) => {
-                let is_pair = object.iter().any(|(key, value)| {
-                    ["name", "key", "header"]
-                        .iter()
-                        .any(|name| key.eq_ignore_ascii_case(name))
-                        && value.as_str().is_some_and(|name| self.is_sensitive(name))
-                });
-
-                object
-                    .iter_mut()
-                    .map(|(key, value)| {
-                        let pair_value = is_pair
-                            && ["value", "values"]
-                                .iter()
-                                .any(|name| key.eq_ignore_ascii_case(name));
-
-                        // A boolean such as `hasAddress` is not personal data.
-                        let personal = !value.is_boolean()
-                            && personal::matches(key, place.of_person)
-                            || personal::is_about_person(key, false) && holds_name(value);
-
-                        if pair_value || personal || self.rules.matches(key) {
-                            redact_value(value)
-                        } else {
-                            let of_person = personal::is_about_person(key, place.of_person);
-                            self.redact_at(value, Place { of_person, ..place })
-                        }
-                    })
-                    .sum()
-            }
+            Value::Object(object) => self.redact_object(object, nesting),
             Value::Array(items) => items
                 .iter_mut()
-                .map(|item| self.redact_at(item, place))
+                .map(|item| self.redact_nested(item, nesting))
                 .sum(),
-            Value::String(text) => self.redact_embedded(text, place),
+            Value::String(text) => self.redact_embedded(text, nesting),
             Value::Null | Value::Bool(_) | Value::Number(_) => 0,
         }
     }
 
+    fn redact_object(&self, object: &mut Map<String, Value>, nesting: Nesting) -> usize {
+        let is_sensitive_pair = object.iter().any(|(key, value)| {
+            is_one_of(key, &["name", "key", "header"])
+                && value.as_str().is_some_and(|name| self.is_sensitive(name))
+        });
+
+        let mut count = 0;
+        for (key, value) in object {
+            let is_pair_value = is_sensitive_pair && is_one_of(key, &["value", "values"]);
+            if is_pair_value || is_personal(key, value, nesting) || self.rules.matches(key) {
+                count += redact_value(value);
+            } else {
+                let in_person = personal::is_about_person(key, nesting.in_person);
+                count += self.redact_nested(
+                    value,
+                    Nesting {
+                        in_person,
+                        ..nesting
+                    },
+                );
+            }
+        }
+        count
+    }
+
     /// Redacts JSON stored as a string, such as a broker body. The text is only rewritten if
     /// something matches.
-    fn redact_embedded(&self, text: &mut String, place: Place) -> usize {
+    fn redact_embedded(&self, text: &mut String, nesting: Nesting) -> usize {
         if !text.trim_start().starts_with(['{', '[', '"']) {
             return self.redact_string(text);
         }
 
         match serde_json::from_str::<Value>(text) {
-            Ok(mut inner) if place.embedded < MAX_EMBEDDED => {
-                let count = self.redact_at(
-                    &mut inner,
-                    Place {
-                        embedded: place.embedded + 1,
-                        ..place
-                    },
-                );
+            Ok(mut inner) if nesting.embedding_depth < MAX_EMBEDDING_DEPTH => {
+                let deeper = Nesting {
+                    embedding_depth: nesting.embedding_depth + 1,
+                    ..nesting
+                };
+                let count = self.redact_nested(&mut inner, deeper);
                 if count > 0 {
                     *text = inner.to_string();
                 }
@@ -173,10 +168,25 @@ impl Redactor {
 
     fn redact_string(&self, text: &mut String) -> usize {
         let redacted = self.redact_text(text);
-        let changed = redacted != *text;
+        if redacted == *text {
+            return 0;
+        }
         *text = redacted;
-        usize::from(changed)
+        1
     }
+}
+
+fn is_one_of(key: &str, names: &[&str]) -> bool {
+    names.iter().any(|name| key.eq_ignore_ascii_case(name))
+}
+
+fn is_personal(key: &str, value: &Value, nesting: Nesting) -> bool {
+    // A boolean such as `hasAddress` is not personal data.
+    if value.is_boolean() {
+        return false;
+    }
+    personal::matches(key, nesting.in_person)
+        || (personal::is_about_person(key, false) && holds_name(value))
 }
 
 /// Whether a value looks like a name, as in `"driver": "Maria Lopez"`. A single word may be an id
@@ -213,10 +223,20 @@ mod tests {
     #[test]
     fn sensitive_values_of_any_type_are_redacted() {
         assert_eq!(
-            redacted(
-                json!({"Password": "x", "card": {"number": 1}, "emails": ["a"], "ssn": 5, "orderId": 7})
-            ),
-            json!({"Password": REDACTED, "card": REDACTED, "emails": REDACTED, "ssn": REDACTED, "orderId": 7})
+            redacted(json!({
+                "Password": "x",
+                "card": {"number": 1},
+                "emails": ["a"],
+                "ssn": 5,
+                "orderId": 7,
+            })),
+            json!({
+                "Password": REDACTED,
+                "card": REDACTED,
+                "emails": REDACTED,
+                "ssn": REDACTED,
+                "orderId": 7,
+            })
         );
         assert_eq!(
             redacted(json!([{"a": {"accessToken": true}}])),
@@ -236,22 +256,23 @@ mod tests {
     }
 
     #[test]
-    fn headers_as_pairs_are_known() {
+    fn the_value_of_a_sensitive_name_value_pair_is_redacted() {
         assert_eq!(
-            redacted(
-                json!([{"Key": "Authorization", "Value": ["Bearer x"]}, {"key": "trace", "value": "1"}])
-            ),
+            redacted(json!([
+                {"Key": "Authorization", "Value": ["Bearer x"]},
+                {"key": "trace", "value": "1"},
+            ])),
             json!([{"Key": "Authorization", "Value": REDACTED}, {"key": "trace", "value": "1"}])
         );
     }
 
     #[test]
-    fn json_inside_a_string_is_followed() {
-        let body = json!({"body": r#"{"user":{"email":"a@b.c"},"n":12345678901234567890123456789012345678901}"#});
-        assert_eq!(
-            redacted(body),
-            json!({"body": r#"{"user":{"email":"[redacted]"},"n":12345678901234567890123456789012345678901}"#})
-        );
+    fn json_inside_a_string_is_redacted() {
+        let with_email = |email: &str| {
+            let number = "12345678901234567890123456789012345678901";
+            json!({"body": format!(r#"{{"user":{{"email":"{email}"}},"n":{number}}}"#)})
+        };
+        assert_eq!(redacted(with_email("a@b.c")), with_email("[redacted]"));
 
         let twice = json!(json!({"inner": json!({"token": "x"}).to_string()}).to_string());
         assert!(!redacted(twice).to_string().contains('x'));
@@ -294,16 +315,32 @@ mod tests {
     #[test]
     fn personal_data_is_redacted_and_business_data_stays() {
         let body = json!({
-            "orderId": 7, "productName": "Lamp", "tenantName": "acme", "phoneNumberConfirmed": true,
-            "customer": {"id": "C-1", "name": "Maria", "tier": {"name": "gold"}, "profile": {"name": "Maria"}},
+            "orderId": 7,
+            "productName": "Lamp",
+            "tenantName": "acme",
+            "phoneNumberConfirmed": true,
+            "customer": {
+                "id": "C-1",
+                "name": "Maria",
+                "tier": {"name": "gold"},
+                "profile": {"name": "Maria"},
+            },
             "passengers": [{"name": "Maria"}, {"firstName": "Maria"}],
             "deliveryAddress": {"line1": "Maria", "country": {"name": "Maria"}, "notes": ["Maria"]},
         });
         assert_eq!(
             redacted(body),
             json!({
-                "orderId": 7, "productName": "Lamp", "tenantName": "acme", "phoneNumberConfirmed": true,
-                "customer": {"id": "C-1", "name": REDACTED, "tier": {"name": "gold"}, "profile": {"name": REDACTED}},
+                "orderId": 7,
+                "productName": "Lamp",
+                "tenantName": "acme",
+                "phoneNumberConfirmed": true,
+                "customer": {
+                    "id": "C-1",
+                    "name": REDACTED,
+                    "tier": {"name": "gold"},
+                    "profile": {"name": REDACTED},
+                },
                 "passengers": [{"name": REDACTED}, {"firstName": REDACTED}],
                 "deliveryAddress": REDACTED,
             })
@@ -331,19 +368,35 @@ mod tests {
     proptest! {
         #[test]
         fn nothing_under_a_personal_key_survives(
-            key in prop::sample::select(vec!["firstName", "LAST_NAME", "customer.name", "shippingAddress", "postal-code", "Mobile", "phones"]),
-            held in with_maria(),
-            around in "[a-z]{1,5}",
+            key in prop::sample::select(vec![
+                "firstName",
+                "LAST_NAME",
+                "customer.name",
+                "shippingAddress",
+                "postal-code",
+                "Mobile",
+                "phones",
+            ]),
+            value in with_maria(),
+            outer_key in "[a-z]{1,5}",
             embed in any::<bool>(),
         ) {
-            let inner = json!({ key: held });
-            let body = if embed { json!({around: inner.to_string()}) } else { json!({around: [inner]}) };
+            let inner = json!({ key: value });
+            let body = if embed {
+                json!({outer_key: inner.to_string()})
+            } else {
+                json!({outer_key: [inner]})
+            };
             let shown = redacted(body).to_string();
             prop_assert!(!shown.contains("MARIA"), "{}", shown);
         }
 
         #[test]
-        fn no_value_of_a_sensitive_key_survives(before in "[a-z]{0,5}", after in "[A-Z][a-z]{0,5}", text in any::<String>()) {
+        fn no_value_of_a_sensitive_key_survives(
+            before in "[a-z]{0,5}",
+            after in "[A-Z][a-z]{0,5}",
+            text in any::<String>(),
+        ) {
             let key = format!("{before}Password{after}");
             let value = redacted(json!({"outer": [{key.clone(): "hunter2"}], "text": text}));
             prop_assert_eq!(value["outer"][0][key].as_str(), Some(REDACTED));

@@ -29,14 +29,14 @@ const PERSONS: [&str; 21] = [
     "visitor",
 ];
 /// Suffixes for an object about a person: `customerDetails`.
-const ABOUT: [&str; 5] = ["data", "details", "info", "information", "profile"];
+const DETAIL_SUFFIXES: [&str; 5] = ["data", "details", "info", "information", "profile"];
 /// Prefixes that make a name personal: `firstName`, `shippingName`.
-const PARTS: [&str; 13] = [
+const PERSONAL_NAME_PREFIXES: [&str; 13] = [
     "first", "last", "sur", "fore", "given", "family", "middle", "maiden", "nick", "shipping",
     "billing", "delivery", "owner",
 ];
 /// Qualifiers of a name that are ignored: `customerFullName`.
-const WHOLE: [&str; 4] = ["full", "display", "legal", "preferred"];
+const NAME_QUALIFIERS: [&str; 4] = ["full", "display", "legal", "preferred"];
 /// Words for machines: `hostAddress` is not a postal address, and must stay visible.
 const MACHINES: [&str; 23] = [
     "base",
@@ -64,7 +64,7 @@ const MACHINES: [&str; 23] = [
     "source",
 ];
 /// Pairs of adjacent words that mark personal data.
-const PAIRS: [[&str; 2]; 13] = [
+const PERSONAL_PAIRS: [[&str; 2]; 13] = [
     ["zip", "code"],
     ["post", "code"],
     ["postal", "code"],
@@ -80,65 +80,73 @@ const PAIRS: [[&str; 2]; 13] = [
     ["tel", "number"],
 ];
 /// Words that are personal only at the end of a key: `customerMobile`, but not `mobileApp`.
-const LAST: [&str; 5] = ["addressee", "fax", "mobile", "tel", "zip"];
+const PERSONAL_SUFFIXES: [&str; 5] = ["addressee", "fax", "mobile", "tel", "zip"];
 /// Suffixes that refer to personal data without revealing it: `addressId`.
-const HARMLESS: [&str; 4] = ["id", "ids", "type", "count"];
+const HARMLESS_SUFFIXES: [&str; 4] = ["id", "ids", "type", "count"];
 /// Words that are often written together with the one before: `postcode`, `username`.
-const GLUED: [&str; 4] = ["name", "address", "code", "number"];
+const COMPOUND_SUFFIXES: [&str; 4] = ["name", "address", "code", "number"];
 
-/// Whether `key` holds personal data. Inside an object about a person (`of_person`), a plain `name`
+/// Whether `key` holds personal data. Inside an object about a person (`in_person`), a plain `name`
 /// does too.
-pub(super) fn matches(key: &str, of_person: bool) -> bool {
-    let mut parts: Vec<String> = if of_person {
-        vec!["person".to_owned()]
-    } else {
-        Vec::new()
-    };
-    parts.extend(
-        words(key)
-            .iter()
-            .flat_map(|word| split_compound(singular(word)))
-            .map(str::to_owned),
-    );
+pub(super) fn matches(key: &str, in_person: bool) -> bool {
+    let words = words(key);
+    let mut parts = Vec::new();
+    if in_person {
+        parts.push("person");
+    }
+    parts.extend(words.iter().flat_map(|word| split_compound(singular(word))));
 
-    let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-    let Some(last) = parts.last().filter(|last| !HARMLESS.contains(last)) else {
+    let Some(last) = parts.last() else {
         return false;
     };
+    if HARMLESS_SUFFIXES.contains(last) {
+        return false;
+    }
 
-    LAST.contains(last)
+    PERSONAL_SUFFIXES.contains(last)
         || parts
             .windows(2)
-            .any(|pair| PAIRS.iter().any(|known| known == pair))
-        || parts.iter().enumerate().any(|(at, word)| match *word {
-            "name" => is_personal_name(&parts[..at]),
-            "address" => !parts[..at].last().is_some_and(|of| MACHINES.contains(of)),
-            word => word.ends_with("phone") || word.starts_with("street"),
-        })
+            .any(|pair| PERSONAL_PAIRS.iter().any(|personal| personal == pair))
+        || (0..parts.len()).any(|at| is_personal_word(parts[at], &parts[..at]))
 }
 
-/// Whether the object or list under `key` describes people. `of_person` says whether its parent
+fn is_personal_word(word: &str, before: &[&str]) -> bool {
+    match word {
+        "name" => is_personal_name(before),
+        "address" => !before.last().is_some_and(|owner| MACHINES.contains(owner)),
+        _ => word.ends_with("phone") || word.starts_with("street"),
+    }
+}
+
+/// Whether the object or list under `key` describes people. `in_person` says whether its parent
 /// does.
-pub(super) fn is_about_person(key: &str, of_person: bool) -> bool {
+pub(super) fn is_about_person(key: &str, in_person: bool) -> bool {
     let words = words(key);
     let words: Vec<&str> = words.iter().map(|word| singular(word)).collect();
-    match words.iter().rev().find(|word| !ABOUT.contains(word)) {
+    match words
+        .iter()
+        .rev()
+        .find(|word| !DETAIL_SUFFIXES.contains(word))
+    {
         Some(word) => PERSONS.contains(word),
-        None => of_person,
+        None => in_person,
     }
 }
 
 /// Whether a key in a text that cannot be read as JSON may be personal.
 pub(super) fn occurs_in(text: &str) -> bool {
-    let keys = || text.split(|letter: char| !letter.is_alphanumeric() && !"_-.".contains(letter));
-    let of_person = keys().any(|key| is_about_person(key, false));
-    keys().any(|key| matches(key, of_person))
+    let keys = || text.split(|c: char| !c.is_alphanumeric() && !"_-.".contains(c));
+    let in_person = keys().any(|key| is_about_person(key, false));
+    keys().any(|key| matches(key, in_person))
 }
 
 /// Whether these preceding words make a name personal.
 fn is_personal_name(before: &[&str]) -> bool {
-    match before.iter().rposition(|word| !WHOLE.contains(word)) {
-        Some(at) => PERSONS.contains(&before[at]) || PARTS.contains(&before[at]),
+    match before
+        .iter()
+        .rposition(|word| !NAME_QUALIFIERS.contains(word))
+    {
+        Some(at) => PERSONS.contains(&before[at]) || PERSONAL_NAME_PREFIXES.contains(&before[at]),
         // Anything can have a `name`, but a `fullName` is almost always a person's.
         None => before.last() == Some(&"full"),
     }
@@ -155,7 +163,7 @@ fn singular(word: &str) -> &str {
 
 /// Splits a compound such as `postcode` in two. Other words stay whole.
 fn split_compound(word: &str) -> impl Iterator<Item = &str> {
-    let cut = GLUED
+    let cut = COMPOUND_SUFFIXES
         .iter()
         .find_map(|end| word.strip_suffix(end))
         .map_or(0, str::len);
@@ -168,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_addresses_and_phone_numbers_are_found_in_the_spellings_of_services() {
+    fn names_addresses_and_phone_numbers_are_found_in_any_spelling() {
         for key in [
             "firstName",
             "FirstName",

@@ -8,20 +8,19 @@ impl Redactor {
     /// Replaces passwords in URLs, the values of sensitive keys, and everything that
     /// [`redact_formats`] does.
     pub fn redact_text(&self, text: &str) -> String {
-        let text = replace(text, formats::url_password);
-        redact_formats(&replace(&text, |text, at| {
-            assignments::value_after(text, at, self)
-        }))
+        let text = redact_ranges(text, formats::url_password);
+        let text = redact_ranges(&text, |text, at| assignments::value_after(text, at, self));
+        redact_formats(&text)
     }
 }
 
 /// Replaces tokens, access keys, email addresses, IBANs and card numbers. It needs no keys.
 pub fn redact_formats(text: &str) -> String {
-    replace(text, formats::secret)
+    redact_ranges(text, formats::secret)
 }
 
 /// Asks `find` at each position for a range to redact, and continues after that range.
-fn replace(text: &str, find: impl Fn(&str, usize) -> Option<Range<usize>>) -> String {
+fn redact_ranges(text: &str, find: impl Fn(&str, usize) -> Option<Range<usize>>) -> String {
     let mut result = String::with_capacity(text.len());
     let mut copied = 0;
     for (at, _) in text.char_indices() {
@@ -44,8 +43,9 @@ mod tests {
     /// In each text, exactly the parts between `⟦` and `⟧` must be redacted.
     fn assert_redacts(redactor: &Redactor, texts: &[&str]) {
         for marked in texts {
-            let parts = marked.split(['⟦', '⟧']).enumerate();
-            let expected: String = parts
+            let expected: String = marked
+                .split(['⟦', '⟧'])
+                .enumerate()
                 .map(|(index, part)| if index % 2 == 1 { REDACTED } else { part })
                 .collect();
             assert_eq!(
@@ -67,7 +67,10 @@ mod tests {
                 "Endpoint=sb://bus.example/;SharedAccessKey=⟦bWFkZSB1cA=⟧",
                 "GET https://blob.example/a?sv=2024&sig=⟦bWFkZQ%3D⟧&se=1 failed",
                 "https://s3.example/a?X-Amz-Signature=⟦0a1b⟧ expired",
-                r#"refused {"apiKey": "⟦a\"b⟧", "order": 7, "cvv": ⟦123⟧, "card": ⟦{"a": 1, "b": 2}⟧, "n": 1}"#,
+                concat!(
+                    r#"refused {"apiKey": "⟦a\"b⟧", "order": 7, "cvv": ⟦123⟧, "#,
+                    r#""card": ⟦{"a": 1, "b": 2}⟧, "n": 1}"#
+                ),
                 r#"body "{\"pwd\":\"⟦made up⟧\",\"order\":7}""#,
                 r#"cut off at {"password": "⟦made⟧"#,
                 "Authorization: ⟦Digest abc⟧\nAccept: text/plain",
@@ -100,15 +103,15 @@ mod tests {
                 "mail to <⟦jörg.b+shop@mail.example.com⟧>, ⟦a@example.org⟧.",
                 "from ⟦DE89370400440532013000⟧ to ⟦GB82 WEST 1234 5698 7654 32⟧ now",
                 "from ⟦de89370400440532013000⟧",
-                "paid with ⟦4111111111111111⟧, ⟦5555-5555-5555-4444⟧ and ⟦3782 822463 10005⟧ 12 \
-                 times",
+                "paid with ⟦4111111111111111⟧, ⟦5555-5555-5555-4444⟧ and \
+                 ⟦3782 822463 10005⟧ 12 times",
                 "カード⟦4111 1111 1111 1111⟧は無効です",
             ],
         );
     }
 
     #[test]
-    fn what_a_developer_needs_stays() {
+    fn diagnostic_text_is_not_redacted() {
         assert_redacts(
             &Redactor::default(),
             &[
@@ -130,7 +133,8 @@ mod tests {
             before in r#"(é|「|@|://|=|:|>|<|\\|'|"|\(|\]|4111 |DE89|Bearer |a\.b|; ){0,8}"#,
             after in r#"(é|「|@|://|=|:|>|<|\\|'|"|\(|\]|4111 |DE89|token|a\.b|; ){0,8}"#,
         ) {
-            let redacted = Redactor::default().redact_text(&format!("{before}\nHost=db;Password=HUNTER2;{after}"));
+            let text = format!("{before}\nHost=db;Password=HUNTER2;{after}");
+            let redacted = Redactor::default().redact_text(&text);
             prop_assert!(!redacted.contains("HUNTER2"), "{}", redacted);
         }
     }
