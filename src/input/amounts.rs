@@ -16,7 +16,7 @@ pub enum DecimalMark {
 }
 
 impl DecimalMark {
-    const fn sign(self) -> char {
+    const fn symbol(self) -> char {
         match self {
             Self::Point => '.',
             Self::Comma => ',',
@@ -44,60 +44,53 @@ pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
         Some(rest) => ("-", rest),
         None => ("", text.strip_prefix('+').unwrap_or(text)),
     };
-    let (whole, part) = unsigned.split_once(mark.sign()).unwrap_or((unsigned, ""));
-    let whole = without_groups(whole, mark.other().sign()).ok_or(InvalidAmount::NotDecimal)?;
+    let (whole, fraction) = unsigned.split_once(mark.symbol()).unwrap_or((unsigned, ""));
+    let whole = without_groups(whole, mark.other().symbol()).ok_or(InvalidAmount::NotDecimal)?;
 
     // Allow only digits in the fraction, so that a second sign cannot slip in.
-    if part.contains(|c: char| !c.is_ascii_digit()) {
+    if !is_all_digits(fraction) {
         return Err(InvalidAmount::NotDecimal);
     }
 
-    format!("{sign}{whole}.{part}").parse()
+    format!("{sign}{whole}.{fraction}").parse()
+}
+
+fn is_all_digits(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Removes group separators. Groups have three digits; in Indian notation, all but the last have
 /// two.
-fn without_groups(whole: &str, mark: char) -> Option<String> {
-    let between = |c: &char| {
-        *c == mark
-            || matches!(
-                c,
-                '\'' | '\u{2019}' | ' ' | '\u{a0}' | '\u{202f}' | '\u{2009}'
-            )
-    };
-    let Some(mark) = whole.chars().find(between) else {
-        return whole
-            .bytes()
-            .all(|byte| byte.is_ascii_digit())
-            .then(|| whole.to_owned());
+fn without_groups(whole: &str, group_mark: char) -> Option<String> {
+    const APOSTROPHES_AND_SPACES: [char; 6] =
+        ['\'', '\u{2019}', ' ', '\u{a0}', '\u{202f}', '\u{2009}'];
+
+    let is_separator = |c: &char| *c == group_mark || APOSTROPHES_AND_SPACES.contains(c);
+    let Some(separator) = whole.chars().find(is_separator) else {
+        return is_all_digits(whole).then(|| whole.to_owned());
     };
 
-    let groups: Vec<&str> = whole.split(mark).collect();
-    let first = groups.first()?;
-    let last = groups.last()?;
-    let inner = groups
-        .iter()
-        .skip(1)
-        .all(|group| matches!(group.len(), 2 | 3));
-    let digits = groups
-        .iter()
-        .all(|group| group.bytes().all(|byte| byte.is_ascii_digit()));
-    let good = digits
-        && inner
-        && last.len() == 3
+    let groups: Vec<&str> = whole.split(separator).collect();
+    let [first, middle @ .., last] = &groups[..] else {
+        return None;
+    };
+    let is_valid = groups.iter().all(|group| is_all_digits(group))
         && matches!(first.len(), 1..=3)
-        && !first.starts_with('0');
-
-    good.then(|| groups.concat())
+        && !first.starts_with('0')
+        && middle.iter().all(|group| matches!(group.len(), 2 | 3))
+        && last.len() == 3;
+    is_valid.then(|| groups.concat())
 }
 
 /// A column of amounts, which must all use the same decimal mark.
 #[derive(Clone, Debug, Default)]
 pub struct Column {
-    /// For each decimal mark, the first line that parses only with that mark.
-    only: [Option<u64>; 2],
-    /// The first ambiguous amount and its line.
-    open: Option<(u64, String)>,
+    /// The first line that parses only with a decimal point.
+    first_point_line: Option<u64>,
+    /// The first line that parses only with a decimal comma.
+    first_comma_line: Option<u64>,
+    /// The line and text of the first ambiguous amount.
+    first_ambiguous: Option<(u64, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,81 +103,84 @@ pub struct DetectedMark {
 impl Column {
     /// Notes which decimal marks fit this amount.
     pub fn see(&mut self, line: u64, text: &str) -> Result<(), InvalidAmount> {
-        match (
-            parse(text, DecimalMark::Point),
-            parse(text, DecimalMark::Comma),
-        ) {
-            (Err(why), Err(_)) => return Err(why),
-            (Ok(_), Err(_)) => _ = self.only[0].get_or_insert(line),
-            (Err(_), Ok(_)) => _ = self.only[1].get_or_insert(line),
-            (Ok(one), Ok(other)) if one.is_as_much_as(other) => {}
-            (Ok(_), Ok(_)) => _ = self.open.get_or_insert_with(|| (line, text.to_owned())),
+        let with_point = parse(text, DecimalMark::Point);
+        let with_comma = parse(text, DecimalMark::Comma);
+        match (with_point, with_comma) {
+            (Err(error), Err(_)) => return Err(error),
+            (Ok(_), Err(_)) => {
+                self.first_point_line.get_or_insert(line);
+            }
+            (Err(_), Ok(_)) => {
+                self.first_comma_line.get_or_insert(line);
+            }
+            (Ok(with_point), Ok(with_comma)) => {
+                if !with_point.is_as_much_as(with_comma) {
+                    self.first_ambiguous
+                        .get_or_insert_with(|| (line, text.to_owned()));
+                }
+            }
         }
         Ok(())
     }
 
-    /// Decides the column's decimal mark. `given` is the user's choice. An error names the
+    /// Decides the column's decimal mark. `chosen` is the user's choice. An error names the
     /// offending line.
-    pub fn mark(&self, given: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
-        let lines = [
-            (DecimalMark::Point, self.only[0]),
-            (DecimalMark::Comma, self.only[1]),
-        ];
-        let shown = lines
-            .into_iter()
-            .filter_map(|(mark, line)| Some((line?, mark)))
-            .collect::<Vec<_>>();
-
-        match (given, &shown[..], &self.open) {
-            (_, [one, other], _) => {
-                let ((first, mark), (line, differs)) = if one.0 < other.0 {
-                    (one, other)
-                } else {
-                    (other, one)
-                };
-
-                Err((
-                    *line,
-                    format!(
-                        "this amount uses a {}, but line {first} uses a {}",
-                        differs.name(),
-                        mark.name()
-                    ),
-                ))
+    pub fn mark(&self, chosen: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
+        let mut decided = None;
+        let mark = match (chosen, self.evidence()?) {
+            (Some(chosen), Some((line, mark))) if chosen != mark => {
+                return Err((line, format!("this amount uses a {}", mark.name())));
             }
-            (Some(given), [(line, mark)], _) if given != *mark => {
-                Err((*line, format!("this amount uses a {}", mark.name())))
+            (Some(chosen), _) => chosen,
+            (None, Some((line, mark))) => {
+                if let Some((_, text)) = &self.first_ambiguous {
+                    decided = Some((text.clone(), line));
+                }
+                mark
             }
-            (Some(mark), ..) => Ok(DetectedMark {
-                mark,
-                decided: None,
-            }),
-            (None, [(line, mark)], open) => Ok(DetectedMark {
-                mark: *mark,
-                decided: open.as_ref().map(|(_, text)| (text.clone(), *line)),
-            }),
-            (None, _, Some((line, text))) => {
-                let [point, comma] =
-                    [DecimalMark::Point, DecimalMark::Comma].map(|mark| parse(text, mark));
-                let as_text = |amount: Result<Amount, _>| {
-                    amount.map(|amount| amount.to_string()).unwrap_or_default()
-                };
+            (None, None) => {
+                if let Some((line, text)) = &self.first_ambiguous {
+                    return Err((*line, describe_ambiguity(text)));
+                }
+                DecimalMark::Point
+            }
+        };
+        Ok(DetectedMark { mark, decided })
+    }
 
-                Err((
-                    *line,
-                    format!(
-                        "'{text}' is {} with a decimal point and {} with a decimal comma",
-                        as_text(point),
-                        as_text(comma)
-                    ),
-                ))
+    /// The first line that shows which mark the column uses. Fails if the column uses both.
+    fn evidence(&self) -> Result<Option<(u64, DecimalMark)>, (u64, String)> {
+        let conflict = |first_line: u64, first_mark: DecimalMark| {
+            format!(
+                "this amount uses a {}, but line {first_line} uses a {}",
+                first_mark.other().name(),
+                first_mark.name()
+            )
+        };
+
+        match (self.first_point_line, self.first_comma_line) {
+            (Some(point), Some(comma)) if point < comma => {
+                Err((comma, conflict(point, DecimalMark::Point)))
             }
-            (None, ..) => Ok(DetectedMark {
-                mark: DecimalMark::Point,
-                decided: None,
-            }),
+            (Some(point), Some(comma)) => Err((point, conflict(comma, DecimalMark::Comma))),
+            (Some(line), None) => Ok(Some((line, DecimalMark::Point))),
+            (None, Some(line)) => Ok(Some((line, DecimalMark::Comma))),
+            (None, None) => Ok(None),
         }
     }
+}
+
+fn describe_ambiguity(text: &str) -> String {
+    let value_with = |mark| {
+        parse(text, mark)
+            .map(|amount| amount.to_string())
+            .unwrap_or_default()
+    };
+    format!(
+        "'{text}' is {} with a decimal point and {} with a decimal comma",
+        value_with(DecimalMark::Point),
+        value_with(DecimalMark::Comma)
+    )
 }
 
 #[cfg(test)]
@@ -193,7 +189,7 @@ mod tests {
 
     use super::*;
 
-    fn column(texts: &[&str], given: Option<DecimalMark>) -> Result<Vec<String>, String> {
+    fn column(texts: &[&str], chosen: Option<DecimalMark>) -> Result<Vec<String>, String> {
         let mut column = Column::default();
         for (line, text) in (1..).zip(texts) {
             column
@@ -202,7 +198,7 @@ mod tests {
         }
 
         let mark = column
-            .mark(given)
+            .mark(chosen)
             .map_err(|(line, why)| format!("{line}: {why}"))?
             .mark;
 
@@ -289,31 +285,45 @@ mod tests {
         );
     }
 
+    /// Writes cents with two decimal places.
+    fn format_cents(cents: i32, mark: DecimalMark, grouped: bool) -> String {
+        let mut whole = (cents.unsigned_abs() / 100).to_string();
+        let mut at = whole.len();
+        while grouped && at > 3 {
+            at -= 3;
+            whole.insert(at, mark.other().symbol());
+        }
+
+        let sign = if cents < 0 { "-" } else { "" };
+        let fraction = cents.unsigned_abs() % 100;
+        format!("{sign}{whole}{}{fraction:02}", mark.symbol())
+    }
+
     proptest! {
         #[test]
-        fn a_column_reads_back_whichever_mark_it_was_written_with(cents in prop::collection::vec(any::<i32>(), 1..6), comma: bool, grouped: bool) {
-            let (mark, group) = if comma { (',', '.') } else { ('.', ',') };
-            let written = |cents: &i32| {
-                let mut whole = (cents.unsigned_abs() / 100).to_string();
-                let mut at = whole.len();
-                while grouped && at > 3 {
-                    at -= 3;
-                    whole.insert(at, group);
-                }
-                format!("{}{whole}{mark}{:02}", if *cents < 0 { "-" } else { "" }, cents.unsigned_abs() % 100)
-            };
-            let texts: Vec<String> = cents.iter().map(written).collect();
+        fn a_column_round_trips_with_either_mark(
+            cents in prop::collection::vec(any::<i32>(), 1..6),
+            comma: bool,
+            grouped: bool,
+        ) {
+            let mark = if comma { DecimalMark::Comma } else { DecimalMark::Point };
+            let texts: Vec<String> =
+                cents.iter().map(|cents| format_cents(*cents, mark, grouped)).collect();
             let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-            for (read, cents) in column(&texts, None).unwrap().iter().zip(&cents) {
-                let exact: Amount = format!("{}.{:02}", cents.unsigned_abs() / 100, cents.unsigned_abs() % 100).parse().unwrap();
-                let unsigned: Amount = read.trim_start_matches('-').parse().unwrap();
-                prop_assert!(unsigned.is_as_much_as(exact), "{} {}", read, cents);
+
+            for (parsed, cents) in column(&texts, None).unwrap().iter().zip(&cents) {
+                let cents = cents.unsigned_abs();
+                let exact: Amount = format!("{}.{:02}", cents / 100, cents % 100).parse().unwrap();
+                let unsigned: Amount = parsed.trim_start_matches('-').parse().unwrap();
+                prop_assert!(unsigned.is_as_much_as(exact), "{} {}", parsed, cents);
             }
         }
 
         #[test]
         fn parsing_an_amount_never_panics(text in any::<String>(), digits in "[-+0-9., ']{0,12}") {
-            let _ = (column(&[&text], None), column(&[&digits, &text], None), column(&[&digits], None));
+            let _ = column(&[&text], None);
+            let _ = column(&[&digits, &text], None);
+            let _ = column(&[&digits], None);
         }
     }
 }

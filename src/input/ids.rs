@@ -36,21 +36,21 @@ pub enum Entry<'e> {
     Nameless,
 }
 
-/// Calls `take` with each entry and its line. `fields` names the id fields in JSON and tables.
+/// Calls `on_entry` with each entry and its line. `fields` names the id fields in JSON and tables.
 pub fn entries(
     name: &str,
     source: impl Read,
     fields: &[&str],
-    mut take: impl FnMut(u64, Entry<'_>),
+    mut on_entry: impl FnMut(u64, Entry<'_>),
 ) -> Result<()> {
-    interruptible(|| read_entries(name, source, fields, &mut take))
+    interruptible(|| read_any_format(name, source, fields, &mut on_entry))
 }
 
-fn read_entries(
+fn read_any_format(
     name: &str,
     source: impl Read,
     fields: &[&str],
-    take: &mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &mut dyn FnMut(u64, Entry<'_>),
 ) -> Result<()> {
     let source = utf8(source).map_err(|error| unreadable(name, error))?;
     let mut records = Records::new(name, source, MESSAGE_BYTES)?;
@@ -58,138 +58,158 @@ fn read_entries(
         return Ok(());
     }
 
-    let first = records.text().map_err(|why| records.refuse(None, &why))?;
-    if is_json(first) {
-        return json(records, fields, take);
+    let first_line = records.text().map_err(|why| records.refuse(None, &why))?;
+    if is_json(first_line) {
+        read_json(records, fields, on_entry)
+    } else if let Some((heading, id_column)) = Heading::naming(first_line, fields) {
+        read_table(records, &heading, id_column, on_entry)
+    } else {
+        read_lines(records, on_entry)
     }
+}
 
-    if let Some((heading, place)) = Heading::naming(first, fields) {
-        while records.next_record()? {
-            let row = records.text().and_then(|text| heading.fields(text));
-            let Some(mut row) = row.map_err(|why| records.refuse(None, &why))? else {
-                continue;
-            };
+/// Whether this first line starts JSON rather than an id in braces.
+fn is_json(line: &str) -> bool {
+    let mut chars = line.chars().filter(|c| !c.is_whitespace());
+    matches!(
+        (chars.next(), chars.next()),
+        (Some('{' | '['), None | Some('"' | '{' | '[' | ']' | '}'))
+    )
+}
 
-            let id = row.swap_remove(place);
-            take(
-                records.line(),
-                id.as_deref().map_or(Entry::Nameless, Entry::Text),
-            );
+/// Reads the rows after the heading.
+fn read_table<R: BufRead>(
+    mut records: Records<R>,
+    heading: &Heading,
+    id_column: usize,
+    on_entry: &mut dyn FnMut(u64, Entry<'_>),
+) -> Result<()> {
+    while records.next_record()? {
+        let row = records
+            .text()
+            .and_then(|text| heading.fields(text))
+            .map_err(|why| records.refuse(None, &why))?;
+        if let Some(row) = row {
+            let entry = row[id_column]
+                .as_deref()
+                .map_or(Entry::Nameless, Entry::Text);
+            on_entry(records.line(), entry);
         }
-        return Ok(());
     }
+    Ok(())
+}
 
+/// Reads the current line and all that follow.
+fn read_lines<R: BufRead>(
+    mut records: Records<R>,
+    on_entry: &mut dyn FnMut(u64, Entry<'_>),
+) -> Result<()> {
     loop {
         let text = records.text().map_err(|why| records.refuse(None, &why))?;
-        take(records.line(), Entry::Text(text));
+        on_entry(records.line(), Entry::Text(text));
         if !records.next_line()? {
             return Ok(());
         }
     }
 }
 
-/// Whether this first line starts JSON rather than an id in braces.
-fn is_json(line: &str) -> bool {
-    let mut signs = line.chars().filter(|c| !c.is_whitespace());
-    matches!(
-        (signs.next(), signs.next()),
-        (Some('{' | '['), None | Some('"' | '{' | '[' | ']' | '}'))
-    )
-}
-
-fn json<R: BufRead>(
+/// Reads a sequence of JSON values that starts on the current line.
+fn read_json<R: BufRead>(
     records: Records<R>,
     fields: &[&str],
-    take: &mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &mut dyn FnMut(u64, Entry<'_>),
 ) -> Result<()> {
     let name = records.name().to_owned();
-    let first = records.line();
-    let line = Rc::new(Cell::new(first));
+    let first_line = records.line();
+    let line = Rc::new(Cell::new(first_line));
     let source = LineCounter {
         source: records.rest(),
         line: Rc::clone(&line),
-        room: MESSAGE_BYTES,
+        bytes_left: MESSAGE_BYTES,
     };
     let mut values = serde_json::Deserializer::from_reader(source);
-
-    let wrong = |error: serde_json::Error| {
-        let line = first - 1 + error.line().max(1) as u64;
-        let message = error.to_string();
-
-        // Drop serde's position, which is relative to the start of the JSON.
-        let why = message.split(" at line ").next().unwrap_or_default();
-        let what = if error.is_io() {
-            "cannot read the JSON"
-        } else {
-            "invalid JSON"
-        };
-        refuse(&name, line, None, &format!("{what}: {why}"))
-    };
 
     loop {
         // White space may follow any value.
         match values.end() {
             Ok(()) => return Ok(()),
-            Err(error) if error.is_io() => return Err(wrong(error)),
+            Err(error) if error.is_io() => return Err(json_error(&name, first_line, &error)),
             Err(_) => {}
         }
 
-        Value {
+        let visitor = IdVisitor {
             fields,
             line: &line,
-            take: &mut *take,
-        }
-        .deserialize(&mut values)
-        .map_err(wrong)?;
+            on_entry: &mut *on_entry,
+        };
+        visitor
+            .deserialize(&mut values)
+            .map_err(|error| json_error(&name, first_line, &error))?;
     }
 }
 
+fn json_error(name: &str, first_line: u64, error: &serde_json::Error) -> Error {
+    let line = first_line - 1 + error.line().max(1) as u64;
+    let problem = if error.is_io() {
+        "cannot read the JSON"
+    } else {
+        "invalid JSON"
+    };
+
+    // Drop serde's position, which is relative to the start of the JSON.
+    let message = error.to_string();
+    let cause = message.split(" at line ").next().unwrap_or_default();
+    refuse(name, line, None, &format!("{problem}: {cause}"))
+}
+
+/// Counts the lines that are read, and limits their length.
 struct LineCounter<R> {
     source: R,
     line: Rc<Cell<u64>>,
     /// How many more bytes the current line may have.
-    room: usize,
+    bytes_left: usize,
 }
 
 impl<R: Read> Read for LineCounter<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let read = self.source.read(out)?;
-        let ends = out[..read].iter().filter(|byte| **byte == b'\n').count();
-        self.line.set(self.line.get() + ends as u64);
+        let newlines = out[..read].iter().filter(|byte| **byte == b'\n').count();
+        self.line.set(self.line.get() + newlines as u64);
 
-        let room = if ends > 0 {
-            Some(MESSAGE_BYTES)
+        if newlines > 0 {
+            self.bytes_left = MESSAGE_BYTES;
+        } else if read <= self.bytes_left {
+            self.bytes_left -= read;
         } else {
-            self.room.checked_sub(read)
-        };
-        self.room = room.ok_or_else(|| io::Error::other(exceeded("the line", MESSAGE_BYTES)))?;
+            return Err(io::Error::other(exceeded("the line", MESSAGE_BYTES)));
+        }
         Ok(read)
     }
 }
 
 /// Streams a JSON value that is an id, an object with an id, or a list of those.
-struct Value<'v> {
+struct IdVisitor<'v> {
     fields: &'v [&'v str],
     line: &'v Cell<u64>,
-    take: &'v mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &'v mut dyn FnMut(u64, Entry<'_>),
 }
 
-impl Value<'_> {
-    fn again(&mut self) -> Value<'_> {
-        Value {
+impl IdVisitor<'_> {
+    fn reborrow(&mut self) -> IdVisitor<'_> {
+        IdVisitor {
             fields: self.fields,
             line: self.line,
-            take: &mut *self.take,
+            on_entry: &mut *self.on_entry,
         }
     }
 
     fn emit<E>(self, entry: Entry<'_>) -> std::result::Result<(), E> {
-        (self.take)(self.line.get(), entry);
+        (self.on_entry)(self.line.get(), entry);
         Ok(())
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Value<'_> {
+impl<'de> DeserializeSeed<'de> for IdVisitor<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, value: D) -> std::result::Result<(), D::Error> {
@@ -197,7 +217,7 @@ impl<'de> DeserializeSeed<'de> for Value<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for Value<'_> {
+impl<'de> Visitor<'de> for IdVisitor<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -229,43 +249,44 @@ impl<'de> Visitor<'de> for Value<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> std::result::Result<(), A::Error> {
-        while list.next_element_seed(self.again())?.is_some() {}
+        while list.next_element_seed(self.reborrow())?.is_some() {}
         Ok(())
     }
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> std::result::Result<(), A::Error> {
         let line = self.line.get();
-        let mut found: Option<(usize, String)> = None;
-        let mut is_first = true;
+        // The best id so far, and the index of its field in `self.fields`.
+        let mut best: Option<(usize, String)> = None;
+        let mut is_first_key = true;
         let mut is_report = false;
+
         while let Some(key) = object.next_key::<String>()? {
             // `-o json` has the rows of a report in `data`.
             if is_report && key == "data" {
-                object.next_value_seed(self.again())?;
+                object.next_value_seed(self.reborrow())?;
                 while object.next_entry::<IgnoredAny, IgnoredAny>()?.is_some() {}
                 return Ok(());
             }
+            if is_first_key && key == "kind" {
+                is_report = true;
+            }
+            is_first_key = false;
 
-            is_report |= is_first && key == "kind";
-            is_first = false;
-            let rank = self.fields.iter().position(|field| same_name(field, &key));
-            match rank.filter(|rank| found.as_ref().is_none_or(|(best, _)| rank < best)) {
-                Some(rank) => {
-                    if let serde_json::Value::String(id) = object.next_value()? {
-                        found = Some((rank, id));
-                    }
+            if let Some(rank) = self.fields.iter().position(|field| same_name(field, &key))
+                && best.as_ref().is_none_or(|(best_rank, _)| rank < *best_rank)
+            {
+                if let serde_json::Value::String(id) = object.next_value()? {
+                    best = Some((rank, id));
                 }
-                None => _ = object.next_value::<IgnoredAny>()?,
+            } else {
+                object.next_value::<IgnoredAny>()?;
             }
         }
 
-        (self.take)(
-            line,
-            found
-                .as_ref()
-                .map_or(Entry::Nameless, |(_, id)| Entry::Text(id)),
-        );
-
+        let entry = best
+            .as_ref()
+            .map_or(Entry::Nameless, |(_, id)| Entry::Text(id));
+        (self.on_entry)(line, entry);
         Ok(())
     }
 }
@@ -289,33 +310,14 @@ pub struct IdList {
 pub struct Malformed {
     /// `None` for a command-line argument.
     pub line: Option<u64>,
-    /// The word, safe to show; empty where there is none.
+    /// The word, safe to show. Empty if the entry has none.
     pub word: String,
 }
 
 impl IdList {
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         entries(name, source, OF_REPORTS, |line, entry| {
-            if self.has_too_many_malformed() {
-                return;
-            }
-
-            let before = self.ids.len() + self.malformed.len();
-            // A line of only bullets or separators is fine, but an empty string is a missing id.
-            let may_be_empty = match entry {
-                Entry::Text(text) => {
-                    self.take(Some(line), text);
-                    !text.is_empty() && !text.contains(['"', '\''])
-                }
-                Entry::Nameless => false,
-            };
-
-            if !may_be_empty && self.ids.len() + self.malformed.len() == before {
-                self.malformed.push(Malformed {
-                    line: Some(line),
-                    word: String::new(),
-                });
-            }
+            self.add_entry(line, entry);
         })?;
 
         if self.has_too_many_malformed() {
@@ -324,6 +326,29 @@ impl IdList {
             )));
         }
         Ok(())
+    }
+
+    fn add_entry(&mut self, line: u64, entry: Entry<'_>) {
+        if self.has_too_many_malformed() {
+            return;
+        }
+
+        if let Entry::Text(text) = entry {
+            let count_before = self.ids.len() + self.malformed.len();
+            self.take(Some(line), text);
+            let has_words = self.ids.len() + self.malformed.len() > count_before;
+
+            // A line of only bullets or separators is fine, but an empty string is a missing id.
+            let may_be_empty = !text.is_empty() && !text.contains(['"', '\'']);
+            if has_words || may_be_empty {
+                return;
+            }
+        }
+
+        self.malformed.push(Malformed {
+            line: Some(line),
+            word: String::new(),
+        });
     }
 
     fn has_too_many_malformed(&self) -> bool {
@@ -340,15 +365,13 @@ impl IdList {
                 continue;
             }
 
-            let parts = word
+            let ids: Result<Vec<Uuid>, _> = word
                 .split([',', ';', '|'])
-                .map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()));
-
-            match parts
+                .map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()))
                 .filter(|part| !part.is_empty())
                 .map(parse_uuid)
-                .collect::<Result<Vec<Uuid>, _>>()
-            {
+                .collect();
+            match ids {
                 Ok(ids) => self.ids.extend(ids),
                 // This may be a table row without its heading, so we cannot tell which of its ids
                 // are meant.
@@ -363,22 +386,22 @@ impl IdList {
     /// Each id once, in the order of its first occurrence, and how many were given more than once.
     pub fn distinct(self) -> (Vec<Uuid>, usize) {
         let mut ids = self.ids;
-        let mut places: Vec<usize> = (0..ids.len()).collect();
-        places.sort_unstable_by_key(|&place| (ids[place], place));
+        let mut indexes: Vec<usize> = (0..ids.len()).collect();
+        indexes.sort_unstable_by_key(|&index| (ids[index], index));
 
-        let mut again = vec![false; ids.len()];
+        let mut is_repeat = vec![false; ids.len()];
         let mut duplicates = 0;
-        for same in places.chunk_by(|&a, &b| ids[a] == ids[b]) {
-            duplicates += usize::from(same.len() > 1);
-            same[1..].iter().for_each(|&place| again[place] = true);
+        for occurrences in indexes.chunk_by(|&a, &b| ids[a] == ids[b]) {
+            if occurrences.len() > 1 {
+                duplicates += 1;
+            }
+            for &index in &occurrences[1..] {
+                is_repeat[index] = true;
+            }
         }
 
-        let mut place = 0;
-        ids.retain(|_| {
-            place += 1;
-            !again[place - 1]
-        });
-
+        let mut is_repeat = is_repeat.into_iter();
+        ids.retain(|_| is_repeat.next() == Some(false));
         (ids, duplicates)
     }
 }
@@ -406,14 +429,9 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_is_no_id_list_is_refused() {
-        assert_eq!(
-            read("x\n".repeat(MALFORMED_IDS).as_bytes())
-                .unwrap()
-                .1
-                .len(),
-            MALFORMED_IDS
-        );
+    fn too_many_malformed_entries_are_refused() {
+        let (_, malformed_lines) = read("x\n".repeat(MALFORMED_IDS).as_bytes()).unwrap();
+        assert_eq!(malformed_lines.len(), MALFORMED_IDS);
         assert!(read("x ".repeat(MALFORMED_IDS + 1).as_bytes()).is_err());
     }
 
@@ -423,7 +441,7 @@ mod tests {
             let mut source = LineCounter {
                 source: text,
                 line: Rc::default(),
-                room: 3,
+                bytes_left: 3,
             };
             io::copy(&mut source, &mut io::sink())
         };
@@ -443,11 +461,12 @@ mod tests {
             format!("[\n  \"{A}\",\n  \"{B}\"\n]\n"),
             format!("[\"{A}\",\"{B}\"]"),
             format!(
-                "{{\"stream_id\":\"{B}\",\"message_id\":\"{B}\",\"dead_letter_id\":\"{A}\"}}\n{{\"MessageId\":\"{B}\"}}\n"
+                "{{\"stream_id\":\"{B}\",\"message_id\":\"{B}\",\"dead_letter_id\":\"{A}\"}}\n\
+                 {{\"MessageId\":\"{B}\"}}\n"
             ),
             format!(
-                "{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n{{\n  \"message_id\": \"{B}\"\n\
-                 }}\n"
+                "{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n\
+                 {{\n  \"message_id\": \"{B}\"\n}}\n"
             ),
             format!(
                 "{{\"kind\": \"x\", \"data\": [{{\"id\": \"{A}\"}}, {{\"id\": \"{B}\"}}], \
@@ -508,11 +527,12 @@ mod tests {
     }
 
     #[test]
-    fn arguments_keep_their_order_and_what_was_wrong() {
+    fn arguments_keep_their_order_and_malformed_words_are_reported() {
         let mut list = IdList::default();
-        [&format!("{A} {B}"), "", &format!("{{{A}}}"), "junk"]
-            .iter()
-            .for_each(|text| list.take(None, text));
+        for text in [&format!("{A} {B}"), "", &format!("{{{A}}}"), "junk"] {
+            list.take(None, text);
+        }
+
         assert_eq!(
             list.malformed,
             [Malformed {
@@ -528,8 +548,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn parsing_a_list_never_panics(bytes: Vec<u8>, signs in "([\\[\\]{}:,\"\n 1]|id|null){0,30}") {
-            let _ = (read(&bytes), read(signs.as_bytes()));
+        fn parsing_a_list_never_panics(
+            bytes: Vec<u8>,
+            json_like in "([\\[\\]{}:,\"\n 1]|id|null){0,30}",
+        ) {
+            let _ = read(&bytes);
+            let _ = read(json_like.as_bytes());
         }
     }
 }

@@ -14,14 +14,15 @@ pub struct Records<R> {
     /// The maximum size of a record in bytes, with its line end.
     limit: usize,
     /// The line terminator: LF, or CR if the first CR is not followed by LF.
-    end: u8,
+    terminator: u8,
     /// The record, with its line end.
     bytes: Vec<u8>,
     /// The byte offset of the record.
     start: u64,
     /// The record's first line, counted from 1.
     line: u64,
-    lines: u64,
+    /// The number of lines that the record spans.
+    line_count: u64,
 }
 
 impl<R: BufRead> Records<R> {
@@ -29,15 +30,7 @@ impl<R: BufRead> Records<R> {
     /// error.
     pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
-        let first = head
-            .iter()
-            .position(|byte| matches!(byte, b'\r' | b'\n'))
-            .map_or(&[][..], |at| &head[at..]);
-        let end = if matches!(first, [b'\r', next, ..] if *next != b'\n') {
-            b'\r'
-        } else {
-            b'\n'
-        };
+        let terminator = detect_terminator(head);
         let start = if head.starts_with(MARK) {
             MARK.len()
         } else {
@@ -49,68 +42,73 @@ impl<R: BufRead> Records<R> {
             name: name.to_owned(),
             source,
             limit,
-            end,
+            terminator,
             bytes: Vec::new(),
             start: start as u64,
             line: 1,
-            lines: 0,
+            line_count: 0,
         })
     }
 
     /// Advances to the next line. Returns `false` at the end.
     pub fn next_line(&mut self) -> Result<bool> {
-        self.next(|_| 0)
+        self.advance(|_| 0)
     }
 
     /// Advances to the next record, which may span lines. Returns `false` at the end.
     pub fn next_record(&mut self) -> Result<bool> {
-        self.next(|line| line.iter().filter(|byte| **byte == b'"').count())
+        self.advance(|line| line.iter().filter(|byte| **byte == b'"').count())
     }
 
-    fn next(&mut self, quotes_in: impl Fn(&[u8]) -> usize) -> Result<bool> {
+    fn advance(&mut self, count_quotes: impl Fn(&[u8]) -> usize) -> Result<bool> {
         loop {
             self.start += self.bytes.len() as u64;
-            self.line += self.lines;
-            self.lines = 0;
+            self.line += self.line_count;
+            self.line_count = 0;
             self.bytes.clear();
 
-            let mut quotes = 0;
-            loop {
-                let from = self.bytes.len();
-                let room = (self.limit + 1 - from) as u64;
-                let read = self
-                    .source
-                    .by_ref()
-                    .take(room)
-                    .read_until(self.end, &mut self.bytes);
-                if read.map_err(|error| unreadable(&self.name, error))? == 0 {
-                    break;
-                }
-
-                if self.bytes.len() > self.limit {
-                    let what = if from == 0 {
-                        "the line"
-                    } else {
-                        "a quotation mark is missing, or the row"
-                    };
-                    return Err(self.refuse(None, &exceeded(what, self.limit)));
-                }
-
-                self.lines += 1;
-                quotes += quotes_in(&self.bytes[from..]);
-
-                // An odd count means that a quoted field continues on the next line. Escaped quotes
-                // come in pairs.
-                if quotes % 2 == 0 {
-                    break;
-                }
-            }
-
+            self.read_record(&count_quotes)?;
             if self.bytes.is_empty() {
                 return Ok(false);
             }
             if !self.bytes.trim_ascii().is_empty() {
                 return Ok(true);
+            }
+        }
+    }
+
+    /// Reads lines until all quotes are closed or the input ends.
+    fn read_record(&mut self, count_quotes: impl Fn(&[u8]) -> usize) -> Result<()> {
+        let mut quotes = 0;
+        loop {
+            let line_start = self.bytes.len();
+            let max_bytes = (self.limit + 1 - line_start) as u64;
+            let read = self
+                .source
+                .by_ref()
+                .take(max_bytes)
+                .read_until(self.terminator, &mut self.bytes)
+                .map_err(|error| unreadable(&self.name, error))?;
+            if read == 0 {
+                return Ok(());
+            }
+
+            if self.bytes.len() > self.limit {
+                let subject = if line_start == 0 {
+                    "the line"
+                } else {
+                    "a quotation mark is missing, or the row"
+                };
+                return Err(self.refuse(None, &exceeded(subject, self.limit)));
+            }
+
+            self.line_count += 1;
+            quotes += count_quotes(&self.bytes[line_start..]);
+
+            // An odd count means that a quoted field continues on the next line. Escaped quotes
+            // come in pairs.
+            if quotes % 2 == 0 {
+                return Ok(());
             }
         }
     }
@@ -131,7 +129,8 @@ impl<R: BufRead> Records<R> {
             }
 
             // The whole buffer was white space.
-            self.lines += head.iter().filter(|byte| **byte == self.end).count() as u64;
+            let blank_lines = head.iter().filter(|byte| **byte == self.terminator).count();
+            self.line_count += blank_lines as u64;
             self.start += blank as u64;
             self.source.consume(blank);
         }
@@ -172,6 +171,17 @@ impl<R: BufRead> Records<R> {
     }
 }
 
+/// Returns CR if the first line ends with a lone CR, and LF otherwise.
+fn detect_terminator(head: &[u8]) -> u8 {
+    let Some(line_end) = head.iter().position(|byte| matches!(byte, b'\r' | b'\n')) else {
+        return b'\n';
+    };
+    match head[line_end..] {
+        [b'\r', next, ..] if next != b'\n' => b'\r',
+        _ => b'\n',
+    }
+}
+
 /// Decodes a record and strips its line ending.
 pub fn text(bytes: &[u8]) -> Result<&str, String> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
@@ -205,7 +215,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_past_the_limit_is_refused_without_reading_on() {
+    fn reading_stops_at_a_record_that_exceeds_the_limit() {
         let mut endless =
             Records::new("x", io::BufReader::new(b"abc\n".chain(io::repeat(b'a'))), 4).unwrap();
         assert!(endless.next_line().unwrap());
@@ -220,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_end_as_unix_windows_and_old_programs_end_them() {
+    fn lines_may_end_with_lf_crlf_or_cr() {
         for end in ["\n", "\r\n", "\r"] {
             let text = format!("\u{feff}a{end}{end} {end}\"b{end}c\"{end}d");
             let mut records = Records::new("x", text.as_bytes(), 100).unwrap();
@@ -228,7 +238,6 @@ mod tests {
             while records.next_record().unwrap() {
                 let (start, length) = records.bytes();
                 let start = usize::try_from(start).unwrap();
-                let length = length;
                 assert_eq!(
                     super::text(&text.as_bytes()[start..start + length]),
                     records.text()
@@ -247,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn another_code_page_is_named_with_its_line() {
+    fn invalid_utf8_is_reported_with_its_line() {
         let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
         assert!(records.next_line().unwrap() && records.next_line().unwrap());
 

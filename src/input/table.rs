@@ -6,51 +6,47 @@
 use std::io::BufRead;
 
 use super::limits::{COLUMNS, HEADING_BYTES, exceeded};
-use super::records::Records;
+use super::records::{Records, refuse};
 use crate::base::text::{abbreviate, counted};
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Separator {
-    sign: char,
+    symbol: char,
     /// Whether a space after the separator is padding.
-    spaced: bool,
+    padded: bool,
 }
 
 impl Separator {
     /// Ordered from least to most likely.
     const ALL: [Self; 6] = [
-        Self {
-            sign: '|',
-            spaced: false,
-        },
-        Self {
-            sign: '\t',
-            spaced: false,
-        },
-        Self {
-            sign: ';',
-            spaced: false,
-        },
-        Self {
-            sign: ';',
-            spaced: true,
-        },
-        Self {
-            sign: ',',
-            spaced: false,
-        },
-        Self {
-            sign: ',',
-            spaced: true,
-        },
+        Self::plain('|'),
+        Self::plain('\t'),
+        Self::plain(';'),
+        Self::padded(';'),
+        Self::plain(','),
+        Self::padded(','),
     ];
 
+    const fn plain(symbol: char) -> Self {
+        Self {
+            symbol,
+            padded: false,
+        }
+    }
+
+    const fn padded(symbol: char) -> Self {
+        Self {
+            symbol,
+            padded: true,
+        }
+    }
+
     /// A padded separator matches only if every occurrence in the heading is padded.
-    fn is_of(self, heading: &str) -> bool {
-        !self.spaced
+    fn fits(self, heading: &str) -> bool {
+        !self.padded
             || heading
-                .split(self.sign)
+                .split(self.symbol)
                 .skip(1)
                 .all(|name| name.starts_with(' '))
     }
@@ -71,7 +67,7 @@ impl Heading {
     /// Skips to the line that names all `wanted` columns. If there is none, the error lists the
     /// names that were found.
     pub fn find<R: BufRead>(records: &mut Records<R>, wanted: &[&str]) -> Result<Self> {
-        let mut likely: Option<(u64, Self)> = None;
+        let mut closest: Option<(u64, Self)> = None;
         for _ in 0..=MAX_TITLE_LINES {
             if !records.next_line()? {
                 break;
@@ -81,47 +77,48 @@ impl Heading {
             }
 
             let line = records.text().map_err(|why| records.refuse(None, &why))?;
-            let Some(heading) = Self::best(line, wanted) else {
+            let Some(heading) = Self::parse_best(line, wanted) else {
                 continue;
             };
 
-            if heading.count(wanted) == wanted.len() {
-                return match wanted.iter().find(|name| heading.has_twice(name)) {
-                    Some(name) => {
-                        Err(records.refuse(Some(name), "the column appears twice in the header"))
-                    }
-                    None => Ok(heading),
-                };
+            let present = heading.count_present(wanted);
+            if present == wanted.len() {
+                if let Some(name) = wanted.iter().find(|name| heading.has_twice(name)) {
+                    return Err(
+                        records.refuse(Some(name), "the column appears twice in the header")
+                    );
+                }
+                return Ok(heading);
             }
 
-            let closer = |(_, known): &(u64, Self)| {
-                known.count(wanted) < heading.count(wanted) || known.names.len() < 2
-            };
-            if likely.as_ref().is_none_or(closer) {
-                likely = Some((records.line(), heading));
+            let is_closer = closest.as_ref().is_none_or(|(_, closest)| {
+                closest.count_present(wanted) < present || closest.names.len() < 2
+            });
+            if is_closer {
+                closest = Some((records.line(), heading));
             }
         }
 
-        let Some((line, heading)) = likely else {
-            return Err(records.refuse(None, "the input is empty and has no header"));
-        };
+        match closest {
+            Some((line, heading)) => {
+                Err(heading.missing_columns_error(records.name(), line, wanted))
+            }
+            None => Err(records.refuse(None, "the input is empty and has no header")),
+        }
+    }
 
+    fn missing_columns_error(&self, source: &str, line: u64, wanted: &[&str]) -> Error {
         let missing: Vec<&str> = wanted
             .iter()
-            .filter(|name| heading.place(name).is_none())
+            .filter(|name| self.place(name).is_none())
             .copied()
             .collect();
-        let why = format!(
+        let message = format!(
             "the header has no column {}",
             missing.join(" and no column ")
         );
-
-        Err(
-            super::records::refuse(records.name(), line, None, &why).hint(format!(
-                "available columns: {}",
-                abbreviate(&heading.names.join(", "))
-            )),
-        )
+        let hint = format!("available columns: {}", abbreviate(&self.names.join(", ")));
+        refuse(source, line, None, &message).hint(hint)
     }
 
     /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
@@ -129,21 +126,22 @@ impl Heading {
         if line.len() > HEADING_BYTES {
             return None;
         }
-        let heading = Self::best(line, columns)?;
-        let place = columns.iter().find_map(|name| heading.place(name))?;
-        Some((heading, place))
+
+        let heading = Self::parse_best(line, columns)?;
+        let index = columns.iter().find_map(|name| heading.place(name))?;
+        Some((heading, index))
     }
 
     /// Splits a line with the separator that yields the most `wanted` columns.
-    fn best(line: &str, wanted: &[&str]) -> Option<Self> {
-        let separators = Separator::ALL
+    fn parse_best(line: &str, wanted: &[&str]) -> Option<Self> {
+        Separator::ALL
             .into_iter()
-            .filter(|separator| separator.is_of(line));
-        let readings = separators.filter_map(|separator| Self::read(line, separator));
-        readings.max_by_key(|heading| (heading.count(wanted), heading.names.len()))
+            .filter(|separator| separator.fits(line))
+            .filter_map(|separator| Self::parse(line, separator))
+            .max_by_key(|heading| (heading.count_present(wanted), heading.names.len()))
     }
 
-    fn read(line: &str, separator: Separator) -> Option<Self> {
+    fn parse(line: &str, separator: Separator) -> Option<Self> {
         let mut names: Vec<String> = split(line, separator)
             .ok()?
             .into_iter()
@@ -163,7 +161,7 @@ impl Heading {
         })
     }
 
-    fn count(&self, wanted: &[&str]) -> usize {
+    fn count_present(&self, wanted: &[&str]) -> usize {
         wanted
             .iter()
             .filter(|name| self.place(name).is_some())
@@ -172,21 +170,19 @@ impl Heading {
 
     /// The index of a column, ignoring case and word separators.
     pub fn place(&self, name: &str) -> Option<usize> {
-        let exactly = self.names.iter().position(|known| known == name);
-        exactly.or_else(|| self.names.iter().position(|known| same_name(known, name)))
+        let exact = self.names.iter().position(|column| column == name);
+        exact.or_else(|| self.names.iter().position(|column| same_name(column, name)))
     }
 
     /// Whether a name may mean either of two columns.
     pub fn has_twice(&self, name: &str) -> bool {
-        let exactly = self.names.iter().filter(|known| *known == name).count();
-        exactly > 1
-            || exactly == 0
-                && self
-                    .names
-                    .iter()
-                    .filter(|known| same_name(known, name))
-                    .count()
-                    > 1
+        let exact = self.names.iter().filter(|column| *column == name).count();
+        if exact > 0 {
+            return exact > 1;
+        }
+
+        let similar = self.names.iter().filter(|column| same_name(column, name));
+        similar.count() > 1
     }
 
     pub fn names(&self) -> &[String] {
@@ -223,16 +219,16 @@ impl Heading {
 }
 
 /// Compares names, ignoring case and word separators.
-pub fn same_name(one: &str, other: &str) -> bool {
+pub fn same_name(left: &str, right: &str) -> bool {
     let folded = |name: &str| -> String {
         name.chars()
             .filter(|c| c.is_alphanumeric())
             .flat_map(char::to_lowercase)
             .collect()
     };
-    let name = folded(one);
+    let name = folded(left);
 
-    !name.is_empty() && name == folded(other)
+    !name.is_empty() && name == folded(right)
 }
 
 fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String> {
@@ -242,34 +238,34 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
         if fields.len() == COLUMNS {
             return Err(format!("the row has more than {COLUMNS} fields"));
         }
-        if separator.spaced {
+        if separator.padded {
             rest = rest.strip_prefix(' ').unwrap_or(rest);
         }
 
-        let end = if let Some(quoted) = rest.strip_prefix('"') {
-            let (field, behind) = unquoted(quoted)?;
+        let after_field = if let Some(quoted) = rest.strip_prefix('"') {
+            let (field, after_field) = read_quoted_field(quoted)?;
             fields.push(Some(field));
-            behind
+            after_field
         } else {
-            let end = rest.find(separator.sign).unwrap_or(rest.len());
-            let field = &rest[..end];
+            let end = rest.find(separator.symbol).unwrap_or(rest.len());
+            let (field, after_field) = rest.split_at(end);
             if field.contains('"') {
                 return Err("unexpected quotation mark inside a field".to_owned());
             }
             fields.push((!field.is_empty()).then(|| field.to_owned()));
-            &rest[end..]
+            after_field
         };
 
-        match end.strip_prefix(separator.sign) {
+        match after_field.strip_prefix(separator.symbol) {
             Some(next) => rest = next,
-            None if end.is_empty() => return Ok(fields),
+            None if after_field.is_empty() => return Ok(fields),
             None => return Err("unexpected text after a quoted field".to_owned()),
         }
     }
 }
 
 /// Reads a field after its opening quote, and returns it with the remaining text.
-fn unquoted(mut rest: &str) -> Result<(String, &str), String> {
+fn read_quoted_field(mut rest: &str) -> Result<(String, &str), String> {
     let mut field = String::new();
     loop {
         let end = rest.find('"').ok_or("a quotation mark is missing")?;
@@ -295,7 +291,7 @@ mod tests {
     type Row = Vec<Option<String>>;
 
     fn read(text: &str, wanted: &[&str]) -> Result<(Heading, Vec<Row>), String> {
-        let to_message = |error: crate::error::Error| error.to_string();
+        let to_message = |error: Error| error.to_string();
         let mut records =
             Records::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
         let heading = Heading::find(&mut records, wanted).map_err(to_message)?;
@@ -311,13 +307,14 @@ mod tests {
         let heading = |bytes: usize| format!("id,{}\n", "a".repeat(bytes - 4));
         assert!(read(&heading(HEADING_BYTES), &["id"]).is_ok());
         assert!(read(&heading(HEADING_BYTES + 1), &["id"]).is_err());
+
         let row = |fields: usize| format!("id,a\n7{}\n", ",".repeat(fields - 1));
         assert!(read(&row(COLUMNS), &["id"]).is_ok());
         assert!(read(&row(COLUMNS + 1), &["id"]).is_err());
     }
 
     #[test]
-    fn a_table_reads_the_same_in_every_form_that_programs_save_it_in() {
+    fn all_common_table_formats_are_read() {
         let expected = vec![vec![Some("7".to_owned()), Some("a b".to_owned())]];
         for text in [
             "saga_id,note\n7,a b\n",
@@ -367,29 +364,46 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_the_crate_csv_writes_is_read_as_it_was(
+        fn tables_written_by_the_csv_crate_round_trip(
             rows in prop::collection::vec(prop::collection::vec("[a\"\r\n,;\t é]{0,6}", 3), 1..5),
             separator in prop::sample::select(b",;\t|".to_vec()),
             all_in_quotes: bool,
             windows: bool,
         ) {
-            let style = if all_in_quotes { csv::QuoteStyle::Always } else { csv::QuoteStyle::Necessary };
+            let style = if all_in_quotes {
+                csv::QuoteStyle::Always
+            } else {
+                csv::QuoteStyle::Necessary
+            };
             let end = if windows { csv::Terminator::CRLF } else { csv::Terminator::Any(b'\n') };
             let mut writer = csv::WriterBuilder::new()
-                .delimiter(separator).quote_style(style).terminator(end).from_writer(Vec::new());
+                .delimiter(separator)
+                .quote_style(style)
+                .terminator(end)
+                .from_writer(Vec::new());
             writer.write_record(["one", "two", "three"]).unwrap();
-            rows.iter().for_each(|row| writer.write_record(row).unwrap());
+            for row in &rows {
+                writer.write_record(row).unwrap();
+            }
             let text = String::from_utf8(writer.into_inner().unwrap()).unwrap();
+
             let (_, read) = read(&text, &["two", "three"]).unwrap();
-            let read: Vec<Vec<String>> =
-                read.into_iter().map(|row| row.into_iter().map(Option::unwrap_or_default).collect()).collect();
-            let rows: Vec<Vec<String>> =
-                rows.into_iter().filter(|row| row.iter().any(|field| !field.trim().is_empty())).collect();
+            let read: Vec<Vec<String>> = read
+                .into_iter()
+                .map(|row| row.into_iter().map(Option::unwrap_or_default).collect())
+                .collect();
+            let rows: Vec<Vec<String>> = rows
+                .into_iter()
+                .filter(|row| row.iter().any(|field| !field.trim().is_empty()))
+                .collect();
             prop_assert_eq!(read, rows);
         }
 
         #[test]
-        fn parsing_a_table_never_panics(text in any::<String>(), lines in "([a,;\"\t\r\n]|saga_id){0,40}") {
+        fn parsing_a_table_never_panics(
+            text in any::<String>(),
+            lines in "([a,;\"\t\r\n]|saga_id){0,40}",
+        ) {
             let _ = read(&text, &["saga_id"]);
             let _ = read(&lines, &["saga_id"]);
         }

@@ -16,8 +16,10 @@ static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
 
 /// Accepts `infinity`, or a timestamp in year-month-day order with an offset.
 pub fn check(text: &str) -> Result<(), String> {
-    let exact = WITH_OFFSET.as_ref().is_some_and(|form| form.is_match(text));
-    if exact || matches!(text, "infinity" | "-infinity") {
+    let has_offset = WITH_OFFSET
+        .as_ref()
+        .is_some_and(|regex| regex.is_match(text));
+    if has_offset || matches!(text, "infinity" | "-infinity") {
         return Ok(());
     }
     Err(format!("'{text}' is an ambiguous time; use {FORMS}"))

@@ -34,7 +34,7 @@ impl Encoding {
     pub fn of(head: &[u8]) -> Result<Self, String> {
         if let Some((_, what)) = NOT_PLAIN_TEXT
             .iter()
-            .find(|(first, _)| head.starts_with(first))
+            .find(|(magic, _)| head.starts_with(magic))
         {
             return Err(format!("it is {what}, not plain text; {SAVE_AS}"));
         }
@@ -65,16 +65,15 @@ pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
         Ok(Encoding::Utf16Be) => UTF_16BE,
         Err(what) => return Err(io::Error::new(io::ErrorKind::InvalidData, what)),
     };
-    let decoder = Some(utf16.new_decoder_with_bom_removal());
 
-    Ok(Box::new(BufReader::new(Decoded {
+    Ok(Box::new(BufReader::new(Utf16Reader {
         source,
-        decoder,
+        decoder: Some(utf16.new_decoder_with_bom_removal()),
         text: Cursor::default(),
     })))
 }
 
-struct Decoded<R> {
+struct Utf16Reader<R> {
     source: BufReader<R>,
     /// `None` after the end.
     decoder: Option<Decoder>,
@@ -82,7 +81,7 @@ struct Decoded<R> {
     text: Cursor<String>,
 }
 
-impl<R: Read> Read for Decoded<R> {
+impl<R: Read> Read for Utf16Reader<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         while self.text.position() == self.text.get_ref().len() as u64 {
             let Some(decoder) = &mut self.decoder else {
@@ -90,13 +89,13 @@ impl<R: Read> Read for Decoded<R> {
             };
 
             let bytes = self.source.fill_buf()?;
-            let last = bytes.is_empty();
+            let is_last = bytes.is_empty();
             let mut text = std::mem::take(&mut self.text).into_inner();
             text.clear();
             text.reserve(8 * 1024);
 
             let (result, read) =
-                decoder.decode_to_string_without_replacement(bytes, &mut text, last);
+                decoder.decode_to_string_without_replacement(bytes, &mut text, is_last);
             self.source.consume(read);
 
             match result {
@@ -104,7 +103,7 @@ impl<R: Read> Read for Decoded<R> {
                     let why = format!("it is invalid UTF-16; {SAVE_AS}");
                     return Err(io::Error::new(io::ErrorKind::InvalidData, why));
                 }
-                DecoderResult::InputEmpty if last => self.decoder = None,
+                DecoderResult::InputEmpty if is_last => self.decoder = None,
                 DecoderResult::InputEmpty | DecoderResult::OutputFull => {}
             }
 
@@ -118,9 +117,9 @@ impl<R: Read> Read for Decoded<R> {
 mod tests {
     use super::*;
 
-    fn utf16(text: &str, low_first: bool) -> Vec<u8> {
+    fn utf16(text: &str, little_endian: bool) -> Vec<u8> {
         let bytes = |unit: u16| {
-            if low_first {
+            if little_endian {
                 unit.to_le_bytes()
             } else {
                 unit.to_be_bytes()
@@ -132,16 +131,17 @@ mod tests {
 
     fn read(bytes: &[u8]) -> io::Result<String> {
         let mut text = String::new();
-        utf8(bytes)?.read_to_string(&mut text).map(|_| text)
+        utf8(bytes)?.read_to_string(&mut text)?;
+        Ok(text)
     }
 
     #[test]
     fn every_unicode_encoding_gives_the_same_text() {
         let text = "saga_id;Betrag\r\n7;12,50 € 🧦\r\n".repeat(1_000);
-        for low_first in [true, false] {
-            assert_eq!(read(&utf16(&text, low_first)).unwrap(), text);
+        for little_endian in [true, false] {
+            assert_eq!(read(&utf16(&text, little_endian)).unwrap(), text);
             assert_eq!(
-                read(&utf16(&format!("\u{feff}{text}"), low_first)).unwrap(),
+                read(&utf16(&format!("\u{feff}{text}"), little_endian)).unwrap(),
                 text
             );
         }

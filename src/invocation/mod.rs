@@ -1,4 +1,4 @@
-//! Command lines as values: what each command is, and how to print one so that it works when pasted.
+//! Command lines as values: what each command is, and how to print one so that it can be pasted.
 
 pub mod catalog;
 pub mod shell;

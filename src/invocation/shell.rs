@@ -39,12 +39,14 @@ pub fn quote_argument(argument: &str) -> String {
         return quote(argument);
     }
 
-    match argument.split_at(argument.find(|c| !is_plain(c)).unwrap_or(argument.len())) {
-        (flag, "") => flag.to_owned(),
-        (flag, rest) => match rest.strip_prefix('=') {
-            Some(value) => format!("{flag}={}", quote(value)),
-            None => format!("{flag}{}", quote(rest)),
-        },
+    let flag_end = argument.find(|c| !is_plain(c)).unwrap_or(argument.len());
+    let (flag, rest) = argument.split_at(flag_end);
+    if rest.is_empty() {
+        flag.to_owned()
+    } else if let Some(value) = rest.strip_prefix('=') {
+        format!("{flag}={}", quote(value))
+    } else {
+        format!("{flag}{}", quote(rest))
     }
 }
 
@@ -53,7 +55,7 @@ pub fn quote_argument(argument: &str) -> String {
 pub struct CommandLine {
     words: Vec<String>,
     /// Operands that have to follow `--`.
-    last: Vec<String>,
+    trailing_operands: Vec<String>,
 }
 
 impl CommandLine {
@@ -63,14 +65,19 @@ impl CommandLine {
         let mut words = split(text).into_iter();
         while let Some(word) = words.next() {
             let begins_with_dash = word.starts_with("'-") || word.starts_with("$'-");
-            match self.words.last_mut() {
-                _ if word == "--" => self.last.extend(words.by_ref().map(str::to_owned)),
-                _ if !begins_with_dash => self.words.push(word.to_owned()),
-                Some(flag) if flag.starts_with("--") && !flag.contains('=') => {
-                    flag.push('=');
-                    flag.push_str(word);
-                }
-                _ => self.last.push(word.to_owned()),
+            if word == "--" {
+                self.trailing_operands
+                    .extend(words.by_ref().map(str::to_owned));
+            } else if !begins_with_dash {
+                self.words.push(word.to_owned());
+            } else if let Some(flag) = self.words.last_mut()
+                && flag.starts_with("--")
+                && !flag.contains('=')
+            {
+                flag.push('=');
+                flag.push_str(word);
+            } else {
+                self.trailing_operands.push(word.to_owned());
             }
         }
     }
@@ -81,9 +88,8 @@ impl CommandLine {
 
     /// Moves `flag` and the words after it to the end of the flags, behind `text`.
     pub fn insert_before(&mut self, flag: &str, text: &str) {
-        let rest = self
-            .words
-            .split_off(self.position(flag).unwrap_or(self.words.len()));
+        let index = self.position(flag).unwrap_or(self.words.len());
+        let rest = self.words.split_off(index);
         self.push(text);
         self.words.extend(rest);
     }
@@ -95,10 +101,14 @@ impl CommandLine {
     }
 
     pub fn text(&self) -> String {
-        if self.last.is_empty() {
+        if self.trailing_operands.is_empty() {
             self.words.join(" ")
         } else {
-            format!("{} -- {}", self.words.join(" "), self.last.join(" "))
+            format!(
+                "{} -- {}",
+                self.words.join(" "),
+                self.trailing_operands.join(" ")
+            )
         }
     }
 }
@@ -109,7 +119,9 @@ fn split(text: &str) -> Vec<&str> {
     let mut quoted = false;
     let mut escaped = false;
     let is_separator = |c: char| {
-        quoted ^= c == '\'' && !escaped;
+        if c == '\'' && !escaped {
+            quoted = !quoted;
+        }
         escaped = c == '\\' && !quoted;
         c == ' ' && !quoted
     };

@@ -23,14 +23,14 @@ static PROGRAM: OnceLock<&'static str> = OnceLock::new();
 ///
 /// Only the first call in a process counts, which matters in tests.
 pub fn started_as(program: Option<&OsString>) {
-    let _ = PROGRAM.set(own_name(program));
+    let _ = PROGRAM.set(canonical_name(program));
 }
 
-fn own_name(program: Option<&OsString>) -> &'static str {
-    let file = program.and_then(|program| Path::new(program).file_name());
+fn canonical_name(program: Option<&OsString>) -> &'static str {
+    let file_name = program.and_then(|program| Path::new(program).file_name());
     NAMES
         .into_iter()
-        .find(|name| file.is_some_and(|file| file == *name))
+        .find(|name| file_name.is_some_and(|file_name| file_name == *name))
         .unwrap_or(NAMES[0])
 }
 
@@ -86,40 +86,32 @@ impl Connection {
     /// The connection's flags, each with a leading space. `service` narrows a read of several
     /// services to one.
     fn flags(&self, service: Option<&str>) -> String {
+        let mut flags = Vec::new();
+        if let Some(url) = &self.url {
+            flags.push(format!(" --database-url {}", quote(url)));
+        } else if self.secret_url {
+            flags.push(" --database-url '..'".to_owned());
+        }
+
+        if let Some(profile) = &self.profile {
+            flags.push(format!(" --profile {}", quote(profile)));
+        } else if let Some(fleet) = &self.fleet {
+            flags.push(format!(" --fleet {}", quote(fleet)));
+        }
+
+        let selects_schemas = self.all_schemas || !self.schemas.is_empty();
         let schemas = match service {
-            Some(service)
-                if !service.is_empty() && (self.all_schemas || !self.schemas.is_empty()) =>
-            {
-                vec![service]
-            }
+            Some(service) if selects_schemas && !service.is_empty() => vec![service],
             _ => self.schemas.iter().map(String::as_str).collect(),
         };
+        for schema in schemas {
+            flags.push(format!(" --schema {}", quote(schema)));
+        }
 
-        let secret = self.secret_url.then(|| " --database-url '..'".to_owned());
-        let url = self
-            .url
-            .as_ref()
-            .map(|url| format!(" --database-url {}", quote(url)))
-            .or(secret);
-        let fleet = self
-            .fleet
-            .as_ref()
-            .map(|fleet| format!(" --fleet {}", quote(fleet)));
-        let profile = self
-            .profile
-            .as_ref()
-            .map(|profile| format!(" --profile {}", quote(profile)))
-            .or(fleet);
-        let schemas = schemas
-            .into_iter()
-            .map(|schema| format!(" --schema {}", quote(schema)));
-        let partial_view = self.partial_view.then(|| " --partial-view".to_owned());
-
-        url.into_iter()
-            .chain(profile)
-            .chain(schemas)
-            .chain(partial_view)
-            .collect()
+        if self.partial_view {
+            flags.push(" --partial-view".to_owned());
+        }
+        flags.concat()
     }
 }
 
@@ -187,21 +179,13 @@ impl Command {
     /// reason.
     pub fn line(&self) -> String {
         let effect = catalog::effect(&self.words);
-        let mut connection = if effect == Effect::Local {
-            Connection::default()
-        } else {
-            CONNECTION.with_borrow(Clone::clone)
-        };
-        if self.whole_fleet && connection.fleet.is_some() {
-            connection.profile = None;
-        }
-
-        connection.profile = self.profile.clone().or(connection.profile);
-        let mut line = CommandLine::default();
-        line.push(&self.words);
+        let connection = self.connection(effect);
 
         // The reason goes last, where it is easy to edit.
+        let mut line = CommandLine::default();
+        line.push(&self.words);
         line.insert_before("--reason", &connection.flags(self.service.as_deref()));
+
         let needs_reason =
             (effect == Effect::Changes || line.has("--ack")) && !line.has("--dry-run");
         if needs_reason && !line.has("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed) {
@@ -209,6 +193,22 @@ impl Command {
         }
 
         format!("{} {}", program(), line.text())
+    }
+
+    /// The connection that this command addresses.
+    fn connection(&self, effect: Effect) -> Connection {
+        let mut connection = if effect == Effect::Local {
+            Connection::default()
+        } else {
+            CONNECTION.with_borrow(Clone::clone)
+        };
+
+        if self.profile.is_some() {
+            connection.profile.clone_from(&self.profile);
+        } else if self.whole_fleet && connection.fleet.is_some() {
+            connection.profile = None;
+        }
+        connection
     }
 }
 
@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_has_what_it_needs() {
+    fn only_a_change_without_a_reason_gets_a_placeholder() {
         let line = |words: &str| Command::new(words).line();
         assert_eq!(line("dlq show 1"), "whizbang dlq show 1");
         assert_eq!(line("retry 1"), "whizbang retry 1 --reason '..'");
@@ -247,34 +247,34 @@ mod tests {
     }
 
     #[test]
-    fn only_the_two_names_of_the_program_count() {
-        let name = |path: &str| own_name(Some(&OsString::from(path)));
+    fn an_unknown_program_name_becomes_whizbang() {
+        let name = |path: &str| canonical_name(Some(&OsString::from(path)));
         assert_eq!(name("/usr/bin/whizbang-ops"), "whizbang-ops");
         assert_eq!(name("whizbang"), "whizbang");
         assert_eq!(name("/tmp/whizbang-0.1"), "whizbang");
-        assert_eq!(own_name(None), "whizbang");
+        assert_eq!(canonical_name(None), "whizbang");
     }
 
     #[test]
     fn printed_flags_reproduce_the_connection() {
-        let one = Connection {
+        let one_schema = Connection {
             profile: Some("a b".to_owned()),
             schemas: vec!["svc".to_owned()],
             ..Connection::default()
         };
-        assert_eq!(one.flags(None), " --profile 'a b' --schema svc");
+        assert_eq!(one_schema.flags(None), " --profile 'a b' --schema svc");
 
-        let all = Connection {
+        let all_schemas = Connection {
             secret_url: true,
             all_schemas: true,
             ..Connection::default()
         };
         assert_eq!(
-            all.flags(Some("billing")),
+            all_schemas.flags(Some("billing")),
             " --database-url '..' --schema billing"
         );
-        assert_eq!(all.flags(None), " --database-url '..'");
-        assert_eq!(all.flags(Some("")), " --database-url '..'");
+        assert_eq!(all_schemas.flags(None), " --database-url '..'");
+        assert_eq!(all_schemas.flags(Some("")), " --database-url '..'");
         assert_eq!(Connection::default().flags(Some("billing")), "");
     }
 }

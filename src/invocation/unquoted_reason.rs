@@ -8,45 +8,40 @@ use crate::error::Error;
 /// Builds the error for `--reason customer called`, where `called` was taken for an id or a
 /// command.
 ///
-/// `is_wrong` says whether a word is invalid in its position.
-pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error> {
+/// `is_invalid` says whether a word is invalid in its position.
+pub fn reason(argv: &[String], is_invalid: impl Fn(&str) -> bool) -> Option<Error> {
     let at = argv
         .iter()
         .position(|word| word == "--reason" || word.starts_with("--reason="))?;
-    let (first, behind) = match argv[at].strip_prefix("--reason=") {
-        Some(first) => (first, &argv[at + 1..]),
-        None => argv[at + 1..]
-            .split_first()
-            .map(|(first, behind)| (first.as_str(), behind))?,
+    let (reason, following) = match argv[at].strip_prefix("--reason=") {
+        Some(reason) => (reason, &argv[at + 1..]),
+        None => (argv.get(at + 1)?.as_str(), &argv[at + 2..]),
     };
-
-    // Ids may be given as a list or as a file.
-    let has_id = |word: &str| {
-        word.split([',', ';', '|', ' ', '\n'])
-            .any(|part| parse_uuid(part).is_ok())
-    };
-    let is_lost = |word: &&str| !word.starts_with(['-', '@']) && !has_id(word);
-    let lost: Vec<&str> = behind
-        .iter()
-        .map(String::as_str)
-        .take_while(is_lost)
-        .collect();
-    let wrong = lost
-        .first()
-        .filter(|word| !first.contains(char::is_whitespace) && is_wrong(word))?;
-
-    // A word with digits is probably a truncated id, which has its own error.
-    if wrong.contains(|letter: char| letter.is_ascii_digit()) {
+    if reason.contains(char::is_whitespace) {
         return None;
     }
 
-    let whole = quote(&format!("{first} {}", lost.join(" ")));
-    Some(
-        Error::usage(format!(
-            "'{wrong}' looks like part of the reason, which must be quoted"
-        ))
-        .hint(format!("use `--reason {whole}`")),
-    )
+    // Ids may be given as a list or as a file.
+    let stray_words: Vec<&str> = following
+        .iter()
+        .map(String::as_str)
+        .take_while(|word| !word.starts_with(['-', '@']) && !contains_id(word))
+        .collect();
+    let first_stray = stray_words.first()?;
+
+    // A word with digits is probably a truncated id, which has its own error.
+    if !is_invalid(first_stray) || first_stray.contains(|c: char| c.is_ascii_digit()) {
+        return None;
+    }
+
+    let message = format!("'{first_stray}' looks like part of the reason, which must be quoted");
+    let quoted = quote(&format!("{reason} {}", stray_words.join(" ")));
+    Some(Error::usage(message).hint(format!("use `--reason {quoted}`")))
+}
+
+fn contains_id(word: &str) -> bool {
+    word.split([',', ';', '|', ' ', '\n'])
+        .any(|part| parse_uuid(part).is_ok())
 }
 
 #[cfg(test)]
