@@ -18,7 +18,7 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// Works out the cells of nested rows. `fields` are those that were given to
+    /// Computes the cells of nested rows. `fields` are those that were given to
     /// [`Column::nested`].
     pub fn of<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
         let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
@@ -72,6 +72,15 @@ pub enum Cell {
 impl Cell {
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
+    }
+
+    /// Whether there is nothing to show, so that tables leave the cell out.
+    pub(super) fn is_blank(&self) -> bool {
+        match self {
+            Self::None => true,
+            Self::List(list) => list.is_empty(),
+            _ => false,
+        }
     }
 }
 

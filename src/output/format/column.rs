@@ -16,26 +16,26 @@ pub struct Column {
     /// headline.
     label: Option<&'static str>,
     /// Comes first in a record, because it answers the reader's question.
-    pub lead: bool,
+    pub is_leading: bool,
     /// Shown in a table only with `--wide` or when named in `--columns`.
-    pub wide: bool,
-    pub right: bool,
+    pub is_wide_only: bool,
+    pub is_right_aligned: bool,
     /// Never truncated in a table. A sentence that does not fit moves below its row.
-    pub whole: bool,
+    pub is_untruncated: bool,
     /// Moves below its row, truncated to one line, if it does not fit.
-    pub below: bool,
-    /// The column's priority when the table does not fit the terminal.
-    pub need: Need,
+    pub overflows_below: bool,
+    /// Decides which columns are dropped when the table does not fit the terminal.
+    pub priority: ColumnPriority,
     /// Holds a .NET type name, which terminals show without its namespace.
-    pub type_name: bool,
+    pub is_type_name: bool,
     /// Holds future times. Tables show infinity as `never`.
-    pub ahead: bool,
+    pub is_future_time: bool,
     /// Drawn in tables only (bars); machine formats leave it out.
     pub drawn: bool,
     /// Present only when a read covers several services.
     pub per_service: bool,
     /// `-o ids` prints only rows that have one of these values. Empty means all rows.
-    pub ids_of: &'static [&'static str],
+    pub id_filter: &'static [&'static str],
     /// The columns of the rows that a cell of this column holds.
     nested: Option<&'static dyn Fields>,
     pub(super) lookup: Option<Lookup>,
@@ -48,17 +48,17 @@ impl Column {
             key,
             doc,
             label: None,
-            lead: false,
-            wide: false,
-            right: false,
-            whole: false,
-            below: false,
-            need: Need::Most,
-            type_name: false,
-            ahead: false,
+            is_leading: false,
+            is_wide_only: false,
+            is_right_aligned: false,
+            is_untruncated: false,
+            overflows_below: false,
+            priority: ColumnPriority::High,
+            is_type_name: false,
+            is_future_time: false,
             drawn: false,
             per_service: false,
-            ids_of: &[],
+            id_filter: &[],
             nested: None,
             lookup: None,
         }
@@ -91,7 +91,7 @@ impl Column {
         }
     }
 
-    /// The column `service`, there only when a read covers several services.
+    /// The column `service`, which appears only when a read covers several services.
     pub const fn service() -> Self {
         Self {
             per_service: true,
@@ -107,9 +107,13 @@ impl Column {
         }
     }
 
+    /// Puts the field first in a record.
     #[must_use]
     pub const fn lead(self) -> Self {
-        Self { lead: true, ..self }
+        Self {
+            is_leading: true,
+            ..self
+        }
     }
 
     /// Makes the text the first line of a record, without a label.
@@ -124,14 +128,19 @@ impl Column {
             return label.to_owned();
         }
 
-        let word = |word| match word {
+        let format_word = |word| match word {
             "id" | "pid" | "url" | "os" | "sql" => str::to_uppercase(word),
             "ids" => "IDs".to_owned(),
             _ => word.to_owned(),
         };
-        let words = self.key.split('_').map(word).collect::<Vec<_>>().join(" ");
-        let (first, rest) = words.split_at(1);
+        let words = self
+            .key
+            .split('_')
+            .map(format_word)
+            .collect::<Vec<_>>()
+            .join(" ");
 
+        let (first, rest) = words.split_at(1);
         first.to_uppercase() + rest
     }
 
@@ -141,15 +150,19 @@ impl Column {
         self.label.unwrap_or(self.key).to_uppercase()
     }
 
+    /// Shows the column in tables only with `--wide`, or if `--columns` names it.
     #[must_use]
     pub const fn wide(self) -> Self {
-        Self { wide: true, ..self }
+        Self {
+            is_wide_only: true,
+            ..self
+        }
     }
 
     #[must_use]
     pub const fn right(self) -> Self {
         Self {
-            right: true,
+            is_right_aligned: true,
             ..self
         }
     }
@@ -158,7 +171,7 @@ impl Column {
     #[must_use]
     pub const fn whole(self) -> Self {
         Self {
-            whole: true,
+            is_untruncated: true,
             ..self
         }
     }
@@ -168,7 +181,7 @@ impl Column {
     #[must_use]
     pub const fn below(self) -> Self {
         Self {
-            below: true,
+            overflows_below: true,
             ..self
         }
     }
@@ -177,7 +190,7 @@ impl Column {
     #[must_use]
     pub const fn ahead(self) -> Self {
         Self {
-            ahead: true,
+            is_future_time: true,
             ..self
         }
     }
@@ -186,16 +199,16 @@ impl Column {
     #[must_use]
     pub const fn spare(self) -> Self {
         Self {
-            need: Need::Least,
+            priority: ColumnPriority::Low,
             ..self
         }
     }
 
-    /// Drops this column after the [`spare`](Self::spare) ones when the table does not fit.
+    /// Drops this column after those of low priority when the table does not fit.
     #[must_use]
     pub const fn spare_last(self) -> Self {
         Self {
-            need: Need::Less,
+            priority: ColumnPriority::Medium,
             ..self
         }
     }
@@ -204,7 +217,7 @@ impl Column {
     #[must_use]
     pub const fn type_name(self) -> Self {
         Self {
-            type_name: true,
+            is_type_name: true,
             ..self
         }
     }
@@ -212,10 +225,14 @@ impl Column {
     /// Restricts `-o ids` to rows with one of these values, because the next command will act on
     /// those ids.
     #[must_use]
-    pub const fn ids_of(self, ids_of: &'static [&'static str]) -> Self {
-        Self { ids_of, ..self }
+    pub const fn ids_of(self, values: &'static [&'static str]) -> Self {
+        Self {
+            id_filter: values,
+            ..self
+        }
     }
 
+    /// Leaves the column out of machine formats. Use this for bars.
     #[must_use]
     pub const fn drawn(self) -> Self {
         Self {
@@ -228,11 +245,13 @@ impl Column {
 /// A column's priority. When a table does not fit the terminal, higher priorities get their space
 /// first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Need {
-    Least,
-    Less,
-    Most,
-    Always,
+pub enum ColumnPriority {
+    Low,
+    Medium,
+    /// The default.
+    High,
+    /// Shown even if the table then overflows the terminal.
+    Required,
 }
 
 /// Data that costs an extra query, so it is fetched only when a column that is shown needs it.

@@ -7,55 +7,47 @@ use super::column::Column;
 use super::json;
 use crate::base::amount::Amount;
 
-pub fn heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
-    line(
-        out,
-        visible.iter().map(|&index| columns[index].key.to_owned()),
-    )
+pub fn write_heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
+    let keys = visible.iter().map(|&index| columns[index].key.to_owned());
+    write_line(out, keys)
 }
 
 /// Writes one row. `exact` turns off formula escaping.
-pub fn record(
+pub fn write_record(
     out: &mut dyn Write,
     visible: &[usize],
     cells: &[Cell],
     exact: bool,
 ) -> io::Result<()> {
-    let field = |cell: &Cell| {
-        if exact {
-            json::plain(cell)
-        } else {
-            harmless(cell)
-        }
-    };
-
-    line(out, visible.iter().map(|&index| field(&cells[index])))
+    let to_text = if exact { json::plain } else { escape_formula };
+    write_line(out, visible.iter().map(|&index| to_text(&cells[index])))
 }
 
 /// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could
 /// otherwise inject one that leaks the sheet.
-fn harmless(cell: &Cell) -> String {
+fn escape_formula(cell: &Cell) -> String {
     let text = json::plain(cell);
-    let begins = text
+    let looks_like_formula = text
         .trim_start_matches(|c: char| c.is_whitespace() || c.is_control())
         .starts_with(['=', '+', '-', '@']);
 
     // `-infinity` and negative numbers are not formulas.
-    if !begins || matches!(cell, Cell::Time(_)) || text.parse::<Amount>().is_ok() {
+    if !looks_like_formula || matches!(cell, Cell::Time(_)) || text.parse::<Amount>().is_ok() {
         return text;
     }
     format!("'{text}")
 }
 
 /// Writes the id on its own line, or nothing if the row has no id.
-pub fn id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
-    match json::plain(cell) {
-        text if text.is_empty() => Ok(()),
-        text => writeln!(out, "{text}"),
+pub fn write_id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
+    let id = json::plain(cell);
+    if id.is_empty() {
+        return Ok(());
     }
+    writeln!(out, "{id}")
 }
 
-fn line(out: &mut dyn Write, fields: impl Iterator<Item = String>) -> io::Result<()> {
+fn write_line(out: &mut dyn Write, fields: impl Iterator<Item = String>) -> io::Result<()> {
     let mut writer = csv::WriterBuilder::new()
         .terminator(csv::Terminator::CRLF)
         .from_writer(out);
@@ -72,7 +64,7 @@ mod tests {
 
     fn written(cell: Cell, exact: bool) -> String {
         let mut out = Vec::new();
-        record(&mut out, &[0], &[cell], exact).unwrap();
+        write_record(&mut out, &[0], &[cell], exact).unwrap();
         String::from_utf8(out)
             .unwrap()
             .trim_end_matches("\r\n")
@@ -80,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_a_spreadsheet_would_run_stays_text() {
+    fn formulas_are_escaped_unless_the_output_is_exact() {
         for text in ["=1+1", "+cmd", "-2+3", "@SUM(A1)", "\t=1", "\r=1", " =1"] {
             let plain = |text: &str| text.replace(['"', '\''], "");
             assert!(

@@ -4,7 +4,7 @@
 use std::fmt::Write;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Behaviour {
+pub enum MetricType {
     Gauge,
     /// Only increases, except for resets to 0. The name ends in `_total`.
     Counter,
@@ -16,7 +16,7 @@ pub struct Family {
     /// The name, with the unit at its end.
     pub name: &'static str,
     pub help: &'static str,
-    pub behaviour: Behaviour,
+    pub metric_type: MetricType,
 }
 
 impl Family {
@@ -24,7 +24,7 @@ impl Family {
         Self {
             name,
             help,
-            behaviour: Behaviour::Gauge,
+            metric_type: MetricType::Gauge,
         }
     }
 
@@ -32,7 +32,7 @@ impl Family {
         Self {
             name,
             help,
-            behaviour: Behaviour::Counter,
+            metric_type: MetricType::Counter,
         }
     }
 }
@@ -46,35 +46,34 @@ pub struct Exposition {
     families: &'static [Family],
     samples: Vec<String>,
     /// Labels of every sample, as text.
-    common: Vec<String>,
+    common_labels: Vec<String>,
     /// Comment lines that are printed above the samples.
     pub comments: Vec<String>,
 }
 
 impl Exposition {
-    /// Adds the samples of another exposition of the same families.
-    pub fn append(&mut self, other: &Self) {
-        self.samples
-            .iter_mut()
-            .zip(&other.samples)
-            .for_each(|(own, more)| own.push_str(more));
-        self.comments.extend_from_slice(&other.comments);
-    }
-
     pub fn of(families: &'static [Family]) -> Self {
         Self {
             families,
             samples: vec![String::new(); families.len()],
-            common: Vec::new(),
+            common_labels: Vec::new(),
             comments: Vec::new(),
         }
+    }
+
+    /// Adds the samples of another exposition of the same families.
+    pub fn append(&mut self, other: &Self) {
+        for (samples, other_samples) in self.samples.iter_mut().zip(&other.samples) {
+            samples.push_str(other_samples);
+        }
+        self.comments.extend_from_slice(&other.comments);
     }
 
     /// Adds labels to every sample.
     #[must_use]
     pub fn labelled(self, labels: Labels<'_>) -> Self {
         Self {
-            common: written(labels).collect(),
+            common_labels: format_labels(labels).collect(),
             ..self
         }
     }
@@ -82,12 +81,21 @@ impl Exposition {
     /// Adds a sample. Do not call this for a value that is unknown, so that the sample is missing
     /// instead of wrong.
     pub fn add(&mut self, family: &'static str, labels: Labels<'_>, value: f64) {
-        let place = self.families.iter().position(|known| known.name == family);
-        debug_assert!(place.is_some(), "no family is called {family}");
-        let Some(samples) = place.and_then(|place| self.samples.get_mut(place)) else {
+        let index = self
+            .families
+            .iter()
+            .position(|candidate| candidate.name == family);
+        debug_assert!(index.is_some(), "no family is called {family}");
+        let Some(samples) = index.and_then(|index| self.samples.get_mut(index)) else {
             return;
         };
-        let labels: Vec<String> = self.common.iter().cloned().chain(written(labels)).collect();
+
+        let labels: Vec<String> = self
+            .common_labels
+            .iter()
+            .cloned()
+            .chain(format_labels(labels))
+            .collect();
         let _ = writeln!(samples, "{family}{{{}}} {value}", labels.join(","));
     }
 
@@ -104,41 +112,41 @@ impl Exposition {
         let mut text: String = self
             .comments
             .iter()
-            .map(|line| format!("# {}\n", escaped(line, false)))
+            .map(|line| format!("# {}\n", escape_text(line)))
             .collect();
 
         for (family, samples) in self.families.iter().zip(&self.samples) {
-            if !samples.is_empty() {
-                let behaviour = match family.behaviour {
-                    Behaviour::Gauge => "gauge",
-                    Behaviour::Counter => "counter",
-                };
-                let name = family.name;
-                let help = escaped(family.help, false);
-
-                let _ = write!(
-                    text,
-                    "# HELP {name} {help}\n# TYPE {name} {behaviour}\n{samples}"
-                );
+            if samples.is_empty() {
+                continue;
             }
+
+            let name = family.name;
+            let help = escape_text(family.help);
+            let metric_type = match family.metric_type {
+                MetricType::Gauge => "gauge",
+                MetricType::Counter => "counter",
+            };
+            let _ = write!(
+                text,
+                "# HELP {name} {help}\n# TYPE {name} {metric_type}\n{samples}"
+            );
         }
         text
     }
 }
 
-fn written(labels: Labels<'_>) -> impl Iterator<Item = String> {
+fn format_labels(labels: Labels<'_>) -> impl Iterator<Item = String> {
     labels
         .iter()
-        .map(|(name, value)| format!("{name}=\"{}\"", escaped(value, true)))
+        .map(|(name, value)| format!("{name}=\"{}\"", escape_label_value(value)))
 }
 
-fn escaped(text: &str, quotes: bool) -> String {
-    let text = text.replace('\\', r"\\").replace('\n', r"\n");
-    if quotes {
-        text.replace('"', "\\\"")
-    } else {
-        text
-    }
+fn escape_text(text: &str) -> String {
+    text.replace('\\', r"\\").replace('\n', r"\n")
+}
+
+fn escape_label_value(value: &str) -> String {
+    escape_text(value).replace('"', "\\\"")
 }
 
 #[cfg(test)]
@@ -159,8 +167,13 @@ mod tests {
         exposition.count("a", &[("type", "é")], 12_000_000);
         assert_eq!(
             exposition.text(),
-            "# HELP a all\\\\ of\\nit\n# TYPE a gauge\na{type=\"x\\\"\\\\\\n\",table=\"outbox\"} 0.5\n\
-             a{type=\"é\"} 12000000\n# HELP c_total c\n# TYPE c_total counter\nc_total{} 3\n"
+            "# HELP a all\\\\ of\\nit\n\
+             # TYPE a gauge\n\
+             a{type=\"x\\\"\\\\\\n\",table=\"outbox\"} 0.5\n\
+             a{type=\"é\"} 12000000\n\
+             # HELP c_total c\n\
+             # TYPE c_total counter\n\
+             c_total{} 3\n"
         );
     }
 }

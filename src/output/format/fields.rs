@@ -17,11 +17,12 @@ pub fn markdown(kinds: &[Outline]) -> String {
             kind.version,
             kind.doc,
             kind.id,
-            ids_of(kind)
+            describe_id_filter(kind)
         );
 
         text.push_str("\n| field | meaning |\n|---|---|\n");
-        fields(&mut text, "", &kind.columns);
+        write_fields(&mut text, "", &kind.columns);
+
         if !kind.summary.is_empty() {
             text.push_str("\n| summary | meaning |\n|---|---|\n");
             for (key, doc) in kind.summary {
@@ -33,31 +34,35 @@ pub fn markdown(kinds: &[Outline]) -> String {
 }
 
 /// Describes which rows `-o ids` prints, if not all.
-fn ids_of(kind: &Outline) -> String {
-    let narrowed = kind
-        .columns
+fn describe_id_filter(kind: &Outline) -> String {
+    kind.columns
         .iter()
-        .filter(|column| !column.ids_of.is_empty());
-    narrowed
-        .map(|column| format!(" where `{}` is {}", column.key, column.ids_of.join(" or ")))
+        .filter(|column| !column.id_filter.is_empty())
+        .map(|column| {
+            format!(
+                " where `{}` is {}",
+                column.key,
+                column.id_filter.join(" or ")
+            )
+        })
         .collect()
 }
 
-fn fields(text: &mut String, prefix: &str, columns: &[Column]) {
+fn write_fields(text: &mut String, prefix: &str, columns: &[Column]) {
     for column in columns.iter().filter(|column| !column.drawn) {
         let _ = writeln!(text, "| `{prefix}{}` | {} |", column.key, column.doc);
-        fields(
-            text,
-            &format!("{prefix}{}[].", column.key),
-            &column.nested_columns(),
-        );
+
+        let nested_prefix = format!("{prefix}{}[].", column.key);
+        write_fields(text, &nested_prefix, &column.nested_columns());
     }
 }
 
 const PREFACE: &str = "# Report fields
 
-With `-o json` each report is one object `{kind, version, generated_at, data, page, summary}`; `data` is
-always an array. `-o ndjson` prints the rows of `data`, one per line. `-o csv` prints the same fields as columns.
+With `-o json` each report is one object `{kind, version, generated_at, data, page, summary}`; \
+`data` is
+always an array. `-o ndjson` prints the rows of `data`, one per line. \
+`-o csv` prints the same fields as columns.
 Times are RFC 3339 in UTC, `infinity` or `-infinity`. Durations look like `4m 30s`. Unknown or
 missing values are null.
 

@@ -4,15 +4,15 @@ use std::cmp::Reverse;
 
 use unicode_width::UnicodeWidthStr;
 
-use super::column::Need;
+use super::column::ColumnPriority;
 use crate::invocation::suggest::NAMES;
 
 /// Blanks between two columns.
 pub const GAP: usize = 2;
 /// A sentence truncated to less than this would be useless.
-const SHORTEST: usize = 24;
+const MIN_SENTENCE_WIDTH: usize = 24;
 /// The minimum width for wrapping.
-const NARROWEST: usize = 36;
+const MIN_WRAP_WIDTH: usize = 36;
 
 /// The space that a column asks for.
 #[derive(Clone, Copy, Debug)]
@@ -20,21 +20,21 @@ pub struct WidthRequest {
     /// The widest of its cells and its heading.
     pub width: usize,
     /// The minimum width. Sentences can be truncated, but single words cannot.
-    pub least: usize,
-    pub need: Need,
+    pub min_width: usize,
+    pub priority: ColumnPriority,
 }
 
 /// The minimum width of a text.
-pub fn least(width: usize, is_sentence: bool) -> usize {
+pub fn min_text_width(width: usize, is_sentence: bool) -> usize {
     if is_sentence {
-        width.min(SHORTEST)
+        width.min(MIN_SENTENCE_WIDTH)
     } else {
         width
     }
 }
 
 /// The total width of these columns, including gaps.
-pub fn total(widths: impl Iterator<Item = usize>) -> usize {
+pub fn total_width(widths: impl Iterator<Item = usize>) -> usize {
     widths
         .map(|width| width + GAP)
         .sum::<usize>()
@@ -45,35 +45,36 @@ pub fn total(widths: impl Iterator<Item = usize>) -> usize {
 ///
 /// Columns are served by priority. Ties go to sentences, which can be truncated, and then to the
 /// leftmost. If the mandatory columns do not fit, the table overflows the terminal.
-pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
+pub fn fit(requests: &[WidthRequest], terminal_width: usize) -> Vec<Option<usize>> {
     let mut order: Vec<usize> = (0..requests.len()).collect();
-    order.sort_by_key(|&at| {
-        (
-            Reverse(requests[at].need),
-            requests[at].least == requests[at].width,
-        )
+    order.sort_by_key(|&index| {
+        let request = requests[index];
+        let is_rigid = request.min_width == request.width;
+        (Reverse(request.priority), is_rigid)
     });
 
     let mut widths = vec![None; requests.len()];
-    let mut room = terminal + GAP;
-    for at in order {
-        let WidthRequest { width, least, need } = requests[at];
-        if least + GAP <= room || need == Need::Always {
-            room = room.saturating_sub(least + GAP);
-            widths[at] = Some(width);
+    let mut available = terminal_width + GAP;
+    for index in order {
+        let request = requests[index];
+        let needed = request.min_width + GAP;
+        if needed <= available || request.priority == ColumnPriority::Required {
+            available = available.saturating_sub(needed);
+            widths[index] = Some(request.width);
         }
     }
 
-    while total(widths.iter().flatten().copied()) > terminal {
-        let long = widths
+    // Narrow the widest column that can be truncated, until the table fits.
+    while total_width(widths.iter().flatten().copied()) > terminal_width {
+        let widest = widths
             .iter_mut()
             .zip(requests)
-            .filter(|(width, request)| **width > Some(request.least));
-
-        match long.max_by_key(|(width, _)| **width) {
-            Some((width, _)) => *width = width.map(|width| width - 1),
-            None => break,
-        }
+            .filter(|(width, request)| **width > Some(request.min_width))
+            .max_by_key(|(width, _)| **width);
+        let Some((Some(width), _)) = widest else {
+            break;
+        };
+        *width -= 1;
     }
 
     widths
@@ -83,31 +84,37 @@ pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
 ///
 /// Things that people copy are never split: ids, quotations, and a command after a colon.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    if width < NARROWEST || text.width() <= width {
+    if width < MIN_WRAP_WIDTH || text.width() <= width {
         return vec![text.to_owned()];
     }
 
-    let (text, command) = text
-        .match_indices(": ")
-        .map(|(colon, _)| (&text[..=colon], text[colon + 1..].trim_start()))
-        .find(|(_, rest)| {
-            rest.split_once(' ')
-                .is_some_and(|(first, _)| NAMES.contains(&first))
-        })
-        .map_or((text, None), |(label, command)| (label, Some(command)));
+    let words = match split_off_command(text) {
+        Some((label, command)) => [words(label), vec![command.to_owned()]].concat(),
+        None => words(text),
+    };
 
     let mut lines: Vec<String> = Vec::new();
-    for word in words(text).into_iter().chain(command.map(str::to_owned)) {
-        match lines
-            .last_mut()
-            .filter(|line| line.width() + 1 + word.width() <= width)
-        {
-            Some(line) => *line = format!("{line} {word}"),
-            None => lines.push(word),
+    for word in words {
+        match lines.last_mut() {
+            Some(line) if line.width() + 1 + word.width() <= width => {
+                line.push(' ');
+                line.push_str(&word);
+            }
+            _ => lines.push(word),
         }
     }
-
     lines
+}
+
+/// Splits `label: whizbang ..` after the colon.
+fn split_off_command(text: &str) -> Option<(&str, &str)> {
+    text.match_indices(": ").find_map(|(colon, _)| {
+        let command = text[colon + 1..].trim_start();
+        let (program, _) = command.split_once(' ')?;
+        NAMES
+            .contains(&program)
+            .then_some((&text[..=colon], command))
+    })
 }
 
 /// Splits a text where a line may end. Quoted code is one word, and so is a flag with its quoted
@@ -115,17 +122,22 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for next in text.split(' ') {
-        let continues = |word: &&mut String| match word.trim_start_matches('(').strip_prefix('`') {
-            Some(code) => !code.contains('`'),
-            None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
-        };
-
-        match words.last_mut().filter(continues) {
-            Some(word) => *word = format!("{word} {next}"),
-            None => words.push(next.to_owned()),
+        match words.last_mut() {
+            Some(word) if belong_together(word, next) => {
+                word.push(' ');
+                word.push_str(next);
+            }
+            _ => words.push(next.to_owned()),
         }
     }
     words
+}
+
+fn belong_together(word: &str, next: &str) -> bool {
+    match word.trim_start_matches('(').strip_prefix('`') {
+        Some(code) => !code.contains('`'),
+        None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
+    }
 }
 
 /// Strips the namespace and assembly from a .NET type, leaving `OrderPlaced`.
@@ -144,28 +156,33 @@ pub fn short_error(text: &str) -> &str {
         .unwrap_or(text.len());
     let (name, rest) = text.split_at(end);
     let begin = name.rfind(['.', '+']).map_or(0, |dot| dot + 1);
-    let exception = name[begin..].starts_with(char::is_uppercase) && rest.starts_with([':', ' ']);
-    if exception { &text[begin..] } else { text }
+    let is_exception =
+        name[begin..].starts_with(char::is_uppercase) && rest.starts_with([':', ' ']);
+    if is_exception { &text[begin..] } else { text }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn request(width: usize, least: usize, need: Need) -> WidthRequest {
-        WidthRequest { width, least, need }
+    fn request(width: usize, min_width: usize, priority: ColumnPriority) -> WidthRequest {
+        WidthRequest {
+            width,
+            min_width,
+            priority,
+        }
     }
 
     #[test]
     fn space_goes_by_priority_then_to_sentences_then_left_to_right() {
-        use Need::{Always, Least, Less, Most};
+        use ColumnPriority::{High, Low, Medium, Required};
 
         let requests = [
-            request(10, 10, Least),
-            request(36, 36, Always),
-            request(12, 12, Least),
-            request(20, 20, Less),
-            request(14, 14, Most),
+            request(10, 10, Low),
+            request(36, 36, Required),
+            request(12, 12, Low),
+            request(20, 20, Medium),
+            request(14, 14, High),
         ];
         assert_eq!(
             fit(&requests, 100),
@@ -181,17 +198,17 @@ mod tests {
         );
         assert_eq!(fit(&requests, 30), [None, Some(36), None, None, None]);
         assert_eq!(
-            fit(&[request(36, 36, Most), request(80, 24, Most)], 40),
+            fit(&[request(36, 36, High), request(80, 24, High)], 40),
             [None, Some(40)]
         );
     }
 
     #[test]
-    fn sentences_are_shortened_the_widest_first_before_a_column_goes() {
+    fn the_widest_sentence_is_truncated_before_a_column_is_dropped() {
         let requests = [
-            request(36, 36, Need::Always),
-            request(80, 24, Need::Most),
-            request(30, 24, Need::Least),
+            request(36, 36, ColumnPriority::Required),
+            request(80, 24, ColumnPriority::High),
+            request(30, 24, ColumnPriority::Low),
         ];
         assert_eq!(fit(&requests, 100), [Some(36), Some(30), Some(30)]);
         assert_eq!(fit(&requests, 88), [Some(36), Some(24), Some(24)]);
@@ -199,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_behind_a_colon_has_a_line_of_its_own_where_it_does_not_fit() {
+    fn a_command_after_a_colon_gets_its_own_line_if_it_does_not_fit() {
         let command = "whizbang undo 019e0000 --reason '..'";
         assert_eq!(
             wrap(&format!("take back: {command}"), 60),

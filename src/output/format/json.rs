@@ -1,12 +1,13 @@
 //! Serialises cells straight to JSON, so that stored JSON is preserved verbatim.
 
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
+use serde_json::Value;
 
 use super::cell::{Cell, Rows};
 use super::column::Column;
 
 /// One row as an object of the visible columns.
-pub struct Object<'a> {
+pub struct JsonRow<'a> {
     pub columns: &'a [Column],
     /// The indexes of the columns to write.
     pub visible: &'a [usize],
@@ -14,15 +15,14 @@ pub struct Object<'a> {
     pub cells: &'a [Cell],
 }
 
-impl Serialize for Object<'_> {
+impl Serialize for JsonRow<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
-        for &index in self
-            .visible
-            .iter()
-            .filter(|&&index| !self.columns[index].drawn)
-        {
-            map.serialize_entry(self.columns[index].key, &self.cells[index])?;
+        for &index in self.visible {
+            let column = &self.columns[index];
+            if !column.drawn {
+                map.serialize_entry(column.key, &self.cells[index])?;
+            }
         }
         map.end()
     }
@@ -55,7 +55,7 @@ impl Serialize for Rows {
         let visible: Vec<usize> = (0..self.columns.len()).collect();
         let mut seq = serializer.serialize_seq(Some(self.rows.len()))?;
         for cells in &self.rows {
-            seq.serialize_element(&Object {
+            seq.serialize_element(&JsonRow {
                 columns: &self.columns,
                 visible: &visible,
                 cells,
@@ -71,10 +71,9 @@ pub fn plain(cell: &Cell) -> String {
         Cell::None => String::new(),
         Cell::Text(text) => text.clone(),
         Cell::Raw(value) => value.get().to_owned(),
-        cell => {
-            let json = serde_json::to_value(cell).unwrap_or_default();
-            json.as_str()
-                .map_or_else(|| json.to_string(), str::to_owned)
-        }
+        _ => match serde_json::to_value(cell).unwrap_or_default() {
+            Value::String(text) => text,
+            json => json.to_string(),
+        },
     }
 }

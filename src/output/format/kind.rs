@@ -58,24 +58,14 @@ pub struct Kind<R: 'static> {
 
 impl<R> Kind<R> {
     pub fn outline(&self) -> Outline {
-        let Self {
-            name,
-            version,
-            doc,
-            columns,
-            id,
-            shape,
-            summary,
-        } = *self;
-
         Outline {
-            name,
-            version,
-            doc,
-            columns: columns.columns(),
-            id,
-            shape,
-            summary,
+            name: self.name,
+            version: self.version,
+            doc: self.doc,
+            columns: self.columns.columns(),
+            id: self.id,
+            shape: self.shape,
+            summary: self.summary,
         }
     }
 }
@@ -99,11 +89,10 @@ impl Outline {
     }
 
     /// Whether `-o ids` prints the id of a row with these cells.
-    pub(super) fn gives_id(&self, cells: &[Cell]) -> bool {
-        let fits = |(column, cell): (&Column, &Cell)| {
-            column.ids_of.is_empty() || column.ids_of.contains(&json::plain(cell).as_str())
-        };
-        self.columns.iter().zip(cells).all(fits)
+    pub(super) fn passes_id_filter(&self, cells: &[Cell]) -> bool {
+        self.columns.iter().zip(cells).all(|(column, cell)| {
+            column.id_filter.is_empty() || column.id_filter.contains(&json::plain(cell).as_str())
+        })
     }
 }
 

@@ -65,11 +65,11 @@ impl Layout {
         self.choose(kind.outline())
     }
 
-    /// Like [`shown`](Self::shown), for a report whose cells are worked out already.
+    /// Like [`shown`](Self::shown), for a report whose cells are already computed.
     pub fn choose(&self, outline: Outline) -> Result<Shown> {
         let visible = self.visible(&outline)?;
         let is_used = |(index, column): (usize, &Column)| match (self.format, outline.shape) {
-            (Format::Ids, _) => column.key == outline.id || !column.ids_of.is_empty(),
+            (Format::Ids, _) => column.key == outline.id || !column.id_filter.is_empty(),
             (_, Shape::Report(brief)) if brief.by == column.key => true,
             _ => visible.contains(&index),
         };
@@ -83,34 +83,36 @@ impl Layout {
     }
 
     fn visible(&self, kind: &Outline) -> Result<Vec<usize>> {
-        let Some(keys) = &self.columns else {
-            let shown = |column: &Column| {
-                (!column.per_service || self.several_services)
-                    && match self.format {
-                        Format::Table | Format::Markdown => !column.wide || self.wide,
-                        _ => !column.drawn,
-                    }
-            };
+        match &self.columns {
+            Some(keys) => keys
+                .iter()
+                .map(|key| kind.position(key).ok_or_else(|| unknown_column(key, kind)))
+                .collect(),
+            None => Ok((0..kind.columns.len())
+                .filter(|&index| self.shows_by_default(&kind.columns[index]))
+                .collect()),
+        }
+    }
 
-            return Ok((0..kind.columns.len())
-                .filter(|&index| shown(&kind.columns[index]))
-                .collect());
-        };
-
-        keys.iter()
-            .map(|key| {
-                kind.position(key).ok_or_else(|| {
-                    let known: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
-                    Error::usage(format!("unknown column '{key}' for {}", kind.name))
-                        .hint(format!("choose from: {}", known.join(", ")))
-                })
-            })
-            .collect()
+    fn shows_by_default(&self, column: &Column) -> bool {
+        if column.per_service && !self.several_services {
+            return false;
+        }
+        match self.format {
+            Format::Table | Format::Markdown => !column.is_wide_only || self.wide,
+            _ => !column.drawn,
+        }
     }
 }
 
+fn unknown_column(key: &str, kind: &Outline) -> Error {
+    let keys: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
+    Error::usage(format!("unknown column '{key}' for {}", kind.name))
+        .hint(format!("choose from: {}", keys.join(", ")))
+}
+
 /// The columns of one report that the user gets to see. They decide what is fetched and which cells
-/// are worked out.
+/// are computed.
 #[derive(Clone, Debug)]
 pub struct Shown {
     pub(super) outline: Outline,
@@ -122,14 +124,18 @@ pub struct Shown {
 
 impl Shown {
     pub fn needs(&self, lookup: Lookup) -> bool {
-        let mut columns = self.outline.columns.iter().zip(&self.used);
-        columns.any(|(column, used)| *used && column.lookup == Some(lookup))
+        self.outline
+            .columns
+            .iter()
+            .zip(&self.used)
+            .any(|(column, used)| *used && column.lookup == Some(lookup))
     }
 
     /// One cell for each column of `kind`. Cells that nobody sees stay empty.
     pub(super) fn cells<R>(&self, kind: &Kind<R>, row: &R) -> Vec<Cell> {
-        let fields = kind.columns.iter().zip(&self.used);
-        fields
+        kind.columns
+            .iter()
+            .zip(&self.used)
             .map(|(field, used)| if *used { (field.cell)(row) } else { Cell::None })
             .collect()
     }

@@ -2,10 +2,11 @@
 //! markup or mentions.
 
 use super::cell::{Cell, Rows};
+use super::cell_text::{abbreviated, one_line};
 use super::column::Column;
 use super::kind::{Outline, Shape};
 use super::layout::Layout;
-use super::table::{is_nothing, nothing, one_line, short, shown};
+use super::table::{empty_message, nested_columns, record_columns};
 use crate::base::text::{escape_lines, escape_terminal};
 use crate::invocation::suggest::program;
 
@@ -14,46 +15,55 @@ pub fn text(line: &str) -> String {
     let line = escape_terminal(line);
     let parts: Vec<&str> = line.split('`').collect();
 
-    // `word` makes code spans too, which could merge with a neighbouring one.
-    let is_marked = parts.len() % 2 == 1 && !parts.iter().step_by(2).any(|part| is_live(part));
-    let parts = if is_marked { parts } else { vec![&*line] };
-    let parts = parts.into_iter().zip([false, true].into_iter().cycle());
-    parts
-        .map(|(part, is_code)| {
-            if is_code {
-                code(part)
-            } else {
-                part.split_inclusive(' ').map(word).collect()
-            }
-        })
-        .collect()
+    // `escape_word` makes code spans too, which could merge with a neighbouring one.
+    let quotes_are_balanced = parts.len() % 2 == 1;
+    if !quotes_are_balanced || parts.iter().step_by(2).any(|part| may_autolink(part)) {
+        return escape_prose(&line);
+    }
+
+    let mut escaped = String::new();
+    for (index, part) in parts.into_iter().enumerate() {
+        if index % 2 == 1 {
+            escaped += &code(part);
+        } else {
+            escaped += &escape_prose(part);
+        }
+    }
+    escaped
 }
 
 /// Whether the text may become a mention or an automatic link, which a backslash doesn't prevent.
-fn is_live(text: &str) -> bool {
-    ["@", "://", "www."].iter().any(|sign| text.contains(sign))
+fn may_autolink(text: &str) -> bool {
+    ["@", "://", "www."]
+        .iter()
+        .any(|marker| text.contains(marker))
 }
 
-fn word(word: &str) -> String {
-    if is_live(word) {
+fn escape_prose(text: &str) -> String {
+    text.split_inclusive(' ').map(escape_word).collect()
+}
+
+fn escape_word(word: &str) -> String {
+    if may_autolink(word) {
         let bare = word.trim_end();
         return format!("{}{}", code(bare), &word[bare.len()..]);
     }
 
-    let letters: Vec<char> = word.chars().collect();
-    let is_letter = |at: Option<usize>| {
-        at.and_then(|at| letters.get(at))
-            .is_some_and(|c| c.is_alphanumeric())
-    };
     let mut escaped = String::new();
-    for (at, letter) in letters.iter().enumerate() {
-        let is_markup = match letter {
-            '_' => !(is_letter(at.checked_sub(1)) && is_letter(Some(at + 1))),
-            other => r"\`*[]<>&~#$".contains(*other),
+    for (at, c) in word.char_indices() {
+        let is_markup = match c {
+            // An underscore inside a word is not emphasis.
+            '_' => {
+                !word[..at].ends_with(char::is_alphanumeric)
+                    || !word[at + 1..].starts_with(char::is_alphanumeric)
+            }
+            _ => r"\`*[]<>&~#$".contains(c),
         };
-        escaped.extend(is_markup.then_some('\\').into_iter().chain([*letter]));
+        if is_markup {
+            escaped.push('\\');
+        }
+        escaped.push(c);
     }
-
     escaped
 }
 
@@ -62,6 +72,7 @@ pub fn code(line: &str) -> String {
     if line.is_empty() {
         return String::new();
     }
+
     let fence = fence(line, 1);
     let padding = if line.contains('`') { " " } else { "" };
     format!("{fence}{padding}{}{padding}{fence}", escape_terminal(line))
@@ -69,59 +80,52 @@ pub fn code(line: &str) -> String {
 
 /// A code block with a title, or nothing if the content is blank.
 pub fn block(title: &str, language: &str, content: &str) -> String {
-    match content.trim_end() {
-        "" => String::new(),
-        content => {
-            format!(
-                "\n**{title}**\n\n{0}{language}\n{1}\n{0}\n",
-                fence(content, 3),
-                escape_lines(content)
-            )
-        }
+    let content = content.trim_end();
+    if content.is_empty() {
+        return String::new();
     }
+
+    let fence = fence(content, 3);
+    let content = escape_lines(content);
+    format!("\n**{title}**\n\n{fence}{language}\n{content}\n{fence}\n")
 }
 
 /// A run of backquotes that doesn't occur in the content.
-fn fence(content: &str, least: usize) -> String {
+fn fence(content: &str, min_length: usize) -> String {
     let longest = content
         .split(|c| c != '`')
         .map(str::len)
         .max()
         .unwrap_or_default();
-    "`".repeat(least.max(longest + 1))
+    "`".repeat(min_length.max(longest + 1))
 }
 
 /// A table of cells that are Markdown already. A heading that ends in `:` aligns its column to the
 /// right.
 pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<String>>) -> String {
-    let line = |cells: Vec<String>| {
-        format!(
-            "| {} |\n",
-            cells
-                .iter()
-                .map(|cell| cell.trim().replace('|', r"\|"))
-                .collect::<Vec<_>>()
-                .join(" | ")
-        )
-    };
-
-    let names = headings
+    let headings: Vec<&str> = headings.iter().map(AsRef::as_ref).collect();
+    let names: Vec<&str> = headings
         .iter()
-        .map(|heading| heading.as_ref().trim_end_matches(':').to_owned());
-    let rules = headings.iter().map(|heading| {
-        if heading.as_ref().ends_with(':') {
-            "--:"
-        } else {
-            "---"
-        }
-        .to_owned()
-    });
+        .map(|heading| heading.trim_end_matches(':'))
+        .collect();
+    let alignments: Vec<&str> = headings
+        .iter()
+        .map(|heading| if heading.ends_with(':') { "--:" } else { "---" })
+        .collect();
 
-    [names.collect(), rules.collect()]
-        .into_iter()
-        .chain(rows)
-        .map(line)
-        .collect()
+    let mut table = table_row(&names) + &table_row(&alignments);
+    for row in rows {
+        table += &table_row(&row);
+    }
+    table
+}
+
+fn table_row(cells: &[impl AsRef<str>]) -> String {
+    let cells: Vec<String> = cells
+        .iter()
+        .map(|cell| cell.as_ref().trim().replace('|', r"\|"))
+        .collect();
+    format!("| {} |\n", cells.join(" | "))
 }
 
 pub(super) fn report(
@@ -138,50 +142,53 @@ pub(super) fn report(
     };
 
     match kind.shape {
-        _ if rows.is_empty() => format!("{}\n", nothing(kind)),
+        _ if rows.is_empty() => format!("{}\n", empty_message(kind)),
         Shape::List | Shape::Advice => list(&kind.columns, visible, rows, layout),
         Shape::Record | Shape::Report(_) => {
-            let records = rows.iter().map(|row| {
-                record(
-                    &kind.columns,
-                    &shown(kind, visible, row, layout),
-                    row,
-                    layout,
-                )
-            });
-
-            records.collect::<Vec<_>>().join("\n---\n\n")
+            let records: Vec<String> = rows
+                .iter()
+                .map(|row| {
+                    let visible = record_columns(kind, visible, row, layout);
+                    record(&kind.columns, &visible, row, layout)
+                })
+                .collect();
+            records.join("\n---\n\n")
         }
     }
 }
 
 fn list(columns: &[Column], visible: &[usize], rows: &[Vec<Cell>], layout: &Layout) -> String {
-    let is_filled = |&index: &usize| {
-        layout.columns.is_some() || rows.iter().any(|row| !is_nothing(&row[index]))
-    };
-    let visible: Vec<usize> = visible.iter().copied().filter(is_filled).collect();
-    let heading = |&index: &usize| {
-        format!(
-            "{}{}",
-            columns[index].label(),
-            if columns[index].right { ":" } else { "" }
-        )
-    };
+    let has_values = |index: usize| rows.iter().any(|row| !row[index].is_blank());
+    let visible: Vec<usize> = visible
+        .iter()
+        .copied()
+        .filter(|&index| layout.columns.is_some() || has_values(index))
+        .collect();
 
-    let cells = |row: &Vec<Cell>| {
+    let headings: Vec<String> = visible
+        .iter()
+        .map(|&index| heading(&columns[index]))
+        .collect();
+    let rows = rows.iter().map(|row| {
         visible
             .iter()
-            .map(|&index| value(&row[index], &short(&columns[index], &row[index], layout)))
+            .map(|&index| {
+                cell_markup(
+                    &row[index],
+                    &abbreviated(&columns[index], &row[index], layout),
+                )
+            })
             .collect()
-    };
-
-    table(
-        &visible.iter().map(heading).collect::<Vec<_>>(),
-        rows.iter().map(cells),
-    )
+    });
+    table(&headings, rows)
 }
 
-fn value(cell: &Cell, line: &str) -> String {
+fn heading(column: &Column) -> String {
+    let alignment = if column.is_right_aligned { ":" } else { "" };
+    column.label() + alignment
+}
+
+fn cell_markup(cell: &Cell, line: &str) -> String {
     match cell {
         Cell::None => String::new(),
         Cell::Id(_) | Cell::Json(_) | Cell::Raw(_) | Cell::Rows(_) => code(line),
@@ -194,9 +201,9 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
     let mut visible: Vec<usize> = visible
         .iter()
         .copied()
-        .filter(|&index| !is_nothing(&row[index]))
+        .filter(|&index| !row[index].is_blank())
         .collect();
-    visible.sort_by_key(|&index| !columns[index].lead);
+    visible.sort_by_key(|&index| !columns[index].is_leading);
 
     let mut headline = String::new();
     let mut facts = String::new();
@@ -206,37 +213,35 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
         let cell = &row[index];
         match cell {
             Cell::Rows(Rows { rows, .. }) if rows.is_empty() => {}
-            Cell::Rows(Rows { columns, rows }) => {
-                let nested: Vec<usize> = (0..columns.len())
-                    .filter(|&at| layout.wide || !columns[at].wide)
-                    .collect();
-                let layout = &Layout {
-                    columns: None,
-                    ..layout.clone()
-                };
-
-                sections += &format!("\n**{label}**\n\n{}", list(columns, &nested, rows, layout));
+            Cell::Rows(nested) => {
+                sections += &format!("\n**{label}**\n\n{}", nested_list(nested, layout));
             }
             Cell::Json(json) => {
-                sections += &block(
-                    &label,
-                    "json",
-                    &serde_json::to_string_pretty(json).unwrap_or_default(),
-                )
+                let json = serde_json::to_string_pretty(json).unwrap_or_default();
+                sections += &block(&label, "json", &json);
             }
             Cell::Text(lines) if lines.contains('\n') => sections += &block(&label, "", lines),
             _ => {
-                let value = value(cell, &one_line(&columns[index], cell, layout));
+                let value = cell_markup(cell, &one_line(&columns[index], cell, layout));
                 if label.is_empty() {
-                    headline += &format!("### {}\n\n", value.trim())
+                    headline += &format!("### {}\n\n", value.trim());
                 } else {
-                    facts += &format!("- **{label}:** {}\n", value.trim())
+                    facts += &format!("- **{label}:** {}\n", value.trim());
                 }
             }
         }
     }
 
     headline + &facts + &sections
+}
+
+fn nested_list(nested: &Rows, layout: &Layout) -> String {
+    let visible = nested_columns(&nested.columns, layout);
+    let layout = Layout {
+        columns: None,
+        ..layout.clone()
+    };
+    list(&nested.columns, &visible, &nested.rows, &layout)
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! This module uses domain values, but not the store. It writes to any `Write`.
 
 mod cell;
+mod cell_text;
 mod column;
 mod delimited;
 mod exposition;

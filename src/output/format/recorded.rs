@@ -13,7 +13,7 @@ pub struct Recorded {
     pub outline: Outline,
     pub(super) rows: Vec<Vec<Cell>>,
     /// The sort position of each row. Empty unless the report is a list with pages.
-    pub(super) places: Vec<Cursor>,
+    pub(super) cursors: Vec<Cursor>,
     pub(super) compare: fn(&Cursor, &Cursor) -> Ordering,
     pub page: Option<Page>,
     pub summary: Summary,
@@ -25,14 +25,13 @@ impl Recorded {
         Column::new("profile", "fleet profile that the row comes from").whole();
 
     pub(super) fn new(outline: Outline) -> Self {
-        let (rows, places, summary) = Default::default();
         Self {
             outline,
-            rows,
-            places,
+            rows: Vec::new(),
+            cursors: Vec::new(),
             compare: |_, _| Ordering::Equal,
             page: None,
-            summary,
+            summary: Summary::new(),
         }
     }
 
@@ -46,13 +45,12 @@ impl Recorded {
 
     /// Builds a merged report from rows that each name their profile.
     pub fn by_profile<R>(kind: &Kind<R>, rows: &[R], profile: fn(&R) -> Option<&str>) -> Self {
-        let part = |row| {
-            (
-                profile(row).unwrap_or_default().to_owned(),
-                Self::of(kind, std::slice::from_ref(row)),
-            )
-        };
-        Self::merge(kind.outline(), rows.iter().map(part).collect())
+        let mut parts = Vec::new();
+        for row in rows {
+            let name = profile(row).unwrap_or_default().to_owned();
+            parts.push((name, Self::of(kind, std::slice::from_ref(row))));
+        }
+        Self::merge(kind.outline(), parts)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -70,42 +68,49 @@ impl Recorded {
     /// Merges the reports of several profiles. Pages become one page, in the order of the list and
     /// with one cursor.
     pub fn merge(mut outline: Outline, parts: Vec<(String, Self)>) -> Self {
-        outline.columns.insert(0, Self::PROFILE);
-        let mut merged = Self::new(outline);
         let pages = || parts.iter().filter_map(|(_, part)| part.page.as_ref());
         let limit = pages().map(|page| page.limit).min();
-        let a_part_has_more = pages().any(|page| page.next.is_some());
+        let any_part_has_more = pages().any(|page| page.next.is_some());
 
+        outline.columns.insert(0, Self::PROFILE);
+        let mut merged = Self::new(outline);
         for (profile, part) in parts.into_iter().filter(|(_, part)| !part.is_empty()) {
-            let labelled = |row: Vec<Cell>| [Cell::text(&profile)].into_iter().chain(row).collect();
-            merged.rows.extend(part.rows.into_iter().map(labelled));
-            merged.places.extend(part.places);
+            for mut row in part.rows {
+                row.insert(0, Cell::text(&profile));
+                merged.rows.push(row);
+            }
+            merged.cursors.extend(part.cursors);
             merged.compare = part.compare;
         }
 
         if let Some(limit) = limit {
-            merged.keep_first(limit, a_part_has_more);
+            merged.keep_first_page(limit, any_part_has_more);
         }
-
         merged
     }
 
-    fn keep_first(&mut self, limit: u64, more: bool) {
+    fn keep_first_page(&mut self, limit: u64, any_part_has_more: bool) {
         debug_assert_eq!(
-            self.places.len(),
+            self.cursors.len(),
             self.rows.len(),
             "each row of a page has a place"
         );
 
-        let mut placed: Vec<_> = self.places.drain(..).zip(self.rows.drain(..)).collect();
-        placed.sort_by(|(one, _), (other, _)| (self.compare)(one, other));
-        let more = more || placed.len() as u64 > limit;
-        (self.places, self.rows) = placed
-            .into_iter()
-            .take(usize::try_from(limit).unwrap_or(usize::MAX))
-            .unzip();
+        let mut sorted: Vec<_> = self.cursors.drain(..).zip(self.rows.drain(..)).collect();
+        sorted.sort_by(|(left, _), (right, _)| (self.compare)(left, right));
+        let has_more = any_part_has_more || sorted.len() as u64 > limit;
 
-        let next = self.places.last().filter(|_| more).map(Cursor::to_string);
+        sorted.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+        for (cursor, row) in sorted {
+            self.cursors.push(cursor);
+            self.rows.push(row);
+        }
+
+        let next = if has_more {
+            self.cursors.last().map(Cursor::to_string)
+        } else {
+            None
+        };
         self.page = Some(Page {
             limit,
             count: self.rows.len() as u64,
@@ -116,11 +121,8 @@ impl Recorded {
     /// The report as it would be printed.
     pub fn render(self, layout: &Layout) -> Result<String> {
         let mut text = Vec::new();
-        let writer = Writer::new(
-            &mut text,
-            layout.choose(self.outline.clone())?,
-            layout.clone(),
-        );
+        let shown = layout.choose(self.outline.clone())?;
+        let writer = Writer::new(&mut text, shown, layout.clone());
         self.write(writer)
             .map_err(|error| Error::bug("a report could not be formatted").because(error))?;
 
@@ -128,9 +130,9 @@ impl Recorded {
     }
 
     pub fn write(self, mut writer: Writer<'_>) -> io::Result<()> {
-        self.rows
-            .into_iter()
-            .try_for_each(|row| writer.cells(row))?;
+        for row in self.rows {
+            writer.cells(row)?;
+        }
         writer.finish(self.page.as_ref(), &self.summary)
     }
 }

@@ -4,14 +4,14 @@ const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█']
 
 /// One bar for each count, relative to the largest. Only zero gets the lowest bar.
 pub fn sparkline(counts: &[i64]) -> String {
-    let most = counts
+    let largest = counts
         .iter()
         .copied()
         .max()
         .unwrap_or_default()
         .max(1)
         .unsigned_abs();
-    let height = |count: &i64| (count.unsigned_abs() * (BARS.len() as u64 - 1)).div_ceil(most);
+    let height = |count: &i64| (count.unsigned_abs() * (BARS.len() as u64 - 1)).div_ceil(largest);
 
     counts
         .iter()

@@ -11,29 +11,29 @@ use crate::base::instant::Instant;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tone {
     /// A person has to act.
-    Act,
+    Urgent,
     /// A person may have to act soon, or has to look.
-    Soon,
+    Warning,
     /// In progress or finished, with no action needed.
-    Rest,
+    Muted,
 }
 
 impl Tone {
     /// The tone of a cell; most have none.
-    pub fn of(column: &Column, cell: &Cell) -> Option<Self> {
+    pub fn for_cell(column: &Column, cell: &Cell) -> Option<Self> {
         match cell {
-            Cell::None => Some(Self::Rest),
-            Cell::Text(word) => Self::of_word(word),
-            Cell::WordAt(word) => Self::of_word(word.word),
-            Cell::Flag(true) if column.key == "stalled" => Some(Self::Act),
+            Cell::None => Some(Self::Muted),
+            Cell::Text(word) => Self::for_word(word),
+            Cell::WordAt(word) => Self::for_word(word.word),
+            Cell::Flag(true) if column.key == "stalled" => Some(Self::Urgent),
             // Something that is never due needs an operator to act.
-            Cell::Time(Instant::Infinity) if column.ahead => Some(Self::Act),
+            Cell::Time(Instant::Infinity) if column.is_future_time => Some(Self::Urgent),
             _ => None,
         }
     }
 
     /// One list for all reports, so that a word has the same colour everywhere.
-    fn of_word(word: &str) -> Option<Self> {
+    fn for_word(word: &str) -> Option<Self> {
         match word {
             "failed"
             | "critical"
@@ -46,22 +46,22 @@ impl Tone {
             | "parked"
             | "at-most-once"
             | "interrupted"
-            | "compensation-failed" => Some(Self::Act),
+            | "compensation-failed" => Some(Self::Urgent),
             "warning" | "WARNING" | "unknown" | "UNKNOWN" | "refused" | "skipped" | "held"
-            | "open" | "awaiting-approval" | "planned" | "compensating" => Some(Self::Soon),
+            | "open" | "awaiting-approval" | "planned" | "compensating" => Some(Self::Warning),
             "ok" | "OK" | "done" | "settled" | "holds" | "closed" | "resolved" | "recovered"
             | "recovering" | "succeeded" | "ended" | "running" | "retry-scheduled" | "retrying"
             | "scheduled" | "waiting" | "blocked" | "live-lease" | "leased" | "coalescing"
-            | "not-applicable" => Some(Self::Rest),
+            | "not-applicable" => Some(Self::Muted),
             _ => None,
         }
     }
 
     pub fn paint(self, text: &str) -> String {
         let style = match self {
-            Self::Act => AnsiColor::Red.on_default(),
-            Self::Soon => AnsiColor::Yellow.on_default(),
-            Self::Rest => Style::new().dimmed(),
+            Self::Urgent => AnsiColor::Red.on_default(),
+            Self::Warning => AnsiColor::Yellow.on_default(),
+            Self::Muted => Style::new().dimmed(),
         };
         format!("{style}{text}{style:#}")
     }
@@ -71,9 +71,9 @@ impl Tone {
     pub fn cell(self, text: String) -> comfy_table::Cell {
         let cell = comfy_table::Cell::new(text);
         match self {
-            Self::Act => cell.fg(Color::DarkRed),
-            Self::Soon => cell.fg(Color::DarkYellow),
-            Self::Rest => cell.add_attribute(Attribute::Dim),
+            Self::Urgent => cell.fg(Color::DarkRed),
+            Self::Warning => cell.fg(Color::DarkYellow),
+            Self::Muted => cell.add_attribute(Attribute::Dim),
         }
     }
 }

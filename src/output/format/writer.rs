@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::{Map, Value, json};
 
 use super::cell::Cell;
-use super::json::Object;
+use super::json::JsonRow;
 use super::kind::Kind;
 use super::layout::{Format, Layout, Shown};
 use super::recorded::Recorded;
@@ -29,9 +29,9 @@ pub struct Writer<'a> {
     out: &'a mut dyn Write,
     shown: Shown,
     layout: Layout,
-    /// Rows kept back because a table needs its widths first.
-    kept: Vec<Vec<Cell>>,
-    written: u64,
+    /// Rows that are held back because a table needs its widths first.
+    buffered: Vec<Vec<Cell>>,
+    row_count: u64,
     /// If this is set, the report is kept here instead of being written.
     recorded: Option<&'a mut Recorded>,
 }
@@ -42,8 +42,8 @@ impl<'a> Writer<'a> {
             out,
             shown,
             layout,
-            kept: Vec::new(),
-            written: 0,
+            buffered: Vec::new(),
+            row_count: 0,
             recorded: None,
         }
     }
@@ -51,8 +51,9 @@ impl<'a> Writer<'a> {
     /// Keeps the report in `slot` instead of writing it.
     #[must_use]
     pub fn recording(self, slot: &'a mut Option<Recorded>) -> Self {
+        let recorded = slot.insert(Recorded::new(self.shown.outline.clone()));
         Self {
-            recorded: Some(slot.insert(Recorded::new(self.shown.outline.clone()))),
+            recorded: Some(recorded),
             ..self
         }
     }
@@ -60,13 +61,13 @@ impl<'a> Writer<'a> {
     /// Records the sort position of the next row, which is needed to merge recorded lists.
     pub fn place<K: Position>(&mut self, key: &K, service: &str) {
         if let Some(recorded) = &mut self.recorded {
-            recorded.places.push(Cursor::encode(key, service));
-            recorded.compare = |one, other| one.decode::<K>().ok().cmp(&other.decode().ok());
+            recorded.cursors.push(Cursor::encode(key, service));
+            recorded.compare = |left, right| left.decode::<K>().ok().cmp(&right.decode().ok());
         }
     }
 
     pub fn count(&self) -> u64 {
-        self.written
+        self.row_count
     }
 
     pub fn row<R>(&mut self, kind: &Kind<R>, row: &R) -> io::Result<()> {
@@ -82,47 +83,111 @@ impl<'a> Writer<'a> {
             self.shown.outline.name
         );
 
-        let first = self.written == 0;
-        self.written += 1;
+        let is_first = self.row_count == 0;
+        self.row_count += 1;
         if let Some(recorded) = &mut self.recorded {
             recorded.rows.push(cells);
             return Ok(());
         }
 
         match self.layout.format {
-            Format::Table | Format::Markdown => self.kept.push(cells),
+            Format::Table | Format::Markdown => self.buffered.push(cells),
             Format::Json => {
-                if first {
-                    self.json_head()?;
+                if is_first {
+                    self.write_json_head()?;
                 } else {
                     self.out.write_all(b",")?;
                 }
                 self.out.write_all(b"\n    ")?;
-                self.object(&cells)?;
+                self.write_json_row(&cells)?;
             }
             Format::Ndjson => {
-                self.object(&cells)?;
+                self.write_json_row(&cells)?;
                 self.out.write_all(b"\n")?;
             }
             Format::Csv => {
-                if first {
-                    delimited::heading(self.out, &self.shown.outline.columns, &self.shown.visible)?;
+                if is_first {
+                    self.write_csv_heading()?;
                 }
-                delimited::record(self.out, &self.shown.visible, &cells, self.layout.exact)?;
+                delimited::write_record(self.out, &self.shown.visible, &cells, self.layout.exact)?;
             }
             Format::Ids => {
-                let id = self.shown.outline.position(self.shown.outline.id);
-                if let Some(index) = id.filter(|_| self.shown.outline.gives_id(&cells)) {
-                    delimited::id(self.out, &cells[index])?;
+                let outline = &self.shown.outline;
+                if let Some(index) = outline.position(outline.id)
+                    && outline.passes_id_filter(&cells)
+                {
+                    delimited::write_id(self.out, &cells[index])?;
                 }
             }
         }
-
         Ok(())
     }
 
-    fn object(&mut self, cells: &[Cell]) -> io::Result<()> {
-        let object = Object {
+    pub fn finish(mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
+        if let Some(recorded) = &mut self.recorded {
+            recorded.page = page.cloned();
+            recorded.summary = summary.clone();
+            return Ok(());
+        }
+
+        let is_empty = self.row_count == 0;
+        match self.layout.format {
+            Format::Table | Format::Markdown if is_empty && has_unread_parts(summary) => {
+                writeln!(self.out, "Nothing found in the rows that were read.")?;
+            }
+            Format::Table | Format::Markdown if is_empty && is_partial_view(summary) => {
+                writeln!(
+                    self.out,
+                    "Nothing found in the rows that this role can see."
+                )?;
+            }
+            Format::Table => self.write_table()?,
+            Format::Markdown => self.write_markdown(page, summary)?,
+            Format::Json => self.write_json_tail(page, summary)?,
+            Format::Csv if is_empty => self.write_csv_heading()?,
+            Format::Ndjson | Format::Csv | Format::Ids => {}
+        }
+        self.out.flush()
+    }
+
+    fn write_table(&mut self) -> io::Result<()> {
+        let Shown {
+            outline, visible, ..
+        } = &self.shown;
+        table::write(self.out, outline, visible, &self.buffered, &self.layout)
+    }
+
+    fn write_markdown(&mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
+        let Shown {
+            outline, visible, ..
+        } = &self.shown;
+        let text = markdown::report(outline, visible, &self.buffered, &self.layout);
+        self.out.write_all(text.as_bytes())?;
+
+        if page.is_some_and(|page| page.next.is_some()) {
+            writeln!(
+                self.out,
+                "\nOnly the first {} rows are shown.",
+                self.row_count
+            )?;
+        }
+
+        // The warning on standard error doesn't travel with the text.
+        if is_partial_view(summary) || has_unread_parts(summary) {
+            writeln!(
+                self.out,
+                "\nThese results are partial, because not all rows were read."
+            )?;
+        }
+        Ok(())
+    }
+
+    fn write_csv_heading(&mut self) -> io::Result<()> {
+        delimited::write_heading(self.out, &self.shown.outline.columns, &self.shown.visible)
+    }
+
+    fn write_json_row(&mut self, cells: &[Cell]) -> io::Result<()> {
+        let object = JsonRow {
             columns: &self.shown.outline.columns,
             visible: &self.shown.visible,
             cells,
@@ -130,102 +195,43 @@ impl<'a> Writer<'a> {
         serde_json::to_writer(&mut *self.out, &object).map_err(io::Error::from)
     }
 
-    fn json_head(&mut self) -> io::Result<()> {
-        let generated_at = self.layout.now.rfc3339();
+    fn write_json_head(&mut self) -> io::Result<()> {
         let kind = json!(self.shown.outline.name);
         let version = self.shown.outline.version;
+        let generated_at = json!(self.layout.now.rfc3339());
         write!(
             self.out,
-            "{{\n  \"kind\": {kind},\n  \"version\": {version},\n  \"generated_at\": {},\n  \
-             \"data\": [",
-            json!(generated_at)
+            "{{\n  \"kind\": {kind},\n  \"version\": {version},\n  \
+             \"generated_at\": {generated_at},\n  \"data\": ["
         )
     }
 
-    pub fn finish(mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
-        if let Some(recorded) = &mut self.recorded {
-            (recorded.page, recorded.summary) = (page.cloned(), summary.clone());
-            return Ok(());
+    fn write_json_tail(&mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
+        if self.row_count == 0 {
+            self.write_json_head()?;
         }
 
-        match self.layout.format {
-            Format::Table | Format::Markdown
-                if self.written == 0
-                    && summary
-                        .get("left_out")
-                        .is_some_and(|parts| parts[0].is_string()) =>
-            {
-                writeln!(self.out, "Nothing found in the rows that were read.")?;
-            }
-            Format::Table | Format::Markdown
-                if self.written == 0 && summary.contains_key("partial_view") =>
-            {
-                writeln!(
-                    self.out,
-                    "Nothing found in the rows that this role can see."
-                )?;
-            }
-            Format::Table => {
-                let rows = std::mem::take(&mut self.kept);
-                table::write(
-                    self.out,
-                    &self.shown.outline,
-                    &self.shown.visible,
-                    &rows,
-                    &self.layout,
-                )?;
-            }
-            Format::Markdown => {
-                let text = markdown::report(
-                    &self.shown.outline,
-                    &self.shown.visible,
-                    &self.kept,
-                    &self.layout,
-                );
-                self.out.write_all(text.as_bytes())?;
-
-                if page.is_some_and(|page| page.next.is_some()) {
-                    writeln!(
-                        self.out,
-                        "\nOnly the first {} rows are shown.",
-                        self.written
-                    )?;
-                }
-
-                // The warning on standard error doesn't travel with the text.
-                if summary.contains_key("partial_view")
-                    || summary
-                        .get("left_out")
-                        .is_some_and(|parts| parts[0].is_string())
-                {
-                    writeln!(
-                        self.out,
-                        "\nThese results are partial, because not all rows were read."
-                    )?;
-                }
-            }
-            Format::Json => {
-                if self.written == 0 {
-                    self.json_head()?;
-                }
-
-                let page = page.map_or(
-                    Value::Null,
-                    |page| json!({"limit": page.limit, "count": page.count, "next": page.next}),
-                );
-                let close = if self.written == 0 { "]" } else { "\n  ]" };
-                let summary = Value::Object(summary.clone());
-
-                write!(
-                    self.out,
-                    "{close},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n"
-                )?;
-            }
-            Format::Csv if self.written == 0 => {
-                delimited::heading(self.out, &self.shown.outline.columns, &self.shown.visible)?;
-            }
-            Format::Ndjson | Format::Csv | Format::Ids => {}
-        }
-        self.out.flush()
+        let close = if self.row_count == 0 { "]" } else { "\n  ]" };
+        let page = match page {
+            Some(page) => json!({"limit": page.limit, "count": page.count, "next": page.next}),
+            None => Value::Null,
+        };
+        let summary = Value::Object(summary.clone());
+        write!(
+            self.out,
+            "{close},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n"
+        )
     }
+}
+
+/// Whether the summary names parts that were not read.
+fn has_unread_parts(summary: &Summary) -> bool {
+    summary
+        .get("left_out")
+        .is_some_and(|parts| parts[0].is_string())
+}
+
+/// Whether the role can see only some of the rows.
+fn is_partial_view(summary: &Summary) -> bool {
+    summary.contains_key("partial_view")
 }

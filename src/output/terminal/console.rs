@@ -7,7 +7,7 @@ use std::io::{self, Read, Write};
 use anstyle::{AnsiColor, Style};
 use indicatif::ProgressBar;
 
-use super::escape::Visible;
+use super::escape::EscapingWriter;
 use super::progress::Progress;
 use super::streams::Streams;
 use super::transcript::{Remark, Transcript};
@@ -18,7 +18,7 @@ use crate::output::format::{Format, Kind, Layout, Outline, Page, Recorded, Summa
 
 pub struct Console {
     stdin: Box<dyn Read>,
-    stdout: Visible<Box<dyn Write>>,
+    stdout: EscapingWriter<Box<dyn Write>>,
     stderr: Box<dyn Write>,
     stdin_is_terminal: bool,
     stdout_is_terminal: bool,
@@ -32,8 +32,8 @@ pub struct Console {
     progress_bar: ProgressBar,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
-    /// The previous remark, if it was a warning. A step that warns for each of its parts says it
-    /// only once.
+    /// The previous remark, if it was a warning. A step that gives the same warning for each of its
+    /// parts prints it only once.
     last_warning: Option<String>,
 }
 
@@ -42,7 +42,7 @@ impl Console {
     pub fn new(streams: Streams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
         Self {
             stdin: streams.stdin,
-            stdout: Visible::new(streams.stdout, streams.stdout_is_terminal),
+            stdout: EscapingWriter::new(streams.stdout, streams.stdout_is_terminal),
             stderr: streams.stderr,
             stdin_is_terminal: streams.stdin_is_terminal,
             stdout_is_terminal: streams.stdout_is_terminal,
@@ -101,9 +101,7 @@ impl Console {
     /// Whether a person can be asked: standard input and standard error are terminals, and the
     /// format is a table.
     pub fn interactive(&self) -> bool {
-        self.stdin_is_terminal
-            && self.stderr_is_terminal
-            && self.layout.format == crate::output::format::Format::Table
+        self.stdin_is_terminal && self.stderr_is_terminal && self.layout.format == Format::Table
     }
 
     /// Whether both standard input and standard output are terminals.
@@ -148,9 +146,12 @@ impl Console {
     /// Says how to get the next page, if there is one. A recorded page has no cursor until it is
     /// merged.
     pub fn offer_next(&mut self, page: &Page) {
-        let (Some(cursor), None) = (&page.next, &self.transcript) else {
+        let Some(cursor) = &page.next else {
             return;
         };
+        if self.transcript.is_some() {
+            return;
+        }
 
         // The next command of a pipe can't tell that ids are missing, and scripts often hide notes.
         if self.layout.format == Format::Ids {
@@ -198,10 +199,11 @@ impl Console {
         if self.transcript.is_some() {
             return self.print_styled(&escape_lines(text));
         }
-        let out = &mut self.stdout;
-        out.write_all(text.as_bytes())
-            .and_then(|()| out.flush())
-            .map_err(output_failure)
+
+        self.stdout
+            .write_all(text.as_bytes())
+            .map_err(output_failure)?;
+        self.stdout.flush().map_err(output_failure)
     }
 
     /// Prints styled text without escaping it. Use this only for whizbang's own text.
@@ -227,27 +229,33 @@ impl Console {
     }
 
     pub fn remark(&mut self, remark: Remark, text: &str) {
-        let warning = (remark == Remark::Warning).then(|| text.to_owned());
-        if std::mem::replace(&mut self.last_warning, warning).is_some_and(|last| last == text) {
+        let is_repeat = self.last_warning.as_deref() == Some(text);
+        self.last_warning = (remark == Remark::Warning).then(|| text.to_owned());
+        if is_repeat {
             return;
         }
 
         if let Some(transcript) = &mut self.transcript {
             transcript.remarks.push((remark, text.to_owned()));
-        } else if remark == Remark::Warning {
-            self.line(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
-        } else if !self.quiet && remark == Remark::Suggestion {
-            // A command that doesn't fit beside its label is indented below it.
-            let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
-            for (index, line) in lines.iter().enumerate() {
-                self.write_line(&format!(
-                    "{}{}",
-                    if index == 0 { "" } else { "  " },
-                    escape_terminal(line)
-                ));
+            return;
+        }
+
+        match remark {
+            Remark::Warning => {
+                self.write_message(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
             }
-        } else if !self.quiet {
-            self.line(Style::new(), "", text);
+            _ if self.quiet => {}
+            Remark::Suggestion => self.write_suggestion(text),
+            Remark::Note => self.write_message(Style::new(), "", text),
+        }
+    }
+
+    /// A command that doesn't fit beside its label is indented below it.
+    fn write_suggestion(&mut self, text: &str) {
+        let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
+        for (index, line) in lines.iter().enumerate() {
+            let indent = if index == 0 { "" } else { "  " };
+            self.write_line(&format!("{indent}{}", escape_terminal(line)));
         }
     }
 
@@ -262,42 +270,40 @@ impl Console {
 
     /// An error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
-        self.line(
-            AnsiColor::Red.on_default().bold(),
-            "error: ",
-            &error.with_causes(),
-        );
+        let error_style = AnsiColor::Red.on_default().bold();
+        self.write_message(error_style, "error: ", &error.with_causes());
 
-        let report = (error.status() == ExitStatus::Bug).then(|| {
-            format!(
+        let mut hints = error.hints().to_vec();
+        if error.status() == ExitStatus::Bug {
+            hints.push(format!(
                 "report this bug, and include the command line and the output of {}",
                 command!("doctor")
-            )
-        });
-
-        for hint in error.hints().iter().chain(&report) {
-            self.line(AnsiColor::Cyan.on_default(), "  hint: ", hint);
+            ));
+        }
+        for hint in &hints {
+            self.write_message(AnsiColor::Cyan.on_default(), "  hint: ", hint);
         }
     }
 
     /// Prints a message with control characters escaped. On a terminal, it wraps with a hanging
     /// indent.
-    fn line(&mut self, style: Style, label: &str, text: &str) {
+    fn write_message(&mut self, style: Style, label: &str, text: &str) {
         let text = escape_terminal(text);
-        let words = text.trim_start();
-        let indent = label.len() + text.len() - words.len();
-        let room = self
+        let trimmed = text.trim_start();
+        let padding = " ".repeat(text.len() - trimmed.len());
+
+        let indent = label.len() + padding.len();
+        let width = self
             .stderr_columns
             .map_or(usize::MAX, |columns| columns.saturating_sub(indent));
-        let lines = wrap(words, room).join(&format!("\n{:indent$}", ""));
-        let begin = " ".repeat(text.len() - words.len());
+        let lines = wrap(trimmed, width).join(&format!("\n{:indent$}", ""));
+
         let style = if self.colour_notes && !label.is_empty() {
             style
         } else {
             Style::new()
         };
-
-        self.write_line(&format!("{style}{label}{style:#}{begin}{lines}"));
+        self.write_line(&format!("{style}{label}{style:#}{padding}{lines}"));
     }
 
     fn write_line(&mut self, line: &str) {

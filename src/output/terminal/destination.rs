@@ -15,7 +15,7 @@ pub struct Destination {
     temporary: PathBuf,
     file: BufWriter<File>,
     force: bool,
-    kept: bool,
+    is_renamed: bool,
 }
 
 impl Destination {
@@ -23,31 +23,28 @@ impl Destination {
     /// (6).
     pub fn create(path: &Path, force: bool) -> Result<Self> {
         if !force && path.symlink_metadata().is_ok() {
-            return Err(taken(path));
+            return Err(already_exists(path));
         }
 
-        let path = &regular_file(path)?;
+        let path = resolve_target(path)?;
         let mut name = path.file_name().unwrap_or_default().to_owned();
         name.push(format!(".{}.partial", std::process::id()));
-
         let temporary = path.with_file_name(name);
+
         let mut options = OpenOptions::new();
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-
         let file = options
             .open(&temporary)
-            .map_err(|error| failure(path, error))?;
-        let path = path.to_owned();
-        let file = BufWriter::new(file);
+            .map_err(|error| write_error(&path, error))?;
 
         Ok(Self {
             path,
             temporary,
-            file,
+            file: BufWriter::new(file),
             force,
-            kept: false,
+            is_renamed: false,
         })
     }
 
@@ -62,88 +59,93 @@ impl Destination {
         self.file
             .get_ref()
             .set_permissions(permissions)
-            .map_err(|error| failure(&self.path, error))
+            .map_err(|error| write_error(&self.path, error))
     }
 
     pub fn write(&mut self, text: &str) -> Result<()> {
         self.file
             .write_all(text.as_bytes())
-            .map_err(|error| failure(&self.path, error))
+            .map_err(|error| write_error(&self.path, error))
     }
 
     /// Syncs the file to disk and moves it into place.
     pub fn finish(mut self) -> Result<()> {
-        let fail = |error| failure(&self.path, error);
         self.file
             .flush()
             .and_then(|()| self.file.get_ref().sync_all())
-            .map_err(fail)?;
+            .map_err(|error| write_error(&self.path, error))?;
 
         if self.force {
-            fs::rename(&self.temporary, &self.path).map_err(fail)?;
-            self.kept = true;
+            self.rename_into_place()?;
 
             // Syncing the folder makes the rename durable. If that fails, the file is still
             // written.
-            let folder = self
-                .path
-                .parent()
-                .filter(|folder| !folder.as_os_str().is_empty());
-            let _ =
-                File::open(folder.unwrap_or(Path::new("."))).and_then(|folder| folder.sync_all());
+            let _ = sync_parent_folder(&self.path);
             return Ok(());
         }
 
         // Unlike a rename, a hard link never replaces a file that appeared in the meantime.
         match fs::hard_link(&self.temporary, &self.path) {
             Ok(()) => Ok(()),
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(taken(&self.path)),
-            Err(_) if self.path.symlink_metadata().is_ok() => Err(taken(&self.path)),
-            // The file system has no hard links.
-            Err(_) => {
-                fs::rename(&self.temporary, &self.path).map_err(fail)?;
-                self.kept = true;
-                Ok(())
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                Err(already_exists(&self.path))
             }
+            Err(_) if self.path.symlink_metadata().is_ok() => Err(already_exists(&self.path)),
+            // The file system has no hard links.
+            Err(_) => self.rename_into_place(),
         }
+    }
+
+    fn rename_into_place(&mut self) -> Result<()> {
+        fs::rename(&self.temporary, &self.path).map_err(|error| write_error(&self.path, error))?;
+        self.is_renamed = true;
+        Ok(())
     }
 }
 
 impl Drop for Destination {
     fn drop(&mut self) {
-        if !self.kept {
+        if !self.is_renamed {
             // Best effort. A leftover file has only the temporary name.
             let _ = fs::remove_file(&self.temporary);
         }
     }
 }
 
+fn sync_parent_folder(path: &Path) -> io::Result<()> {
+    let folder = path
+        .parent()
+        .filter(|folder| !folder.as_os_str().is_empty())
+        .unwrap_or(Path::new("."));
+    File::open(folder)?.sync_all()
+}
+
 /// The path of the file to write, after following links. The file need not exist yet.
-fn regular_file(path: &Path) -> Result<PathBuf> {
+fn resolve_target(path: &Path) -> Result<PathBuf> {
     // This also fails on a loop of links, and on a link that the system forbids us to follow.
     match path.metadata() {
-        Ok(found) if found.is_file() => {
-            return path.canonicalize().map_err(|error| failure(path, error));
+        Ok(metadata) if metadata.is_file() => {
+            return path
+                .canonicalize()
+                .map_err(|error| write_error(path, error));
         }
         Ok(_) => {
-            return Err(
-                failure(path, io::Error::other("it is not a regular file")).hint(
-                    "specify a regular file, or redirect standard output to write to a pipe or \
-                     device",
-                ),
-            );
+            let cause = io::Error::other("it is not a regular file");
+            return Err(write_error(path, cause).hint(
+                "specify a regular file, or redirect standard output to write to a pipe or device",
+            ));
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(failure(path, error)),
+        Err(error) => return Err(write_error(path, error)),
     }
 
     match path.read_link() {
-        Ok(target) => regular_file(&path.parent().unwrap_or(path).join(target)),
+        Ok(target) => resolve_target(&path.parent().unwrap_or(path).join(target)),
         Err(_) => Ok(path.to_owned()),
     }
 }
 
-fn taken(path: &Path) -> Error {
+fn already_exists(path: &Path) -> Error {
     Error::new(
         ExitStatus::Conflict,
         format!("{} already exists", path.display()),
@@ -151,7 +153,7 @@ fn taken(path: &Path) -> Error {
     .hint("choose another file, or overwrite it with `--force`")
 }
 
-fn failure(path: &Path, error: io::Error) -> Error {
+fn write_error(path: &Path, error: io::Error) -> Error {
     Error::new(
         ExitStatus::Output,
         format!("could not write {}", path.display()),

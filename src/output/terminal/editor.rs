@@ -20,19 +20,15 @@ impl Draft {
     /// Writes `text` to a file in a new private folder under `parent`.
     pub fn new(parent: &Path, text: &str) -> Result<Self> {
         let folder = parent.join(format!("whizbang-{}", Uuid::now_v7()));
-        let failed = |error: std::io::Error| {
-            let folder = parent.display();
-            Error::new(
-                ExitStatus::Failed,
-                format!("cannot write a draft in {folder}"),
-            )
-            .because(error)
+        let write_error = |error: std::io::Error| {
+            let message = format!("cannot write a draft in {}", parent.display());
+            Error::new(ExitStatus::Failed, message).because(error)
         };
 
         DirBuilder::new()
             .mode(0o700)
             .create(&folder)
-            .map_err(failed)?;
+            .map_err(write_error)?;
 
         let draft = Self {
             folder,
@@ -43,15 +39,15 @@ impl Draft {
             .create_new(true)
             .mode(0o600)
             .open(draft.path())
-            .map_err(failed)?;
-        file.write_all(text.as_bytes()).map_err(failed)?;
+            .map_err(write_error)?;
+        file.write_all(text.as_bytes()).map_err(write_error)?;
         Ok(draft)
     }
 
     /// Runs the shell command `editor` and returns the edited text. If the editor fails, that
     /// counts as declining (5).
     pub fn edit(&self, editor: &str) -> Result<String> {
-        let ended = Command::new("sh")
+        let status = Command::new("sh")
             .arg("-c")
             .arg(format!("{editor} \"$1\""))
             .arg("sh")
@@ -61,10 +57,10 @@ impl Draft {
                 Error::new(ExitStatus::Failed, "cannot start a shell").because(error)
             })?;
 
-        if !ended.success() {
+        if !status.success() {
             return Err(Error::new(
                 ExitStatus::Declined,
-                format!("the editor `{editor}` failed ({ended}); nothing was changed"),
+                format!("the editor `{editor}` failed ({status}); nothing was changed"),
             ));
         }
 

@@ -5,14 +5,14 @@ use std::io::{self, Write};
 use crate::base::text::escape_lines;
 
 /// Wraps standard output. Tables escape their own cells, but csv, ids and scripts rely on this.
-pub(super) struct Visible<W: Write> {
+pub(super) struct EscapingWriter<W: Write> {
     out: W,
     on_terminal: bool,
     /// Buffers the current line, because a character or line ending may be split across writes.
     line: Vec<u8>,
 }
 
-impl<W: Write> Visible<W> {
+impl<W: Write> EscapingWriter<W> {
     pub(super) fn new(out: W, on_terminal: bool) -> Self {
         Self {
             out,
@@ -33,13 +33,13 @@ impl<W: Write> Visible<W> {
         self.out.flush()
     }
 
-    fn show(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn write_escaped(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.out
             .write_all(escape_lines(&String::from_utf8_lossy(bytes)).as_bytes())
     }
 }
 
-impl<W: Write> Write for Visible<W> {
+impl<W: Write> Write for EscapingWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if !self.on_terminal {
             return self.out.write(bytes);
@@ -47,21 +47,21 @@ impl<W: Write> Write for Visible<W> {
 
         self.line.extend_from_slice(bytes);
         if let Some(newline) = self.line.iter().rposition(|byte| *byte == b'\n') {
-            let begun = self.line.split_off(newline + 1);
-            let lines = std::mem::replace(&mut self.line, begun);
-            self.show(&lines)?;
+            let incomplete_line = self.line.split_off(newline + 1);
+            let lines = std::mem::replace(&mut self.line, incomplete_line);
+            self.write_escaped(&lines)?;
         }
         Ok(bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
         let line = std::mem::take(&mut self.line);
-        self.show(&line)?;
+        self.write_escaped(&line)?;
         self.out.flush()
     }
 }
 
-impl<W: Write> Drop for Visible<W> {
+impl<W: Write> Drop for EscapingWriter<W> {
     fn drop(&mut self) {
         // Show what there is of an interrupted report.
         let _ = self.flush();
@@ -78,7 +78,7 @@ mod tests {
 
     fn written(parts: &[&[u8]], on_terminal: bool) -> String {
         let mut screen = Vec::new();
-        let mut out = Visible::new(&mut screen, on_terminal);
+        let mut out = EscapingWriter::new(&mut screen, on_terminal);
         for part in parts {
             out.write_all(part).unwrap();
         }

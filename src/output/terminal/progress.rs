@@ -13,7 +13,8 @@ const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
 /// A progress bar that is shown until it is dropped. Notes appear above it.
 pub struct Progress {
     bar: ProgressBar,
-    begins: Option<JoinHandle<()>>,
+    /// The task that reveals the bar after [`SHOW_AFTER`].
+    reveal_task: Option<JoinHandle<()>>,
 }
 
 impl Progress {
@@ -23,15 +24,8 @@ impl Progress {
         bar.set_style(style(total.is_some()));
         bar.set_prefix(what.to_owned());
 
-        let shown = bar.clone();
-        let begins = is_shown.then(|| {
-            tokio::spawn(async move {
-                tokio::time::sleep(SHOW_AFTER).await;
-                shown.set_draw_target(ProgressDrawTarget::stderr());
-                shown.enable_steady_tick(REDRAW_INTERVAL);
-            })
-        });
-        Self { bar, begins }
+        let reveal_task = is_shown.then(|| tokio::spawn(reveal_after_delay(bar.clone())));
+        Self { bar, reveal_task }
     }
 
     pub(super) fn bar(&self) -> ProgressBar {
@@ -59,28 +53,33 @@ impl Progress {
     }
 }
 
+async fn reveal_after_delay(bar: ProgressBar) {
+    tokio::time::sleep(SHOW_AFTER).await;
+    bar.set_draw_target(ProgressDrawTarget::stderr());
+    bar.enable_steady_tick(REDRAW_INTERVAL);
+}
+
 fn style(has_total: bool) -> ProgressStyle {
     let template = if has_total {
         "{prefix}: {human_pos} of {human_len}{pace}{msg}"
     } else {
         "{prefix}: {human_pos}{pace}{msg}"
     };
-    let style =
-        ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
-
-    style.with_key("pace", pace)
+    ProgressStyle::with_template(template)
+        .unwrap_or_else(|_| ProgressStyle::default_bar())
+        .with_key("pace", write_pace)
 }
 
 /// Writes the rate, and the remaining time if the total is known.
-fn pace(state: &ProgressState, text: &mut dyn Write) {
+fn write_pace(state: &ProgressState, text: &mut dyn Write) {
     if state.pos() == 0 {
         return;
     }
 
-    let left = state
-        .len()
-        .map(|_| format!(", {} left", HumanDuration(state.eta())))
-        .unwrap_or_default();
+    let left = match state.len() {
+        Some(_) => format!(", {} left", HumanDuration(state.eta())),
+        None => String::new(),
+    };
 
     // A failure to draw progress is not worth reporting.
     let _ = write!(text, ", {:.0}/s{left}", state.per_sec());
@@ -88,8 +87,8 @@ fn pace(state: &ProgressState, text: &mut dyn Write) {
 
 impl Drop for Progress {
     fn drop(&mut self) {
-        if let Some(begins) = &self.begins {
-            begins.abort();
+        if let Some(task) = &self.reveal_task {
+            task.abort();
         }
         self.bar.finish_and_clear();
     }

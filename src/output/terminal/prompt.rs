@@ -10,7 +10,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::wrap;
 
 /// Columns reserved for the answer.
-const ANSWER: usize = 12;
+const ANSWER_WIDTH: usize = 12;
 
 /// The triage screen sets this variable for its commands, so that a key meant for the list can't
 /// answer a question. It isn't the default, because scripts may type their answers ahead.
@@ -22,21 +22,21 @@ pub fn confirm(question: &str) -> Result<bool> {
 }
 
 pub fn confirm_or(question: &str, default: bool) -> Result<bool> {
-    let question = last_line(question).map_err(unanswered)?;
+    let question = print_all_but_last_line(question).map_err(prompt_error)?;
     Confirm::new()
         .with_prompt(question)
         .default(default)
         .interact()
-        .map_err(unanswered)
+        .map_err(prompt_error)
 }
 
 /// Lets the user pick an item with the arrow keys, and returns its index.
 pub fn choose(question: &str, items: &[String]) -> Result<usize> {
     // dialoguer can't erase an item that wraps.
-    let room = usize::from(Term::stderr().size().1).saturating_sub(question.len() + 3);
+    let width = terminal_width().saturating_sub(question.len() + 3);
     let items = items
         .iter()
-        .map(|item| truncate_width(&escape_terminal(item), room).into_owned());
+        .map(|item| truncate_width(&escape_terminal(item), width).into_owned());
     let chosen = Select::new()
         .with_prompt(question)
         .items(items)
@@ -45,72 +45,76 @@ pub fn choose(question: &str, items: &[String]) -> Result<usize> {
 
     // The menu hides the cursor, and doesn't restore it after Ctrl-C.
     let _ = Term::stderr().show_cursor();
-    chosen.map_err(unanswered)?.ok_or_else(declined)
+    chosen.map_err(prompt_error)?.ok_or_else(declined)
+}
+
+fn terminal_width() -> usize {
+    let (_rows, columns) = Term::stderr().size();
+    columns.into()
 }
 
 /// Prints all but the last line of a question and returns that line, because dialoguer can redraw
 /// only one line.
-fn last_line(question: &str) -> dialoguer::Result<String> {
+fn print_all_but_last_line(question: &str) -> dialoguer::Result<String> {
     if std::env::var_os(DISCARD_TYPEAHEAD).is_some() {
         tcflush(std::io::stdin(), FlushArg::TCIFLUSH).map_err(std::io::Error::from)?;
     }
 
-    let terminal = Term::stderr();
-    let room = usize::from(terminal.size().1).saturating_sub(ANSWER);
-    let mut lines = wrap(question, room);
+    let mut lines = wrap(question, terminal_width().saturating_sub(ANSWER_WIDTH));
     let last = lines.pop().unwrap_or_default();
-    lines
-        .iter()
-        .try_for_each(|line| terminal.write_line(line))?;
+
+    let terminal = Term::stderr();
+    for line in &lines {
+        terminal.write_line(line)?;
+    }
     Ok(last)
 }
 
 /// Asks the user to type `word`. Anything else declines.
 pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
-    let question = last_line(question).map_err(unanswered)?;
+    let question = print_all_but_last_line(question).map_err(prompt_error)?;
     let typed: String = Input::new()
         .with_prompt(question)
         .allow_empty(true)
         .interact_text()
-        .map_err(unanswered)?;
+        .map_err(prompt_error)?;
     Ok(typed == word)
 }
 
 /// Asks for a line of text. An empty answer gives `default`, or the empty string.
 pub fn ask(question: &str, default: Option<&str>) -> Result<String> {
-    let input = Input::<String>::new()
+    let mut input = Input::<String>::new()
         .with_prompt(question)
         .allow_empty(true);
-    let input = match default {
-        Some(default) => input.default(default.to_owned()),
-        None => input,
-    };
-
-    input.interact_text().map_err(unanswered)
+    if let Some(default) = default {
+        input = input.default(default.to_owned());
+    }
+    input.interact_text().map_err(prompt_error)
 }
 
 /// Waits for Enter (true) or `q` (false), then erases the question.
 pub fn wait_for_enter(question: &str) -> Result<bool> {
-    let terminal = Term::stderr();
-    let answer = || {
-        terminal.write_str(question)?;
-        let continues = loop {
-            match terminal.read_key_raw()? {
-                Key::Enter => break true,
-                Key::Char('q' | 'Q') | Key::Escape => break false,
-                Key::CtrlC => return Err(std::io::ErrorKind::Interrupted.into()),
-                _ => {}
-            }
-        };
-
-        terminal.clear_line()?;
-        Ok(continues)
-    };
-
-    answer().map_err(|error| unanswered(dialoguer::Error::IO(error)))
+    read_enter_or_quit(question).map_err(|error| prompt_error(dialoguer::Error::IO(error)))
 }
 
-fn unanswered(error: dialoguer::Error) -> Error {
+fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
+    let terminal = Term::stderr();
+    terminal.write_str(question)?;
+
+    let continues = loop {
+        match terminal.read_key_raw()? {
+            Key::Enter => break true,
+            Key::Char('q' | 'Q') | Key::Escape => break false,
+            Key::CtrlC => return Err(std::io::ErrorKind::Interrupted.into()),
+            _ => {}
+        }
+    };
+
+    terminal.clear_line()?;
+    Ok(continues)
+}
+
+fn prompt_error(error: dialoguer::Error) -> Error {
     let dialoguer::Error::IO(error) = error;
     match error.kind() {
         std::io::ErrorKind::Interrupted => {

@@ -22,22 +22,23 @@ pub struct Screen {
     keyboard: Keyboard,
     colour: bool,
     /// The panic hook to restore.
-    previous_hook: Arc<Hook>,
+    previous_hook: Arc<PanicHook>,
 }
 
-type Hook = Box<dyn Fn(&std::panic::PanicHookInfo<'_>) + Send + Sync>;
+type PanicHook = Box<dyn Fn(&std::panic::PanicHookInfo<'_>) + Send + Sync>;
 
 impl Screen {
     /// Switches to raw mode and the alternate screen.
     pub fn open(colour: bool) -> Result<Self> {
-        let terminal = Terminal::new(CrosstermBackend::new(io::stdout())).map_err(failure)?;
+        let terminal =
+            Terminal::new(CrosstermBackend::new(io::stdout())).map_err(terminal_error)?;
         let keyboard = Keyboard::open()?;
-        let previous_hook: Arc<Hook> = Arc::new(std::panic::take_hook());
+        let previous_hook: Arc<PanicHook> = Arc::new(std::panic::take_hook());
         let report_panic = Arc::clone(&previous_hook);
 
         // Leave the alternate screen first, or the panic message would vanish with it.
         std::panic::set_hook(Box::new(move |info| {
-            leave();
+            restore_terminal();
             report_panic(info);
         }));
 
@@ -53,7 +54,7 @@ impl Screen {
             EnterAlternateScreen,
             terminal::Clear(terminal::ClearType::All)
         )
-        .map_err(failure)?;
+        .map_err(terminal_error)?;
 
         Ok(screen)
     }
@@ -66,21 +67,18 @@ impl Screen {
     /// Draws one frame as a synchronized update, so that the selection never appears next to
     /// another row's remedies.
     pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> Result<()> {
-        queue!(io::stdout(), BeginSynchronizedUpdate).map_err(failure)?;
-        let drawn = self.terminal.draw(|frame| {
-            draw(frame);
-            if !self.colour {
-                frame
-                    .buffer_mut()
-                    .content
-                    .iter_mut()
-                    .for_each(|cell| cell.fg = Color::Reset);
-            }
-        });
-
-        drawn
-            .and_then(|_| execute!(io::stdout(), EndSynchronizedUpdate))
-            .map_err(failure)
+        queue!(io::stdout(), BeginSynchronizedUpdate).map_err(terminal_error)?;
+        self.terminal
+            .draw(|frame| {
+                draw(frame);
+                if !self.colour {
+                    for cell in &mut frame.buffer_mut().content {
+                        cell.fg = Color::Reset;
+                    }
+                }
+            })
+            .map_err(terminal_error)?;
+        execute!(io::stdout(), EndSynchronizedUpdate).map_err(terminal_error)
     }
 
     /// Returns `None` for other events, such as a resize.
@@ -94,25 +92,30 @@ impl Screen {
         let mut keyboard = Keyboard::open()?;
         write!(io::stdout(), "{}", prompt.replace('\n', "\r\n"))
             .and_then(|()| io::stdout().flush())
-            .map_err(failure)?;
+            .map_err(terminal_error)?;
 
-        while !keyboard.key().await?.is_some_and(|key| match key.code {
-            KeyCode::Char('c') => key.modifiers.contains(KeyModifiers::CONTROL),
-            code => matches!(code, KeyCode::Enter | KeyCode::Esc | KeyCode::Char('q')),
-        }) {}
+        while !keyboard.key().await?.is_some_and(ends_pause) {}
 
         execute!(
             io::stdout(),
             cursor::MoveToColumn(0),
             terminal::Clear(terminal::ClearType::CurrentLine)
         )
-        .map_err(failure)
+        .map_err(terminal_error)
+    }
+}
+
+fn ends_pause(key: KeyEvent) -> bool {
+    match key.code {
+        KeyCode::Enter | KeyCode::Esc | KeyCode::Char('q') => true,
+        KeyCode::Char('c') => key.modifiers.contains(KeyModifiers::CONTROL),
+        _ => false,
     }
 }
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        leave();
+        restore_terminal();
         // The panic hook cannot be changed during a panic.
         if !std::thread::panicking() {
             let previous_hook = Arc::clone(&self.previous_hook);
@@ -122,18 +125,22 @@ impl Drop for Screen {
 }
 
 /// Reads keys in raw mode until it is dropped.
-struct Keyboard(EventStream);
+struct Keyboard {
+    events: EventStream,
+}
 
 impl Keyboard {
     /// Discards the keys that were typed before, because they were meant for something else.
     fn open() -> Result<Self> {
-        terminal::enable_raw_mode().map_err(failure)?;
+        terminal::enable_raw_mode().map_err(terminal_error)?;
         while event::poll(Duration::ZERO).unwrap_or(false) && event::read().is_ok() {}
-        Ok(Self(EventStream::new()))
+        Ok(Self {
+            events: EventStream::new(),
+        })
     }
 
     async fn key(&mut self) -> Result<Option<KeyEvent>> {
-        match self.0.next().await {
+        match self.events.next().await {
             Some(Ok(Event::Key(key))) if key.kind != KeyEventKind::Release => Ok(Some(key)),
             Some(Ok(_)) => Ok(None),
             Some(Err(_)) | None => Err(Error::new(
@@ -152,7 +159,7 @@ impl Drop for Keyboard {
 }
 
 /// Restores the terminal. It is safe to call this twice.
-fn leave() {
+fn restore_terminal() {
     let _ = execute!(
         io::stdout(),
         EndSynchronizedUpdate,
@@ -162,7 +169,7 @@ fn leave() {
     let _ = terminal::disable_raw_mode();
 }
 
-fn failure(error: io::Error) -> Error {
+fn terminal_error(error: io::Error) -> Error {
     Error::new(
         ExitStatus::Output,
         "could not use the terminal in full-screen mode",

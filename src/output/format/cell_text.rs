@@ -1,0 +1,81 @@
+//! Cells as text for people, in tables and in Markdown.
+
+use super::cell::{Cell, WordAt};
+use super::column::Column;
+use super::fit::{short_error, short_type};
+use super::json;
+use super::layout::{Format, Layout};
+use crate::base::duration;
+use crate::base::instant::Instant;
+use crate::base::text::{escape_terminal, first_line};
+
+/// Width of a full bar, in terminal columns.
+const BAR_WIDTH: usize = 24;
+
+/// Formats a list cell: only the first line, and without namespaces on a terminal.
+pub(super) fn abbreviated(column: &Column, cell: &Cell, layout: &Layout) -> String {
+    match cell {
+        Cell::Text(text) if !layout.wide && !column.is_untruncated => {
+            let line = escape_terminal(first_line(text));
+            if layout.width.is_none() {
+                line.into_owned()
+            } else if column.is_type_name {
+                short_type(&line).to_owned()
+            } else {
+                short_error(&line).to_owned()
+            }
+        }
+        _ => one_line(column, cell, layout),
+    }
+}
+
+pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
+    match cell {
+        Cell::None => "-".to_owned(),
+        Cell::Text(text) => escape_terminal(text).into_owned(),
+        Cell::List(list) => escape_terminal(&list.join(", ")).into_owned(),
+        Cell::Flag(true) => "yes".to_owned(),
+        Cell::Flag(false) => "no".to_owned(),
+        Cell::Share(share) => format!("{:.1}%", share * 100.0),
+        Cell::Bar(share) => bar(*share),
+        Cell::Span(span) => duration::exact(*span),
+        Cell::Time(time) if !column.is_future_time && !layout.absolute => time.ago(layout.now),
+        Cell::Time(time) => format_time(*time, layout),
+        Cell::Int(number) => number.to_string(),
+        Cell::Id(id) => id.to_string(),
+        Cell::Json(value) => escape_terminal(&value.to_string()).into_owned(),
+        Cell::Raw(value) => escape_terminal(value.get()).into_owned(),
+        Cell::WordAt(status) => format_status(*status, layout),
+        Cell::Rows(_) => escape_terminal(&json::plain(cell)).into_owned(),
+    }
+}
+
+fn format_time(time: Instant, layout: &Layout) -> String {
+    if !layout.absolute {
+        time.relative_to(layout.now)
+    } else if layout.local {
+        time.rfc3339_local()
+    } else if layout.format == Format::Markdown {
+        time.rfc3339_seconds()
+    } else {
+        time.rfc3339()
+    }
+}
+
+/// Formats a status with its time, such as `service in 5m`, `service now` or `held`.
+fn format_status(status: WordAt, layout: &Layout) -> String {
+    match status.at {
+        None => status.shown.to_owned(),
+        Some(at) if at <= layout.now => format!("{} now", status.shown),
+        Some(at) => format!("{} {}", status.shown, format_time(at, layout)),
+    }
+}
+
+/// A bar in eighths of a column, so that small shares still differ.
+fn bar(share: f64) -> String {
+    const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
+
+    // The value is between 0 and 8 * BAR_WIDTH, so the cast is safe.
+    let eighths = (share.clamp(0.0, 1.0) * (BAR_WIDTH * 8) as f64).ceil() as usize;
+    format!("{}{}", "█".repeat(eighths / 8), EIGHTHS[eighths % 8])
+}

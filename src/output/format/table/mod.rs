@@ -1,0 +1,202 @@
+//! Reports as tables for people: lists line by line, records block by block.
+
+mod list;
+mod record;
+
+use std::io::{self, Write};
+
+use super::cell::Cell;
+use super::column::Column;
+use super::kind::{Outline, Shape};
+use super::layout::Layout;
+use super::recorded::Recorded;
+
+/// Writes the rows in the shape of their kind. An empty list becomes a sentence.
+pub fn write(
+    out: &mut dyn Write,
+    kind: &Outline,
+    visible: &[usize],
+    rows: &[Vec<Cell>],
+    layout: &Layout,
+) -> io::Result<()> {
+    match kind.shape {
+        Shape::List if rows.is_empty() => writeln!(out, "{}", empty_message(kind)),
+        Shape::List => list::write_list(out, &kind.columns, visible, rows, layout),
+        Shape::Advice => list::write_advice(out, &kind.columns, visible, rows, layout),
+        Shape::Record | Shape::Report(_) => {
+            for (index, row) in rows.iter().enumerate() {
+                if index > 0 {
+                    writeln!(out)?;
+                }
+
+                let visible = record_columns(kind, visible, row, layout);
+                record::write_record(out, &kind.columns, &visible, row, layout)?;
+            }
+            Ok(())
+        }
+    }
+}
+
+/// The message for an empty list. Kinds with several rows have plural names.
+pub(super) fn empty_message(kind: &Outline) -> String {
+    if kind.name.ends_with('s') {
+        format!("No {} found.", kind.name.replace('-', " "))
+    } else {
+        "Nothing found.".to_owned()
+    }
+}
+
+/// The columns to show for one record: all visible ones, unless the row is abbreviated.
+pub(super) fn record_columns(
+    kind: &Outline,
+    visible: &[usize],
+    row: &[Cell],
+    layout: &Layout,
+) -> Vec<usize> {
+    let Shape::Report(brief) = kind.shape else {
+        return visible.to_vec();
+    };
+
+    let deciding_cell = kind.position(brief.by).map(|index| &row[index]);
+    let can_abbreviate =
+        matches!(deciding_cell, Some(Cell::Text(value)) if brief.values.contains(&value.as_str()));
+    if !can_abbreviate || layout.wide || layout.columns.is_some() {
+        return visible.to_vec();
+    }
+
+    let is_kept = |&index: &usize| {
+        let column = &kind.columns[index];
+        column.per_service
+            || column.key == Recorded::PROFILE.key
+            || brief.columns.contains(&column.key)
+    };
+    visible.iter().copied().filter(is_kept).collect()
+}
+
+/// The columns to show for nested rows, to which `--columns` doesn't apply.
+pub(super) fn nested_columns(columns: &[Column], layout: &Layout) -> Vec<usize> {
+    (0..columns.len())
+        .filter(|&index| layout.wide || !columns[index].is_wide_only)
+        .collect()
+}
+
+/// The width that is left after an indent. Pipes have no limit.
+fn width_after(indent: usize, layout: &Layout) -> usize {
+    layout
+        .width
+        .map_or(usize::MAX, |width| width.saturating_sub(indent))
+}
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::base::instant::Instant;
+    use crate::output::format::Format;
+
+    fn changes() -> Outline {
+        Outline {
+            name: "past-changes",
+            version: 1,
+            doc: "",
+            columns: vec![
+                Column::new("id", ""),
+                Column::new("state", ""),
+                Column::new("ticket", ""),
+                Column::new("type", "").type_name().spare(),
+                Column::new("message", "").whole(),
+            ],
+            id: "id",
+            shape: Shape::List,
+            summary: &[],
+        }
+    }
+
+    fn written(rows: &[Vec<Cell>], width: Option<usize>, colour: bool) -> String {
+        let layout = Layout {
+            format: Format::Table,
+            columns: None,
+            wide: false,
+            exact: false,
+            width,
+            height: None,
+            absolute: false,
+            colour,
+            local: false,
+            several_services: false,
+            now: Instant::from_unix_micros(0),
+        };
+
+        let mut out = Vec::new();
+        write(&mut out, &changes(), &[0, 1, 2, 3, 4], rows, &layout).unwrap();
+        String::from_utf8(out).unwrap()
+    }
+
+    fn row(state: &str, message: &str) -> Vec<Cell> {
+        let name = "Shop.Orders.Contracts.LoyaltyPointsGranted, Shop.Orders.Contracts";
+        vec![
+            Uuid::from_u128(7).into(),
+            state.into(),
+            Cell::None,
+            name.into(),
+            message.into(),
+        ]
+    }
+
+    const ID: &str = "00000000-0000-0000-0000-000000000007";
+
+    #[test]
+    fn a_list_without_rows_is_a_sentence() {
+        assert_eq!(written(&[], Some(80), true), "No past changes found.\n");
+    }
+
+    #[test]
+    fn long_sentences_move_below_their_rows_and_empty_columns_are_left_out() {
+        let long_text =
+            "the carrier answers again, and what waited for it runs in the order of its stream";
+        let shown = written(&[row("failed", long_text)], Some(80), false);
+        let lines: Vec<&str> = shown.lines().map(str::trim_end).collect();
+        assert_eq!(
+            lines,
+            [
+                "ID                                    STATE   TYPE",
+                &format!("{ID}  failed  LoyaltyPointsGranted"),
+                "  > the carrier answers again, and what waited for it runs in the order of its",
+                "    stream",
+            ]
+        );
+    }
+
+    #[test]
+    fn piped_output_is_not_truncated() {
+        let long_text = "word ".repeat(50);
+        let shown = written(&[row("failed", &long_text)], None, false);
+        assert!(
+            shown.contains(long_text.trim()) && shown.contains("Shop.Orders.Contracts.Loyalty"),
+            "{shown}"
+        );
+        assert_eq!(shown.lines().count(), 2);
+    }
+
+    #[test]
+    fn colour_does_not_change_the_layout() {
+        let plain = written(&[row("failed", "no")], Some(80), false);
+        let coloured = written(&[row("failed", "no")], Some(80), true);
+        let start = coloured.find('\u{1b}').unwrap();
+        assert!(coloured[start..].contains("failed"), "{coloured:?}");
+
+        let mut stripped = String::new();
+        let mut escaped = false;
+        for c in coloured.chars() {
+            match c {
+                '\u{1b}' => escaped = true,
+                'm' if escaped => escaped = false,
+                c if !escaped => stripped.push(c),
+                _ => {}
+            }
+        }
+
+        assert_eq!(stripped, plain);
+    }
+}
