@@ -6,61 +6,59 @@ use super::lookup::Lookup;
 use crate::error::{Error, Result};
 
 pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
-    let given = lookup.value("channel_binding");
-    let Some(given) = given.filter(|given| !["disable", "prefer"].contains(&given.value.as_str()))
-    else {
+    let Some(setting) = lookup.value("channel_binding") else {
         return Ok(());
     };
+    if matches!(setting.value.as_str(), "disable" | "prefer") {
+        return Ok(());
+    }
 
     let mut error = Error::config(format!(
         "channel_binding from {} has an unsupported value; allowed values: disable, prefer",
-        given.origin
+        setting.origin
     ));
-    let in_variable = lookup.string_with("channel_binding").is_none();
-    if in_variable {
+    let is_from_variable = lookup.string_with("channel_binding").is_none();
+    if is_from_variable {
         error = error.hint("run `unset PGCHANNELBINDING`");
     }
 
     let has_roots = lookup.value("sslrootcert").is_some();
-    if has_roots
-        && lookup
-            .value("sslmode")
-            .is_some_and(|mode| mode.value == "verify-full")
-    {
-        return Err(if in_variable {
-            error
-        } else {
-            error.hint("remove it; sslmode=verify-full already verifies the server")
-        });
+    let verifies_fully = lookup
+        .value("sslmode")
+        .is_some_and(|mode| mode.value == "verify-full");
+    if !has_roots {
+        error = error.hint(replacement_hint(
+            lookup,
+            &["sslmode=verify-full", "sslrootcert=system"],
+        ));
+    } else if !verifies_fully {
+        error = error.hint(replacement_hint(lookup, &["sslmode=verify-full"]));
+    } else if !is_from_variable {
+        error = error.hint("remove it; sslmode=verify-full already verifies the server");
     }
+    Err(error)
+}
 
-    let better = if has_roots {
-        &["sslmode=verify-full"][..]
-    } else {
-        &["sslmode=verify-full", "sslrootcert=system"]
-    };
+/// Suggests `replacements`, as parameters of the connection string or else as variables.
+fn replacement_hint(lookup: &Lookup<'_>, replacements: &[&str]) -> String {
     let Some(string) = lookup
         .string_with("channel_binding")
         .or_else(|| lookup.string_with("sslmode"))
     else {
-        let variables = better
+        let variables = replacements
             .join(" ")
             .replace("sslmode", "PGSSLMODE")
             .replace("sslrootcert", "PGSSLROOTCERT");
-        return Err(error.hint(format!(
-            "run `export {variables}` to verify the server instead"
-        )));
+        return format!("run `export {variables}` to verify the server instead");
     };
 
-    let old = |name: &&str| Some(format!("`{name}={}`", string.get(name)?));
-    let old: Vec<String> = ["sslmode", "channel_binding"]
+    let current: Vec<String> = ["sslmode", "channel_binding"]
         .iter()
-        .filter_map(old)
+        .filter_map(|name| Some(format!("`{name}={}`", string.get(name)?)))
         .collect();
-
-    Err(error.hint(format!(
+    format!(
         "use `{}` in place of {} to verify the server instead",
-        string.written(better),
-        old.join(" and ")
-    )))
+        string.join_parameters(replacements),
+        current.join(" and ")
+    )
 }

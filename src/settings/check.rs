@@ -45,6 +45,14 @@ impl Finding {
         }
     }
 
+    fn info(message: impl Into<String>) -> Self {
+        Self::new(Severity::Fine, message)
+    }
+
+    fn warning(message: impl Into<String>) -> Self {
+        Self::new(Severity::Warning, message)
+    }
+
     fn from_error(error: &Error) -> Self {
         Self {
             severity: Severity::Error,
@@ -52,84 +60,70 @@ impl Finding {
             remedies: error.hints().to_vec(),
         }
     }
+
+    fn with_remedy(mut self, remedy: impl Into<String>) -> Self {
+        self.remedies.push(remedy.into());
+        self
+    }
 }
 
 pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let mut of_file = Problems::default();
     findings.extend(check_file(env));
 
-    if let Some(configuration) = file::load(env, &mut of_file) {
-        findings.extend(check_profiles(flags, env, &configuration));
-        findings.extend(check_invariants(&configuration));
-    }
-
     // Report errors in the file even if this run would not need it.
-    findings.extend(of_file.into_all().iter().map(Finding::from_error));
+    let mut file_problems = Problems::default();
+    if let Some(configuration) = file::load(env, &mut file_problems) {
+        findings.extend(check_configuration(flags, env, &configuration));
+    }
+    findings.extend(file_problems.into_all().iter().map(Finding::from_error));
+
     let mut problems = Problems::default();
     let settings = gather(flags, env, &mut problems);
-    let of_selection = problems
-        .into_all()
-        .iter()
-        .map(Finding::from_error)
-        .collect::<Vec<_>>();
-
-    for finding in of_selection {
+    for finding in problems.into_all().iter().map(Finding::from_error) {
         // The active profile was already checked with the others.
         if !findings
             .iter()
-            .any(|found| found.message == finding.message)
+            .any(|earlier| earlier.message == finding.message)
         {
             findings.push(finding);
         }
     }
 
-    if flags.database_url.as_deref().is_some_and(holds_password) {
-        let mut finding = Finding::new(
-            Severity::Warning,
-            "the password in --database-url is visible to other users of this machine",
-        );
-        finding
-            .remedies
-            .push("use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass".to_owned());
-        findings.push(finding);
+    if flags.database_url.as_deref().is_some_and(contains_password) {
+        let message = "the password in --database-url is visible to other users of this machine";
+        let remedy = "use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass";
+        findings.push(Finding::warning(message).with_remedy(remedy));
     }
 
     if let Some(settings) = settings {
-        findings.extend(
-            settings
-                .target
-                .notes
-                .iter()
-                .map(|note| Finding::new(Severity::Warning, note)),
-        );
-
-        findings.push(Finding::new(Severity::Fine, target(&settings)));
-        findings.push(Finding::new(Severity::Fine, settings.target.origins()));
-        let protection = format!("the connection is {}", settings.target.protection());
-        findings.push(Finding::new(Severity::Fine, protection));
-
-        let rules: Vec<&str> = settings
-            .judge
-            .shown()
-            .rules
-            .iter()
-            .map(|rule| rule.name.as_str())
-            .collect();
-
-        if !rules.is_empty() {
-            let message = format!(
-                "these rules classify errors before the built-in rules apply: {}",
-                rules.join(", ")
-            );
-            findings.push(Finding::new(Severity::Fine, message));
-        }
+        findings.extend(describe_settings(&settings));
     }
-
     findings
 }
 
-fn target(settings: &Settings) -> String {
+fn describe_settings(settings: &Settings) -> Vec<Finding> {
+    let target = &settings.target;
+    let mut findings: Vec<Finding> = target.notes.iter().map(Finding::warning).collect();
+    findings.push(Finding::info(describe_target(settings)));
+    findings.push(Finding::info(target.origins()));
+    findings.push(Finding::info(format!(
+        "the connection is {}",
+        target.protection()
+    )));
+
+    let rules = &settings.judge.shown().rules;
+    if !rules.is_empty() {
+        let names: Vec<&str> = rules.iter().map(|rule| rule.name.as_str()).collect();
+        findings.push(Finding::info(format!(
+            "these rules classify errors before the built-in rules apply: {}",
+            names.join(", ")
+        )));
+    }
+    findings
+}
+
+fn describe_target(settings: &Settings) -> String {
     let target = &settings.target;
     match &settings.profile {
         Some(profile) => {
@@ -146,17 +140,12 @@ fn check_file(env: &Env) -> Option<Finding> {
     let path = config_path(env)?;
     let shown = env.display(&path);
     if !path.exists() {
-        return Some(Finding::new(
-            Severity::Fine,
-            format!("no configuration file at {shown}"),
-        ));
+        return Some(Finding::info(format!("no configuration file at {shown}")));
     }
 
     if is_exposed(&path) {
         let message = format!("{shown} contains a password and is readable by other users");
-        let mut finding = Finding::new(Severity::Warning, message);
-        finding.remedies.push(format!("run `chmod 600 {shown}`"));
-        return Some(finding);
+        return Some(Finding::warning(message).with_remedy(format!("run `chmod 600 {shown}`")));
     }
 
     // `check` reports unreadable and invalid files.
@@ -164,92 +153,79 @@ fn check_file(env: &Env) -> Option<Finding> {
 }
 
 fn is_exposed(path: &Path) -> bool {
-    let open = std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata));
+    if !std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata)) {
+        return false;
+    }
+    let Ok(text) = read_file(path, SETTINGS_BYTES) else {
+        return false;
+    };
+
     // Scan words rather than keys, because a file that does not parse still exposes its passwords.
-    open && read_file(path, SETTINGS_BYTES).is_ok_and(|text| {
-        text.split(['"', '\'', '\n'])
-            .flat_map(|part| part.split(' ').chain([part]))
-            .any(holds_password)
-    })
+    text.split(['"', '\'', '\n'])
+        .flat_map(|part| part.split(' ').chain([part]))
+        .any(contains_password)
 }
 
-fn holds_password(url: &str) -> bool {
+fn contains_password(url: &str) -> bool {
     ConnectionString::parse(url, &Origin::Default).is_ok_and(|url| url.get("password").is_some())
 }
 
-/// Lists the invariants and reports references to unknown profiles.
-fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
+fn check_configuration(
+    flags: &SettingsFlags,
+    env: &Env,
+    configuration: &Configuration,
+) -> Vec<Finding> {
     let Some(shown) = &configuration.shown else {
         return Vec::new();
     };
 
-    let names: Vec<_> = configuration
-        .invariants
-        .iter()
-        .filter_map(|known| known.name.as_deref())
-        .collect();
-    let mut findings = Vec::new();
-    if !names.is_empty() {
-        findings.push(Finding::new(
-            Severity::Fine,
-            format!("{shown} defines these invariants: {}", names.join(", ")),
-        ));
-    }
-
-    for invariant in &configuration.invariants {
-        for profile in invariant.profiles.iter().flatten() {
-            if !is_demo(profile) && !configuration.profiles.contains_key(profile) {
-                let name = invariant.name.as_deref().unwrap_or_default();
-                let message = format!(
-                    "invariant {name} in {shown} refers to the profile {profile}, which does not \
-                     exist"
-                );
-                findings.push(Finding::new(Severity::Warning, message));
-            }
-        }
-    }
-
+    let mut findings = describe_contents(configuration, shown);
+    findings.extend(check_profile_references(flags, configuration, shown));
+    findings.extend(check_profiles(env, configuration, shown));
+    findings.extend(check_invariants(configuration, shown));
     findings
 }
 
-/// Checks every profile. It runs no `url_command`; resolving the settings does that for the active
-/// profile.
-fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuration) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    let Some(shown) = configuration.shown.clone() else {
-        return findings;
-    };
-
+/// Lists the profiles and the sagas.
+fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<Finding> {
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
-    let listed = if names.is_empty() {
+    let profiles = if names.is_empty() {
         "no profile".to_owned()
     } else {
         names.join(", ")
     };
-    findings.push(Finding::new(
-        Severity::Fine,
-        format!("{shown} is readable and has {listed}"),
-    ));
+    let mut findings = vec![Finding::info(format!(
+        "{shown} is readable and has {profiles}"
+    ))];
 
-    if !configuration.sagas.is_empty() {
-        let sagas = configuration
-            .sagas
-            .iter()
-            .map(|(name, saga)| match &saga.profiles {
-                Some(profiles) => format!("{name} (only for {})", profiles.join(", ")),
-                None => name.clone(),
-            });
-
-        let message = format!(
-            "{shown} defines these sagas: {}",
-            sagas.collect::<Vec<_>>().join(", ")
-        );
-        findings.push(Finding::new(Severity::Fine, message));
+    let sagas: Vec<String> = configuration
+        .sagas
+        .iter()
+        .map(|(name, saga)| match &saga.profiles {
+            Some(profiles) => format!("{name} (only for {})", profiles.join(", ")),
+            None => name.clone(),
+        })
+        .collect();
+    if !sagas.is_empty() {
+        let message = format!("{shown} defines these sagas: {}", sagas.join(", "));
+        findings.push(Finding::info(message));
     }
+    findings
+}
 
+fn profile_exists(configuration: &Configuration, name: &str) -> bool {
+    is_demo(name) || configuration.profiles.contains_key(name)
+}
+
+/// Reports unknown profiles in `default_profile` and in the classification settings.
+fn check_profile_references(
+    flags: &SettingsFlags,
+    configuration: &Configuration,
+    shown: &str,
+) -> Vec<Finding> {
+    let mut findings = Vec::new();
     if let Some(name) = &configuration.default_profile
-        && !is_demo(&name.value)
-        && !configuration.profiles.contains_key(&name.value)
+        && !profile_exists(configuration, &name.value)
         && (flags.profile.is_some() || flags.database_url.is_some())
     {
         let message = format!(
@@ -259,32 +235,61 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
         findings.push(Finding::new(Severity::Error, message));
     }
 
-    for (what, name) in configuration.classification.profiles() {
-        if !is_demo(name) && !configuration.profiles.contains_key(name) {
-            let message =
-                format!("{what} in {shown} refers to the profile `{name}`, which does not exist");
-            findings.push(Finding::new(Severity::Warning, message));
+    for (section, name) in configuration.classification.profile_references() {
+        if !profile_exists(configuration, name) {
+            findings.push(Finding::warning(format!(
+                "{section} in {shown} refers to the profile `{name}`, which does not exist"
+            )));
         }
     }
+    findings
+}
 
+/// Checks every profile. It runs no `url_command`; resolving the settings does that for the active
+/// profile.
+fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<Finding> {
+    let mut findings = Vec::new();
     for (name, profile) in &configuration.profiles {
         let origin = Origin::Profile {
             name: name.clone(),
-            file: shown.clone(),
+            file: shown.to_owned(),
         };
 
-        for finding in profile_problems(profile, origin, env)
-            .into_all()
-            .iter()
-            .map(Finding::from_error)
-        {
+        for problem in profile_problems(profile, origin, env).into_all() {
             // A bad variable affects every profile.
+            let finding = Finding::from_error(&problem);
             if !findings.contains(&finding) {
                 findings.push(finding);
             }
         }
     }
+    findings
+}
 
+/// Lists the invariants and reports references to unknown profiles.
+fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let names: Vec<_> = configuration
+        .invariants
+        .iter()
+        .filter_map(|invariant| invariant.name.as_deref())
+        .collect();
+    if !names.is_empty() {
+        let message = format!("{shown} defines these invariants: {}", names.join(", "));
+        findings.push(Finding::info(message));
+    }
+
+    for invariant in &configuration.invariants {
+        let name = invariant.name.as_deref().unwrap_or_default();
+        for profile in invariant.profiles.iter().flatten() {
+            if !profile_exists(configuration, profile) {
+                findings.push(Finding::warning(format!(
+                    "invariant {name} in {shown} refers to the profile {profile}, which does not \
+                     exist"
+                )));
+            }
+        }
+    }
     findings
 }
 
@@ -296,10 +301,8 @@ fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> Problem
     }
 
     if let Some(timeout) = profile.statement_timeout {
-        problems.keep(input::refuse_beyond_server(&Sourced::new(
-            timeout,
-            origin.clone(),
-        )));
+        let timeout = Sourced::new(timeout, origin.clone());
+        problems.keep(input::refuse_beyond_server(&timeout));
     }
 
     if let Some(url) = &profile.url

@@ -10,7 +10,8 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{Fault, key_problems};
+use super::file::{Fault, key_problem, key_problems, parsed};
+use super::profile::applies_to;
 use crate::base::glob::Glob;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
@@ -23,27 +24,27 @@ use crate::domain::signature::ErrorSignature;
 #[serde(deny_unknown_fields)]
 pub(super) struct ClassifyFile {
     name: Option<String>,
-    #[serde(default, deserialize_with = "one")]
+    #[serde(default, deserialize_with = "parsed")]
     verdict: Option<Verdict>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     message_type: Vec<Glob>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     reason: Vec<FailureReason>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     status: Vec<StatusCondition>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     exception: Vec<ExceptionName>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     error_contains: Vec<String>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     error_matches: Vec<Pattern>,
-    #[serde(default, deserialize_with = "many")]
+    #[serde(default, deserialize_with = "one_or_many")]
     signature: Vec<ErrorSignature>,
     profiles: Option<Vec<String>>,
 }
 
 impl ClassifyFile {
-    fn rule(self) -> Option<Rule> {
+    fn into_rule(self) -> Option<Rule> {
         Some(Rule {
             name: self.name?,
             verdict: self.verdict?,
@@ -61,11 +62,11 @@ impl ClassifyFile {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct JudgementFile {
-    #[serde(default, deserialize_with = "count")]
+    #[serde(default, deserialize_with = "positive")]
     attempts: Option<i32>,
-    #[serde(default, deserialize_with = "count")]
+    #[serde(default, deserialize_with = "positive")]
     same_error: Option<i32>,
-    #[serde(default, deserialize_with = "ending")]
+    #[serde(default, deserialize_with = "final_verdict")]
     after_retries: Option<Verdict>,
     #[serde(default)]
     by_type: Vec<ByTypeFile>,
@@ -75,15 +76,26 @@ pub(super) struct JudgementFile {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ByTypeFile {
-    #[serde(default, deserialize_with = "one")]
+    #[serde(default, deserialize_with = "parsed")]
     message_type: Option<Glob>,
-    #[serde(default, deserialize_with = "count")]
+    #[serde(default, deserialize_with = "positive")]
     attempts: Option<i32>,
-    #[serde(default, deserialize_with = "count")]
+    #[serde(default, deserialize_with = "positive")]
     same_error: Option<i32>,
-    #[serde(default, deserialize_with = "ending")]
+    #[serde(default, deserialize_with = "final_verdict")]
     after_retries: Option<Verdict>,
     profiles: Option<Vec<String>>,
+}
+
+impl ByTypeFile {
+    fn into_override(self) -> Option<Override> {
+        Some(Override {
+            message_type: self.message_type?,
+            attempts: self.attempts,
+            same_error: self.same_error,
+            after_retries: self.after_retries,
+        })
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -94,257 +106,200 @@ pub(super) struct Classification {
 
 impl Classification {
     /// Builds a judge from the sections that apply to `profile`.
-    pub fn judge(self, profile: Option<&str>) -> Judge {
-        let holds = |profiles: &Option<Vec<String>>| match profiles {
-            None => true,
-            Some(names) => profile.is_some_and(|profile| names.iter().any(|name| name == profile)),
-        };
+    pub fn into_judge(self, profile: Option<&str>) -> Judge {
+        let rules = self
+            .rules
+            .into_iter()
+            .filter(|rule| applies_to(rule.profiles.as_deref(), profile))
+            .filter_map(ClassifyFile::into_rule)
+            .collect();
+
+        let judgement = self.judgement;
         let default = Limits::default();
-
-        let JudgementFile {
-            attempts,
-            same_error,
-            after_retries,
-            by_type,
-        } = self.judgement;
-
-        let other = |one: ByTypeFile| {
-            let ByTypeFile {
-                message_type,
-                attempts,
-                same_error,
-                after_retries,
-                ..
-            } = one;
-
-            Some(Override {
-                message_type: message_type?,
-                attempts,
-                same_error,
-                after_retries,
-            })
+        let limits = Limits {
+            attempts: judgement.attempts.unwrap_or(default.attempts),
+            same_error: judgement.same_error.unwrap_or(default.same_error),
+            after_retries: judgement.after_retries.unwrap_or(default.after_retries),
         };
+
+        let overrides = judgement
+            .by_type
+            .into_iter()
+            .filter(|section| applies_to(section.profiles.as_deref(), profile))
+            .filter_map(ByTypeFile::into_override)
+            .collect();
 
         Judge {
-            rules: self
-                .rules
-                .into_iter()
-                .filter(|one| holds(&one.profiles))
-                .filter_map(ClassifyFile::rule)
-                .collect(),
-            limits: Limits {
-                attempts: attempts.unwrap_or(default.attempts),
-                same_error: same_error.unwrap_or(default.same_error),
-                after_retries: after_retries.unwrap_or(default.after_retries),
-            },
-            overrides: by_type
-                .into_iter()
-                .filter(|one| holds(&one.profiles))
-                .filter_map(other)
-                .collect(),
+            rules,
+            limits,
+            overrides,
         }
     }
 
     /// Lists every reference to a profile, with the section that makes it.
-    pub fn profiles(&self) -> impl Iterator<Item = (String, &str)> {
-        let rules = self.rules.iter().map(|rule| {
-            (
-                format!("the rule `{}`", rule.name.as_deref().unwrap_or_default()),
-                &rule.profiles,
-            )
-        });
+    pub fn profile_references(&self) -> Vec<(String, &str)> {
+        let mut references = Vec::new();
+        for rule in &self.rules {
+            let name = rule.name.as_deref().unwrap_or_default();
+            for profile in rule.profiles.iter().flatten() {
+                references.push((format!("the rule `{name}`"), profile.as_str()));
+            }
+        }
 
-        let numbers = self
-            .judgement
-            .by_type
-            .iter()
-            .map(|one| ("judgement.by_type".to_owned(), &one.profiles));
-
-        rules.chain(numbers).flat_map(|(what, profiles)| {
-            profiles
-                .iter()
-                .flatten()
-                .map(move |profile| (what.clone(), profile.as_str()))
-        })
+        for section in &self.judgement.by_type {
+            for profile in section.profiles.iter().flatten() {
+                references.push(("judgement.by_type".to_owned(), profile.as_str()));
+            }
+        }
+        references
     }
 }
 
 /// Validates `[[classify]]`.
 pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<Fault>) {
     let mut names = Vec::new();
-    each(rules, "classify", faults, |at, path, keys, faults| {
-        key_problems::<ClassifyFile>(keys, path, faults);
-        for key in ["name", "verdict"] {
-            if !has(keys, key) {
-                faults.push(Fault::new(at, format!("{path} has no {key}")));
+    for_each_table(rules, "classify", faults, |at, path, keys, faults| {
+        rule_problems(at, path, keys, faults);
+
+        if let Some(name) = keys.get("name").and_then(|name| name.get_ref().as_str()) {
+            if let Some(message) = rule_name_problem(path, name, &names) {
+                faults.push(Fault::new(at, message));
             }
+            names.push(name.to_owned());
         }
-
-        let conditions = keys
-            .iter()
-            .filter(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
-
-        if conditions.count() == 0 {
-            faults.push(Fault::new(
-                at,
-                format!("{path} has no condition, so it would match everything"),
-            ));
-        }
-
-        let name = keys
-            .iter()
-            .find(|(key, _)| key.get_ref() == "name")
-            .and_then(|(_, value)| value.get_ref().as_str());
-        let Some(name) = name.map(str::to_owned) else {
-            return;
-        };
-
-        if name.trim().is_empty() || name.chars().any(char::is_control) {
-            faults.push(Fault::new(
-                at,
-                format!("{path}.name is empty or contains control characters"),
-            ));
-        } else if RULES.iter().any(|rule| rule.name == name) {
-            faults.push(Fault::new(
-                at,
-                format!("{path}: `{name}` is the name of a built-in rule"),
-            ));
-        } else if names.contains(&name) {
-            faults.push(Fault::new(
-                at,
-                format!("{path}: duplicate rule name `{name}`"),
-            ));
-        }
-
-        names.push(name);
     });
+}
+
+fn rule_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
+    key_problems::<ClassifyFile>(keys, path, faults);
+    for required in ["name", "verdict"] {
+        if !keys.contains_key(required) {
+            faults.push(Fault::new(at, format!("{path} has no {required}")));
+        }
+    }
+
+    let has_condition = keys
+        .iter()
+        .any(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
+    if !has_condition {
+        let message = format!("{path} has no condition, so it would match everything");
+        faults.push(Fault::new(at, message));
+    }
+}
+
+fn rule_name_problem(path: &str, name: &str, earlier_names: &[String]) -> Option<String> {
+    if name.trim().is_empty() || name.chars().any(char::is_control) {
+        Some(format!(
+            "{path}.name is empty or contains control characters"
+        ))
+    } else if RULES.iter().any(|rule| rule.name == name) {
+        Some(format!("{path}: `{name}` is the name of a built-in rule"))
+    } else if earlier_names.iter().any(|earlier| earlier == name) {
+        Some(format!("{path}: duplicate rule name `{name}`"))
+    } else {
+        None
+    }
 }
 
 /// Validates `[judgement]`.
 pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
     for (key, value) in keys.iter() {
-        if key.get_ref() != "by_type" {
-            let mut one = DeTable::new();
-            one.insert(key.clone(), value.clone());
-            key_problems::<JudgementFile>(&one, "judgement", faults);
-            continue;
+        if key.get_ref() == "by_type" {
+            for_each_table(value, "judgement.by_type", faults, by_type_problems);
+        } else {
+            key_problem::<JudgementFile>(key, value, "judgement", faults);
         }
-
-        each(
-            value,
-            "judgement.by_type",
-            faults,
-            |at, path, keys, faults| {
-                key_problems::<ByTypeFile>(keys, path, faults);
-                if !has(keys, "message_type") {
-                    faults.push(Fault::new(at, format!("{path} has no message_type")));
-                }
-            },
-        );
     }
 }
 
-fn has(keys: &DeTable<'_>, name: &str) -> bool {
-    keys.iter().any(|(key, _)| key.get_ref() == name)
+fn by_type_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
+    key_problems::<ByTypeFile>(keys, path, faults);
+    if !keys.contains_key("message_type") {
+        faults.push(Fault::new(at, format!("{path} has no message_type")));
+    }
 }
 
-/// Visits each table in an array. Paths count from 1, so the second is `name[2]`.
-fn each(
+/// Calls `validate` with the offset, path and keys of each table in an array. Paths count from 1,
+/// so the second is `name[2]`.
+fn for_each_table(
     value: &Spanned<DeValue<'_>>,
     name: &str,
     faults: &mut Vec<Fault>,
-    mut look: impl FnMut(usize, &str, &DeTable<'_>, &mut Vec<Fault>),
+    mut validate: impl FnMut(usize, &str, &DeTable<'_>, &mut Vec<Fault>),
 ) {
-    let wrong = |at: usize| {
-        Fault::new(
-            at,
-            format!("{name} is not an array of tables; write [[{name}]]"),
-        )
-    };
+    let not_tables = format!("{name} is not an array of tables; write [[{name}]]");
     let DeValue::Array(items) = value.get_ref() else {
-        faults.push(wrong(value.span().start));
+        faults.push(Fault::new(value.span().start, not_tables));
         return;
     };
 
-    for (number, item) in items.iter().enumerate() {
+    for (index, item) in items.iter().enumerate() {
+        let at = item.span().start;
         match item.get_ref() {
-            DeValue::Table(keys) => {
-                look(
-                    item.span().start,
-                    &format!("{name}[{}]", number + 1),
-                    keys,
-                    faults,
-                );
-            }
-            _ => faults.push(wrong(item.span().start)),
+            DeValue::Table(keys) => validate(at, &format!("{name}[{}]", index + 1), keys, faults),
+            _ => faults.push(Fault::new(at, &not_tables)),
         }
     }
 }
 
-fn one<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
-    deserializer: D,
-) -> Result<Option<T>, D::Error> {
-    let text = String::deserialize(deserializer)?;
-    text.parse().map(Some).map_err(serde::de::Error::custom)
-}
-
-fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i32>, D::Error> {
+fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i32>, D::Error> {
     match i32::deserialize(deserializer)? {
         number if number > 0 => Ok(Some(number)),
         _ => Err(serde::de::Error::custom("must be a number greater than 0")),
     }
 }
 
-fn ending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Verdict>, D::Error> {
-    match one(deserializer)? {
+/// A verdict that ends the retries.
+fn final_verdict<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Verdict>, D::Error> {
+    match parsed(deserializer)? {
         Some(verdict @ (Verdict::Quarantine | Verdict::Compensate)) => Ok(Some(verdict)),
         _ => Err(serde::de::Error::custom("must be quarantine or compensate")),
     }
 }
 
-fn many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+fn one_or_many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<Vec<T>, D::Error> {
-    struct Values<T>(PhantomData<T>);
-    impl<'de, T: FromStr<Err: Display>> Visitor<'de> for Values<T> {
-        type Value = Vec<T>;
-
-        fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-            f.write_str("a value or a list of values")
-        }
-
-        fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Vec<T>, E> {
-            text.parse().map(|value| vec![value]).map_err(E::custom)
-        }
-
-        fn visit_i64<E: serde::de::Error>(self, number: i64) -> Result<Vec<T>, E> {
-            self.visit_str(&number.to_string())
-        }
-
-        fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Vec<T>, A::Error> {
-            let mut values = Vec::new();
-            while let Some(Value(value)) = list.next_element::<Value<T>>()? {
-                values.push(value);
-            }
-
-            if values.is_empty() {
-                return Err(serde::de::Error::custom("an empty list matches nothing"));
-            }
-            Ok(values)
-        }
-    }
-
-    deserializer.deserialize_any(Values(PhantomData))
+    deserializer.deserialize_any(OneOrManyVisitor(PhantomData))
 }
 
-struct Value<T>(T);
+struct OneOrManyVisitor<T>(PhantomData<T>);
 
-impl<'de, T: FromStr<Err: Display>> Deserialize<'de> for Value<T> {
+impl<'de, T: FromStr<Err: Display>> Visitor<'de> for OneOrManyVisitor<T> {
+    type Value = Vec<T>;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a value or a list of values")
+    }
+
+    fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Vec<T>, E> {
+        text.parse().map(|value| vec![value]).map_err(E::custom)
+    }
+
+    fn visit_i64<E: serde::de::Error>(self, number: i64) -> Result<Vec<T>, E> {
+        self.visit_str(&number.to_string())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Vec<T>, A::Error> {
+        let mut values = Vec::new();
+        while let Some(ListElement(value)) = list.next_element::<ListElement<T>>()? {
+            values.push(value);
+        }
+
+        if values.is_empty() {
+            return Err(serde::de::Error::custom("an empty list matches nothing"));
+        }
+        Ok(values)
+    }
+}
+
+struct ListElement<T>(T);
+
+impl<'de, T: FromStr<Err: Display>> Deserialize<'de> for ListElement<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let mut values = many(deserializer)?;
-        match (values.pop(), values.is_empty()) {
-            (Some(value), true) => Ok(Self(value)),
-            _ => Err(serde::de::Error::custom("nested lists are not allowed")),
+        match <[T; 1]>::try_from(one_or_many::<D, T>(deserializer)?) {
+            Ok([value]) => Ok(Self(value)),
+            Err(_) => Err(serde::de::Error::custom("nested lists are not allowed")),
         }
     }
 }

@@ -4,7 +4,7 @@
 //! shown only if it fails, with passwords masked.
 
 use std::io::Read;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
@@ -14,12 +14,12 @@ use super::origin::Origin;
 use super::variables::ASKS_FOR_COMPLETIONS;
 use crate::error::{Error, Result};
 
-const LIMIT: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Long enough to log in with a browser.
-const LIMIT_ON_TERMINAL: Duration = Duration::from_secs(300);
-const POLL: Duration = Duration::from_millis(10);
+const TIMEOUT_ON_TERMINAL: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Enough for any URL, token or error message.
-const LONGEST_OUTPUT: u64 = 64 * 1024;
+const MAX_OUTPUT_BYTES: u64 = 64 * 1024;
 
 /// Keeps the commands of a fleet from prompting at the same time.
 static TERMINAL: Mutex<()> = Mutex::new(());
@@ -52,11 +52,11 @@ impl SecretCommand {
         }
 
         if !self.env.has_terminal() {
-            return self.output_within(LIMIT);
+            return self.output_within(TIMEOUT);
         }
 
-        let _turn = TERMINAL.lock().unwrap_or_else(PoisonError::into_inner);
-        self.output_within(LIMIT_ON_TERMINAL)
+        let _guard = TERMINAL.lock().unwrap_or_else(PoisonError::into_inner);
+        self.output_within(TIMEOUT_ON_TERMINAL)
     }
 
     fn spawn(&self) -> std::io::Result<Child> {
@@ -69,89 +69,94 @@ impl SecretCommand {
             .envs(self.env.variables());
 
         // The command must not consume our standard input, which may contain message ids.
-        match self
-            .env
-            .has_terminal()
-            .then(|| std::fs::File::open("/dev/tty"))
+        if self.env.has_terminal()
+            && let Ok(terminal) = std::fs::File::open("/dev/tty")
         {
-            Some(Ok(terminal)) => process.stdin(terminal).spawn(),
-            Some(Err(_)) | None => {
-                own_group(&mut process);
-                process.stdin(Stdio::null()).stderr(Stdio::piped()).spawn()
-            }
+            return process.stdin(terminal).spawn();
         }
+
+        set_process_group(&mut process);
+        process.stdin(Stdio::null()).stderr(Stdio::piped()).spawn()
     }
 
-    fn output_within(&self, limit: Duration) -> Result<Secret> {
-        let failed = |what: &str| Error::config(format!("{self:?} {what}"));
+    fn output_within(&self, timeout: Duration) -> Result<Secret> {
         let mut child = self
             .spawn()
-            .map_err(|cause| failed("could not be started").because(cause))?;
-        let outputs = (
-            read_in_thread(child.stdout.take()),
-            read_in_thread(child.stderr.take()),
-        );
+            .map_err(|cause| self.error("could not be started").because(cause))?;
+        let stdout = read_in_thread(child.stdout.take());
+        let stderr = read_in_thread(child.stderr.take());
 
-        let deadline = Instant::now() + limit;
-        let status = loop {
-            match child.try_wait() {
-                Ok(Some(status)) => break status,
-                Ok(None) if Instant::now() < deadline => std::thread::sleep(POLL),
-                Ok(None) => {
-                    stop(&mut child);
-                    return Err(with_complaint(
-                        failed(&format!(
-                            "timed out after {}",
-                            humantime::format_duration(limit)
-                        )),
-                        &outputs.1.recv_timeout(POLL).unwrap_or_default(),
-                    ));
-                }
-                Err(cause) => return Err(failed("could not be monitored").because(cause)),
-            }
+        let deadline = Instant::now() + timeout;
+        let status = wait_until(&mut child, deadline)
+            .map_err(|cause| self.error("could not be monitored").because(cause))?;
+        let Some(status) = status else {
+            kill_process_group(&mut child);
+            let timeout = humantime::format_duration(timeout);
+            let error = self.error(&format!("timed out after {timeout}"));
+            let stderr = stderr.recv_timeout(POLL_INTERVAL).unwrap_or_default();
+            return Err(with_stderr(error, &stderr));
         };
 
-        // A process that the command left behind may hold the pipe open.
-        let left = || {
+        // A process that the command left behind may hold the pipes open.
+        let time_left = || {
             deadline
                 .saturating_duration_since(Instant::now())
-                .clamp(POLL, LIMIT)
+                .clamp(POLL_INTERVAL, TIMEOUT)
         };
-        let complaint = outputs
-            .1
-            .recv_timeout(left().min(Duration::from_secs(1)))
+        let stderr = stderr
+            .recv_timeout(time_left().min(Duration::from_secs(1)))
             .unwrap_or_default();
-
         if !status.success() {
-            let error = failed(&format!("failed ({status})"))
+            let error = self
+                .error(&format!("failed ({status})"))
                 .hint("run the command in a shell; it should print one line and exit with 0");
-            return Err(with_complaint(error, &complaint));
+            return Err(with_stderr(error, &stderr));
         }
 
-        let Ok(output) = outputs.0.recv_timeout(left()) else {
-            stop(&mut child);
-            return Err(failed(
-                "left a background process that is holding its output open",
-            ));
+        let Ok(stdout) = stdout.recv_timeout(time_left()) else {
+            kill_process_group(&mut child);
+            return Err(self.error("left a background process that is holding its output open"));
         };
-        let Ok(output) = String::from_utf8(output) else {
-            return Err(failed("printed invalid UTF-8"));
+        self.parse_output(&stdout, &stderr)
+    }
+
+    fn parse_output(&self, stdout: &[u8], stderr: &[u8]) -> Result<Secret> {
+        let Ok(output) = std::str::from_utf8(stdout) else {
+            return Err(self.error("printed invalid UTF-8"));
         };
 
         match output.trim() {
-            "" => Err(with_complaint(failed("printed nothing"), &complaint)),
-            line if line.contains('\n') => {
-                Err(failed("printed more than one line").hint("make it print only the value"))
-            }
+            "" => Err(with_stderr(self.error("printed nothing"), stderr)),
+            line if line.contains('\n') => Err(self
+                .error("printed more than one line")
+                .hint("make it print only the value")),
             line => Ok(Secret::new(line)),
         }
     }
+
+    fn error(&self, problem: &str) -> Error {
+        Error::config(format!("{self:?} {problem}"))
+    }
 }
 
-fn with_complaint(error: Error, complaint: &[u8]) -> Error {
-    match printable(&String::from_utf8_lossy(complaint), 2000) {
-        complaint if complaint.is_empty() => error,
-        complaint => error.because(anyhow::Error::msg(complaint)),
+/// Returns `None` if the child is still running at the deadline.
+fn wait_until(child: &mut Child, deadline: Instant) -> std::io::Result<Option<ExitStatus>> {
+    loop {
+        let status = child.try_wait()?;
+        if status.is_some() || Instant::now() >= deadline {
+            return Ok(status);
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+/// Adds the command's standard error as the cause, with passwords masked.
+fn with_stderr(error: Error, stderr: &[u8]) -> Error {
+    let stderr = printable(&String::from_utf8_lossy(stderr), 2000);
+    if stderr.is_empty() {
+        error
+    } else {
+        error.because(anyhow::Error::msg(stderr))
     }
 }
 
@@ -161,7 +166,10 @@ fn read_in_thread(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Ve
         let mut output = Vec::new();
         if let Some(mut pipe) = pipe {
             // Partial output is better than none.
-            let _ = pipe.by_ref().take(LONGEST_OUTPUT).read_to_end(&mut output);
+            let _ = pipe
+                .by_ref()
+                .take(MAX_OUTPUT_BYTES)
+                .read_to_end(&mut output);
             let _ = std::io::copy(&mut pipe, &mut std::io::sink());
         }
 
@@ -173,15 +181,15 @@ fn read_in_thread(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Ve
 
 /// Uses a new process group, so that the shell's children can be killed with it.
 #[cfg(unix)]
-fn own_group(command: &mut Command) {
+fn set_process_group(command: &mut Command) {
     use std::os::unix::process::CommandExt;
     command.process_group(0);
 }
 
 #[cfg(not(unix))]
-fn own_group(_: &mut Command) {}
+fn set_process_group(_: &mut Command) {}
 
-fn stop(child: &mut Child) {
+fn kill_process_group(child: &mut Child) {
     #[cfg(unix)]
     if let Ok(id) = i32::try_from(child.id()) {
         // The process may have exited already.
@@ -237,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_shows_the_complaint_but_no_password() {
+    fn a_failure_shows_stderr_but_no_password() {
         let message = error_text("echo 'bad postgres://ann:s3cret@db/x' >&2; exit 3");
         assert_eq!(
             message,
@@ -250,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_a_failure() {
+    fn the_output_must_be_exactly_one_line() {
         assert_eq!(
             error_text("echo '  '"),
             "the url_command of default printed nothing; "
@@ -262,10 +270,10 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_hangs_is_ended_with_all_that_it_started() {
-        let begun = Instant::now();
+    fn a_command_that_hangs_is_killed_with_its_children() {
+        let start = Instant::now();
         assert!(error_text("sleep 60 & sleep 60").contains("timed out after 500ms"));
         assert!(error_text("sleep 60 & echo x").contains("left a background process"));
-        assert!(begun.elapsed() < Duration::from_secs(10));
+        assert!(start.elapsed() < Duration::from_secs(10));
     }
 }

@@ -13,9 +13,8 @@ pub(super) fn is_demo(profile: &str) -> bool {
     DEMO_PROFILES.contains(&profile)
 }
 
-/// `$WHIZBANG_DEMO_DIR/config.toml`, or else
-/// `$XDG_STATE_HOME/whizbang/demo/config.toml` (by default under `~/.local/state`). Returns `None`
-/// if there is no home folder either.
+/// `$WHIZBANG_DEMO_DIR/config.toml`, or else `$XDG_STATE_HOME/whizbang/demo/config.toml` (by
+/// default under `~/.local/state`). Returns `None` if there is no home folder either.
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let folder = match env.var("WHIZBANG_DEMO_DIR") {
         Some(folder) => env.absolute(folder),
@@ -29,7 +28,7 @@ pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
 }
 
 /// Whether a flag or variable selects a demo profile.
-pub(super) fn is_asked_for(flags: &SettingsFlags, env: &Env) -> bool {
+pub(super) fn is_selected(flags: &SettingsFlags, env: &Env) -> bool {
     match (&flags.database_url, &flags.profile) {
         (_, Some(name)) => is_demo(name),
         (Some(_), None) => false,
@@ -41,6 +40,6 @@ pub(super) fn is_asked_for(flags: &SettingsFlags, env: &Env) -> bool {
 }
 
 /// Whether a variable configures a server, database or service. The demo ignores these.
-pub(super) fn is_of_another_database(variable: &str) -> bool {
+pub(super) fn configures_another_database(variable: &str) -> bool {
     variable.starts_with("PG") || ["DATABASE_URL", "WHIZBANG_SCHEMA"].contains(&variable)
 }

@@ -1,9 +1,12 @@
 //! The settings as rows, for `config show`. Never shows a password.
 
+use std::fmt::Display;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use super::origin::Sourced;
 use super::resolve::Settings;
+use super::target::ConnectTarget;
 use crate::domain::judgement::{Judge, Limits};
 use crate::domain::scope::Scope;
 
@@ -16,195 +19,192 @@ pub struct SettingRow {
     pub origin: Option<String>,
 }
 
-impl Settings {
-    /// Every setting, in a fixed order.
-    pub fn describe(&self) -> Vec<SettingRow> {
-        let target = &self.target;
-        vec![
-            row("profile", self.profile.as_ref(), String::clone),
-            row("environment", self.environment.as_ref(), String::clone),
-            row("host", Some(&target.server.host), |_| {
-                listed(target.servers().map(|server| &server.host.value))
-            }),
-            row("hostaddr", target.server.address.as_ref(), |_| {
-                listed(
-                    target
-                        .servers()
-                        .filter_map(|server| Some(server.address.as_ref()?.value)),
-                )
-            }),
-            row("port", Some(&target.server.port), |_| {
-                listed(target.servers().map(|server| server.port.value))
-            }),
-            row(
-                "target_session_attrs",
-                Some(&target.wanted),
-                ToString::to_string,
-            ),
-            row("load_balance_hosts", Some(&target.shuffled), |shuffled| {
-                if *shuffled { "random" } else { "disable" }.to_owned()
-            }),
-            row("database", Some(&target.database), String::clone),
-            row("user", Some(&target.user), String::clone),
-            row(
-                "password",
-                target.servers().find_map(|server| server.password.as_ref()),
-                ToString::to_string,
-            ),
-            row("sslmode", Some(&target.sslmode), ToString::to_string),
-            row("protection", Some(&target.sslmode), |_| {
-                target.protection().to_owned()
-            }),
-            row(
-                "sslrootcert",
-                target.root_certificates.as_ref(),
-                ToString::to_string,
-            ),
-            row("sslcert", target.client_certificate.as_ref(), |path| {
-                path.display().to_string()
-            }),
-            row("sslkey", target.client_key.as_ref(), |path| {
-                path.display().to_string()
-            }),
-            row("options", target.server_options.as_ref(), |options| {
-                server_options(options)
-            }),
-            row("schema", Some(&self.schemas), schemas),
-            row("trace_url", self.trace_url.as_ref(), String::clone),
-            row(
-                "partial_view",
-                Some(&self.partial_view),
-                ToString::to_string,
-            ),
-            row(
-                "library_sagas",
-                Some(&self.library_sagas),
-                ToString::to_string,
-            ),
-            row("statement_timeout", Some(&self.statement_timeout), duration),
-            row("lock_timeout", Some(&self.lock_timeout), duration),
-            row("connect_timeout", Some(&self.connect_timeout), duration),
-            row("timeout", self.timeout.as_ref(), duration),
-            row("actor", self.actor.as_ref(), String::clone),
-            row("reason", self.reason.as_ref(), String::clone),
-            row("ticket", self.ticket.as_ref(), String::clone),
-            row(
-                "retention_items",
-                self.retention_items.shown().as_ref(),
-                duration,
-            ),
-            row(
-                "redact_keys",
-                Some(self.redact_keys.shown()).filter(|keys| !keys.value.is_empty()),
-                |keys| keys.join(", "),
-            ),
-            row(
-                "invariants",
-                Some(self.invariants.shown()).filter(|known| !known.value.is_empty()),
-                |known| {
-                    known
-                        .iter()
-                        .map(|invariant| invariant.name.as_str())
-                        .collect::<Vec<_>>()
-                        .join(", ")
-                },
-            ),
-            row(
-                "sagas",
-                Some(self.sagas.shown()).filter(|sagas| !sagas.value.is_empty()),
-                |sagas| {
-                    sagas
-                        .iter()
-                        .map(|saga| saga.name.as_str())
-                        .collect::<Vec<_>>()
-                        .join(", ")
-                },
-            ),
-        ]
-        .into_iter()
-        .chain(judgement(self.judge.shown()))
-        .collect()
+impl SettingRow {
+    fn new(key: &'static str, value: String, origin: impl Display) -> Self {
+        Self {
+            key,
+            value: Some(value),
+            origin: Some(origin.to_string()),
+        }
+    }
+
+    fn unset(key: &'static str) -> Self {
+        Self {
+            key,
+            value: None,
+            origin: None,
+        }
     }
 }
 
-/// Describes the error classification settings, listing rules by name.
-fn judgement(judge: &Judge) -> [SettingRow; 4] {
-    let row = |key, value: String, standard: bool| {
-        let origin = if standard {
-            "default"
-        } else {
-            "configuration file"
-        };
+impl Settings {
+    /// Every setting, in a fixed order.
+    pub fn describe(&self) -> Vec<SettingRow> {
+        let mut rows = vec![
+            row("profile", self.profile.as_ref()),
+            row("environment", self.environment.as_ref()),
+        ];
+        rows.extend(server_rows(&self.target));
+        rows.extend(login_rows(&self.target));
+        rows.extend(self.session_rows());
+        rows.extend(self.file_rows());
+        rows.extend(judgement_rows(self.judge.shown()));
+        rows
+    }
 
-        SettingRow {
-            key,
-            value: Some(value),
-            origin: Some(origin.to_owned()),
-        }
+    fn session_rows(&self) -> Vec<SettingRow> {
+        vec![
+            row_with("schema", Some(&self.schemas), format_scope),
+            row("trace_url", self.trace_url.as_ref()),
+            row("partial_view", Some(&self.partial_view)),
+            row("library_sagas", Some(&self.library_sagas)),
+            duration_row("statement_timeout", Some(&self.statement_timeout)),
+            duration_row("lock_timeout", Some(&self.lock_timeout)),
+            duration_row("connect_timeout", Some(&self.connect_timeout)),
+            duration_row("timeout", self.timeout.as_ref()),
+            row("actor", self.actor.as_ref()),
+            row("reason", self.reason.as_ref()),
+            row("ticket", self.ticket.as_ref()),
+        ]
+    }
+
+    /// The settings that come only from the configuration file.
+    fn file_rows(&self) -> Vec<SettingRow> {
+        vec![
+            duration_row("retention_items", self.retention_items.shown().as_ref()),
+            list_row("redact_keys", self.redact_keys.shown(), String::as_str),
+            list_row("invariants", self.invariants.shown(), |invariant| {
+                &invariant.name
+            }),
+            list_row("sagas", self.sagas.shown(), |saga| &saga.name),
+        ]
+    }
+}
+
+fn server_rows(target: &ConnectTarget) -> Vec<SettingRow> {
+    let hosts = target.servers().map(|server| &server.host.value);
+    let addresses = target
+        .servers()
+        .filter_map(|server| Some(server.address.as_ref()?.value));
+    let ports = target.servers().map(|server| server.port.value);
+    let load_balancing = if target.shuffled.value {
+        "random"
+    } else {
+        "disable"
+    };
+
+    // A list has the origin of its first element.
+    let first = &target.server;
+    vec![
+        row_with("host", Some(&first.host), |_| join_deduplicated(hosts)),
+        row_with("hostaddr", first.address.as_ref(), |_| {
+            join_deduplicated(addresses)
+        }),
+        row_with("port", Some(&first.port), |_| join_deduplicated(ports)),
+        row("target_session_attrs", Some(&target.wanted)),
+        row_with("load_balance_hosts", Some(&target.shuffled), |_| {
+            load_balancing.to_owned()
+        }),
+    ]
+}
+
+fn login_rows(target: &ConnectTarget) -> Vec<SettingRow> {
+    let password = target.servers().find_map(|server| server.password.as_ref());
+    vec![
+        row("database", Some(&target.database)),
+        row("user", Some(&target.user)),
+        row("password", password),
+        row("sslmode", Some(&target.sslmode)),
+        row_with("protection", Some(&target.sslmode), |_| {
+            target.protection().to_owned()
+        }),
+        row("sslrootcert", target.root_certificates.as_ref()),
+        path_row("sslcert", target.client_certificate.as_ref()),
+        path_row("sslkey", target.client_key.as_ref()),
+        row_with("options", target.server_options.as_ref(), |options| {
+            format_server_options(options)
+        }),
+    ]
+}
+
+/// Describes the error classification settings, listing rules by name.
+fn judgement_rows(judge: &Judge) -> Vec<SettingRow> {
+    let rules: Vec<&str> = judge.rules.iter().map(|rule| rule.name.as_str()).collect();
+    let classify = if rules.is_empty() {
+        SettingRow::unset("classify")
+    } else {
+        SettingRow::new("classify", rules.join(", "), "configuration file")
     };
 
     let limits = judge.limits;
-    let standard = Limits::default();
-    let rules: Vec<&str> = judge.rules.iter().map(|rule| rule.name.as_str()).collect();
-    let classify = match rules[..] {
-        [] => SettingRow {
-            key: "classify",
-            value: None,
-            origin: None,
-        },
-        _ => row("classify", rules.join(", "), false),
-    };
-
-    [
+    let default = Limits::default();
+    vec![
         classify,
-        row(
-            "judgement_attempts",
-            limits.attempts.to_string(),
-            limits.attempts == standard.attempts,
-        ),
-        row(
+        limit_row("judgement_attempts", limits.attempts, default.attempts),
+        limit_row(
             "judgement_same_error",
-            limits.same_error.to_string(),
-            limits.same_error == standard.same_error,
+            limits.same_error,
+            default.same_error,
         ),
-        row(
+        limit_row(
             "judgement_after_retries",
-            limits.after_retries.to_string(),
-            limits.after_retries == standard.after_retries,
+            limits.after_retries,
+            default.after_retries,
         ),
     ]
 }
 
-fn row<T>(
+fn limit_row<T: Copy + Display + PartialEq>(key: &'static str, value: T, default: T) -> SettingRow {
+    let origin = if value == default {
+        "default"
+    } else {
+        "configuration file"
+    };
+    SettingRow::new(key, value.to_string(), origin)
+}
+
+fn row<T: Display>(key: &'static str, setting: Option<&Sourced<T>>) -> SettingRow {
+    row_with(key, setting, ToString::to_string)
+}
+
+fn duration_row(key: &'static str, setting: Option<&Sourced<Duration>>) -> SettingRow {
+    row_with(key, setting, |duration| {
+        humantime::format_duration(*duration).to_string()
+    })
+}
+
+fn path_row(key: &'static str, setting: Option<&Sourced<PathBuf>>) -> SettingRow {
+    row_with(key, setting, |path| path.display().to_string())
+}
+
+/// Lists items by name. An empty list counts as unset.
+fn list_row<T>(key: &'static str, setting: &Sourced<Vec<T>>, name: fn(&T) -> &str) -> SettingRow {
+    if setting.value.is_empty() {
+        return SettingRow::unset(key);
+    }
+
+    let names: Vec<&str> = setting.value.iter().map(name).collect();
+    SettingRow::new(key, names.join(", "), &setting.origin)
+}
+
+fn row_with<T>(
     key: &'static str,
     setting: Option<&Sourced<T>>,
-    show: impl FnOnce(&T) -> String,
+    format: impl FnOnce(&T) -> String,
 ) -> SettingRow {
     match setting {
-        Some(Sourced { value, origin }) => SettingRow {
-            key,
-            value: Some(show(value)),
-            origin: Some(origin.to_string()),
-        },
-        None => SettingRow {
-            key,
-            value: None,
-            origin: None,
-        },
+        Some(Sourced { value, origin }) => SettingRow::new(key, format(value), origin),
+        None => SettingRow::unset(key),
     }
 }
 
-fn listed<T: ToString>(values: impl Iterator<Item = T>) -> String {
+fn join_deduplicated<T: ToString>(values: impl Iterator<Item = T>) -> String {
     let mut values: Vec<String> = values.map(|value| value.to_string()).collect();
     values.dedup();
     values.join(",")
 }
 
-fn duration(duration: &Duration) -> String {
-    humantime::format_duration(*duration).to_string()
-}
-
-fn server_options(options: &[(String, String)]) -> String {
+fn format_server_options(options: &[(String, String)]) -> String {
     options
         .iter()
         .map(|(name, value)| format!("{name}={value}"))
@@ -212,8 +212,8 @@ fn server_options(options: &[(String, String)]) -> String {
         .join(" ")
 }
 
-fn schemas(choice: &Scope) -> String {
-    match choice {
+fn format_scope(scope: &Scope) -> String {
+    match scope {
         Scope::Only => "the only schema with wh_outbox".to_owned(),
         Scope::Named(schemas) => schemas.join(", "),
         Scope::All => "all".to_owned(),

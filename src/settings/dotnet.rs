@@ -12,12 +12,12 @@ use crate::error::{Error, Result};
 use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 /// Deep enough for `src/services/Orders` in a solution.
-const DEPTH: usize = 3;
+const MAX_SEARCH_DEPTH: usize = 3;
 const BUILD_FOLDERS: [&str; 3] = ["bin", "obj", "node_modules"];
-const PROJECT_FILES: [&str; 4] = ["csproj", "fsproj", "sln", "slnx"];
+const PROJECT_EXTENSIONS: [&str; 4] = ["csproj", "fsproj", "sln", "slnx"];
 const DEVELOPMENT: &str = "Development";
 /// The prefixes of variables that hold connection strings: .NET's own, then those of App Service.
-const PREFIXES: [&str; 4] = [
+const VARIABLE_PREFIXES: [&str; 4] = [
     "ConnectionStrings:",
     "ConnectionStrings__",
     "POSTGRESQLCONNSTR_",
@@ -26,7 +26,7 @@ const PREFIXES: [&str; 4] = [
 
 /// The sources of configuration, from lowest to highest precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Layer {
+enum ConfigLayer {
     Base,
     Environment,
     UserSecrets,
@@ -45,7 +45,7 @@ pub struct Candidate {
     /// Whether the service would use it in the current environment.
     pub is_effective: bool,
     pub(super) source: UrlSource,
-    layer: Layer,
+    layer: ConfigLayer,
     /// The environment that it applies to, unless it applies to all.
     environment: Option<String>,
     /// The project's folder. Variables apply to every project.
@@ -62,25 +62,50 @@ impl Candidate {
             .as_deref()
             .and_then(Path::file_name)
             .and_then(OsStr::to_str);
-        let name = project
-            .filter(|_| is_generic)
-            .unwrap_or(&self.name)
-            .to_lowercase();
-
-        name.replace(
-            |letter: char| !letter.is_ascii_alphanumeric() && letter != '_',
-            "-",
-        )
+        let name = match project {
+            Some(project) if is_generic => project,
+            _ => &self.name,
+        };
+        name.to_lowercase()
+            .replace(|c: char| !c.is_ascii_alphanumeric() && c != '_', "-")
     }
 
     /// Whether nothing suggests that this is a development or staging database.
     pub fn looks_like_production(&self) -> bool {
+        if let Some(name) = &self.environment {
+            return environment_name(name) == "production";
+        }
+
         let is_local = ["localhost/", "127.0.0.1/", "::1/", "/"]
             .iter()
             .any(|host| self.server.starts_with(host));
+        !is_local
+    }
+
+    fn applies_in(&self, environment: &str) -> bool {
         self.environment
             .as_ref()
-            .map_or(!is_local, |name| environment_name(name) == "production")
+            .is_none_or(|name| environment_name(name) == environment_name(environment))
+    }
+
+    fn overrides(&self, other: &Self) -> bool {
+        let same_project =
+            self.project.is_none() || other.project.is_none() || self.project == other.project;
+        self.layer > other.layer && same_project && self.name.eq_ignore_ascii_case(&other.name)
+    }
+
+    /// Whether the service would use this string in `environment`, given all that were found.
+    fn is_used_in(&self, environment: &str, all: &[Self]) -> bool {
+        // The library's `NAME-init` string only bypasses the pooler for its migrations.
+        let is_for_migrations = self
+            .name
+            .strip_suffix("-init")
+            .is_some_and(|name| all.iter().any(|other| other.name == name));
+        let is_overridden = all
+            .iter()
+            .any(|other| other.applies_in(environment) && other.overrides(self));
+
+        self.applies_in(environment) && !is_for_migrations && !is_overridden
     }
 }
 
@@ -101,66 +126,46 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dis
         .canonicalize()
         .map_err(|cause| Error::usage(format!("cannot read {}", path.display())).because(cause))?;
 
-    if path
-        .extension()
-        .is_some_and(|extension| PROJECT_FILES.iter().any(|known| extension == *known))
-    {
+    let is_project_file = path.extension().is_some_and(|extension| {
+        PROJECT_EXTENSIONS
+            .iter()
+            .any(|project| extension == *project)
+    });
+    if is_project_file {
         path.pop();
     }
 
-    let mut search = Search {
+    let mut scanner = ProjectScanner {
         env,
         root: &path,
-        found: Discovery::default(),
+        discovery: Discovery::default(),
     };
-
     if path.is_dir() {
-        search.folder(&path, DEPTH);
-        search.variables();
+        scanner.scan_folder(&path, MAX_SEARCH_DEPTH);
+        scanner.scan_variables();
     } else {
-        search.file(&path, None, Layer::Base, environment_of(&path));
+        scanner.scan_file(&path, None, ConfigLayer::Base, environment_of(&path));
     }
+    let mut discovery = scanner.discovery;
 
-    let mut found = search.found;
-    let current = environment
+    let environment = environment
         .or(env.var("DOTNET_ENVIRONMENT"))
         .or(env.var("ASPNETCORE_ENVIRONMENT"))
         .unwrap_or("Production");
-    let applies = |one: &Candidate| {
-        one.environment
-            .as_ref()
-            .is_none_or(|name| environment_name(name) == environment_name(current))
-    };
-    let all = found.candidates.clone();
-
-    for one in &mut found.candidates {
-        let overrides = |other: &Candidate| {
-            let same_project =
-                other.project.is_none() || one.project.is_none() || other.project == one.project;
-            other.layer > one.layer && same_project && other.name.eq_ignore_ascii_case(&one.name)
-        };
-
-        // The library's `NAME-init` string only bypasses the pooler for its migrations.
-        let is_extra = one
-            .name
-            .strip_suffix("-init")
-            .is_some_and(|name| all.iter().any(|other| other.name == name));
-
-        one.is_effective = applies(one)
-            && !is_extra
-            && !all.iter().any(|other| applies(other) && overrides(other));
+    let all = discovery.candidates.clone();
+    for candidate in &mut discovery.candidates {
+        candidate.is_effective = candidate.is_used_in(environment, &all);
     }
 
-    found.candidates.sort_by_key(|one| {
+    discovery.candidates.sort_by_key(|candidate| {
         (
-            !one.is_effective,
-            one.project.clone(),
-            one.name.clone(),
-            one.layer,
+            !candidate.is_effective,
+            candidate.project.clone(),
+            candidate.name.clone(),
+            candidate.layer,
         )
     });
-
-    Ok(found)
+    Ok(discovery)
 }
 
 /// `Staging` for `appsettings.Staging.json`.
@@ -173,83 +178,89 @@ fn environment_of(file: &Path) -> Option<String> {
 
 /// The name of the connection string that a configuration key or a variable holds.
 fn connection_name(key: &str) -> Option<&str> {
-    let after = |prefix: &str| {
-        key.split_at_checked(prefix.len())
-            .filter(|(start, _)| start.eq_ignore_ascii_case(prefix))
-    };
-    PREFIXES.into_iter().find_map(after).map(|(_, name)| name)
+    VARIABLE_PREFIXES.into_iter().find_map(|prefix| {
+        let (start, name) = key.split_at_checked(prefix.len())?;
+        start.eq_ignore_ascii_case(prefix).then_some(name)
+    })
 }
 
-struct Search<'s> {
+struct ProjectScanner<'s> {
     env: &'s Env,
     root: &'s Path,
-    found: Discovery,
+    discovery: Discovery,
 }
 
-impl Search<'_> {
-    fn folder(&mut self, folder: &Path, depth: usize) {
-        let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-        let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+impl ProjectScanner<'_> {
+    fn scan_folder(&mut self, folder: &Path, depth: usize) {
+        let Ok(entries) = std::fs::read_dir(folder) else {
+            return;
+        };
+        let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         paths.sort();
 
+        let project = Some(folder);
         let development = || Some(DEVELOPMENT.to_owned());
         for path in paths {
             let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
-            match (name, environment_of(&path)) {
-                ("appsettings.json", _) => self.file(&path, Some(folder), Layer::Base, None),
-                (_, Some(environment)) => {
-                    self.file(&path, Some(folder), Layer::Environment, Some(environment))
+            if name == "appsettings.json" {
+                self.scan_file(&path, project, ConfigLayer::Base, None);
+            } else if let Some(environment) = environment_of(&path) {
+                self.scan_file(&path, project, ConfigLayer::Environment, Some(environment));
+            } else if name == "launchSettings.json" {
+                // This file is in the project's `Properties` folder.
+                self.scan_file(
+                    &path,
+                    folder.parent(),
+                    ConfigLayer::LaunchSettings,
+                    development(),
+                );
+            } else if name.ends_with(".csproj") || name.ends_with(".fsproj") {
+                if let Some(secrets) = self.user_secrets_file(&path) {
+                    self.scan_file(&secrets, project, ConfigLayer::UserSecrets, development());
                 }
-                ("launchSettings.json", _) => {
-                    self.file(&path, folder.parent(), Layer::LaunchSettings, development())
+            } else if !name.starts_with('.') && !BUILD_FOLDERS.contains(&name) && path.is_dir() {
+                if name == "Properties" {
+                    self.scan_folder(&path, 0);
+                } else if depth > 0 {
+                    self.scan_folder(&path, depth - 1);
                 }
-                _ if name.ends_with(".csproj") || name.ends_with(".fsproj") => {
-                    if let Some(secrets) = self.user_secrets(&path) {
-                        self.file(&secrets, Some(folder), Layer::UserSecrets, development());
-                    }
-                }
-                _ if name.starts_with('.') || BUILD_FOLDERS.contains(&name) || !path.is_dir() => {}
-                ("Properties", _) => self.folder(&path, 0),
-                _ if depth > 0 => self.folder(&path, depth - 1),
-                _ => {}
             }
         }
     }
 
     /// The file with a project's user secrets, if there is one.
-    fn user_secrets(&self, project: &Path) -> Option<PathBuf> {
+    fn user_secrets_file(&self, project: &Path) -> Option<PathBuf> {
         let text = read_file(project, SETTINGS_BYTES).ok()?;
-        let id = text
-            .split_once("<UserSecretsId>")?
-            .1
-            .split_once('<')?
-            .0
-            .trim();
+        let (_, after_tag) = text.split_once("<UserSecretsId>")?;
+        let (id, _) = after_tag.split_once('<')?;
 
         let folder = match self.env.var("APPDATA") {
             Some(data) => Path::new(data).join("Microsoft/UserSecrets"),
             None => self.env.home()?.join(".microsoft/usersecrets"),
         };
-        Some(folder.join(id).join("secrets.json")).filter(|file| file.is_file())
+        let file = folder.join(id.trim()).join("secrets.json");
+        file.is_file().then_some(file)
     }
 
-    fn file(
+    fn scan_file(
         &mut self,
         path: &Path,
         project: Option<&Path>,
-        layer: Layer,
+        layer: ConfigLayer,
         environment: Option<String>,
     ) {
         let place = match path.strip_prefix(self.root) {
             Ok(relative) if path != self.root => relative.display().to_string(),
             _ => self.env.display(path),
         };
-        let settings = json_settings(path).unwrap_or_else(|why| {
-            self.found
-                .skipped
-                .push(Error::config(format!("cannot read {place}: {why}")));
-            Vec::new()
-        });
+        let settings = match json_settings(path) {
+            Ok(settings) => settings,
+            Err(cause) => {
+                let error = Error::config(format!("cannot read {place}: {cause}"));
+                self.discovery.skipped.push(error);
+                return;
+            }
+        };
 
         for (key, value) in settings {
             // launchSettings.json has the variables of each launch profile.
@@ -260,95 +271,83 @@ impl Search<'_> {
                 continue;
             };
 
-            self.add(
-                &value,
-                Candidate {
-                    name: name.to_owned(),
-                    place: place.clone(),
-                    server: String::new(),
-                    is_effective: false,
-                    source: UrlSource::File {
-                        file: path.to_owned(),
-                        key: Some(key.clone()),
-                    },
-                    layer,
-                    environment: environment.clone(),
-                    project: project.map(Path::to_owned),
+            let candidate = Candidate {
+                name: name.to_owned(),
+                place: place.clone(),
+                server: String::new(),
+                is_effective: false,
+                source: UrlSource::File {
+                    file: path.to_owned(),
+                    key: Some(key.clone()),
                 },
-            );
+                layer,
+                environment: environment.clone(),
+                project: project.map(Path::to_owned),
+            };
+            self.add(&value, candidate);
         }
     }
 
-    fn variables(&mut self) {
-        let env = self.env;
-        let variables = env
-            .variables()
-            .iter()
-            .filter_map(|(name, value)| Some((name.to_str()?, value.to_str()?)));
-        let (named, others): (Vec<_>, Vec<_>) =
-            variables.partition(|(name, _)| connection_name(name).is_some());
+    fn scan_variables(&mut self) {
+        let mut names = Vec::new();
+        let mut other_variables = Vec::new();
+        for (variable, value) in self.env.variables() {
+            let (Some(variable), Some(value)) = (variable.to_str(), value.to_str()) else {
+                continue;
+            };
+
+            if let Some(name) = connection_name(variable) {
+                self.add_variable(name.to_owned(), variable, value);
+                names.push(name.replace('-', "_"));
+            } else {
+                other_variables.push((variable, value));
+            }
+        }
 
         // Aspire also sets `MY_DB_URI` for `my-db`. It is only needed if the ordinary variable is
         // missing.
-        let is_repeated = |name: &str| {
-            named
-                .iter()
-                .filter_map(|(variable, _)| connection_name(variable))
-                .any(|known| known.replace('-', "_").eq_ignore_ascii_case(name))
-        };
-
-        let uris = others
-            .iter()
-            .filter(|(_, value)| value.starts_with("postgres"))
-            .filter_map(|&(variable, value)| {
-                let name = variable
-                    .strip_suffix("_URI")
-                    .filter(|name| !is_repeated(name))?;
-                Some((name.to_lowercase().replace('_', "-"), variable, value))
-            });
-
-        let ordinary = named.iter().filter_map(|&(variable, value)| {
-            Some((connection_name(variable)?.to_owned(), variable, value))
-        });
-
-        for (name, variable, value) in ordinary.chain(uris) {
-            self.add(
-                value,
-                Candidate {
-                    name,
-                    place: format!("${variable}"),
-                    server: String::new(),
-                    is_effective: false,
-                    source: UrlSource::Variable {
-                        env: variable.to_owned(),
-                    },
-                    layer: Layer::Variable,
-                    environment: None,
-                    project: None,
-                },
-            );
+        for (variable, value) in other_variables {
+            if let Some(name) = variable.strip_suffix("_URI")
+                && value.starts_with("postgres")
+                && !names.iter().any(|other| other.eq_ignore_ascii_case(name))
+            {
+                self.add_variable(name.to_lowercase().replace('_', "-"), variable, value);
+            }
         }
     }
 
-    fn add(&mut self, value: &str, candidate: Candidate) {
+    fn add_variable(&mut self, name: String, variable: &str, value: &str) {
+        let candidate = Candidate {
+            name,
+            place: format!("${variable}"),
+            server: String::new(),
+            is_effective: false,
+            source: UrlSource::Variable {
+                env: variable.to_owned(),
+            },
+            layer: ConfigLayer::Variable,
+            environment: None,
+            project: None,
+        };
+        self.add(value, candidate);
+    }
+
+    /// Fills in the candidate's server from its connection string, and adds it.
+    fn add(&mut self, connection_string: &str, mut candidate: Candidate) {
         // An empty string is a placeholder that another source fills in.
-        if value.trim().is_empty() {
+        if connection_string.trim().is_empty() {
             return;
         }
 
-        match ConnectionString::parse(
-            value,
-            &Origin::File(format!("{} ({})", candidate.place, candidate.name)),
-        ) {
-            Ok(string) => {
-                let part = |name| string.get(name).unwrap_or_default();
-                let server = format!("{}/{}", part("host"), part("dbname"));
-                self.found.candidates.push(Candidate {
-                    server,
-                    ..candidate
-                });
+        let origin = Origin::File(format!("{} ({})", candidate.place, candidate.name));
+        match ConnectionString::parse(connection_string, &origin) {
+            Ok(parsed) => {
+                let host = parsed.get("host").unwrap_or_default();
+                let database = parsed.get("dbname").unwrap_or_default();
+                candidate.server = format!("{host}/{database}");
+                self.discovery.candidates.push(candidate);
             }
-            Err(error) => self.found.skipped.push(error),
+            Err(error) => self.discovery.skipped.push(error),
         }
     }
 }

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use super::origin::{Origin, Sourced};
+
 #[derive(Clone, Debug, Default)]
 pub struct Env {
     variables: BTreeMap<OsString, OsString>,
@@ -17,7 +19,7 @@ pub struct Env {
 impl Env {
     pub fn from_process() -> Self {
         let variables: BTreeMap<_, _> = std::env::vars_os().collect();
-        let account = account();
+        let account = os_account();
         let home = variables
             .get(OsStr::new("HOME"))
             .filter(|home| !home.is_empty())
@@ -47,9 +49,9 @@ impl Env {
     }
 
     #[must_use]
-    pub(super) fn without(mut self, is_left_out: impl Fn(&str) -> bool) -> Self {
+    pub(super) fn without(mut self, should_remove: impl Fn(&str) -> bool) -> Self {
         self.variables
-            .retain(|name, _| !name.to_str().is_some_and(&is_left_out));
+            .retain(|name, _| !name.to_str().is_some_and(&should_remove));
         self
     }
 
@@ -100,7 +102,13 @@ impl Env {
             .filter(|value| !value.is_empty())
     }
 
-    pub(super) fn is_garbled(&self, name: &str) -> bool {
+    /// Like [`var`](Self::var), with the variable as the origin.
+    pub(super) fn sourced_var(&self, name: &'static str) -> Option<Sourced<String>> {
+        let value = self.var(name)?;
+        Some(Sourced::new(value.to_owned(), Origin::Variable(name)))
+    }
+
+    pub(super) fn is_invalid_utf8(&self, name: &str) -> bool {
         self.variables
             .get(OsStr::new(name))
             .is_some_and(|value| value.to_str().is_none())
@@ -134,11 +142,8 @@ impl Env {
 
     /// A path for display: the home folder becomes `~`.
     pub fn display(&self, path: &Path) -> String {
-        match self
-            .home
-            .as_deref()
-            .and_then(|home| path.strip_prefix(home).ok())
-        {
+        let home = self.home.as_deref();
+        match home.and_then(|home| path.strip_prefix(home).ok()) {
             Some(rest) => format!("~/{}", rest.display()),
             None => path.display().to_string(),
         }
@@ -147,16 +152,16 @@ impl Env {
     /// An XDG base directory: the variable's value, or else `fallback` under the home folder. The
     /// specification says to ignore relative paths.
     pub(super) fn xdg(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
-        let chosen = self
-            .var(variable)
+        self.var(variable)
             .map(PathBuf::from)
-            .filter(|path| path.is_absolute());
-        chosen.or_else(|| self.home.as_ref().map(|home| home.join(fallback)))
+            .filter(|path| path.is_absolute())
+            .or_else(|| self.home.as_ref().map(|home| home.join(fallback)))
     }
 }
 
+/// The name and home folder of the effective user.
 #[cfg(unix)]
-fn account() -> Option<(String, PathBuf)> {
+fn os_account() -> Option<(String, PathBuf)> {
     let user = nix::unistd::User::from_uid(nix::unistd::geteuid())
         .ok()
         .flatten()?;
@@ -164,7 +169,7 @@ fn account() -> Option<(String, PathBuf)> {
 }
 
 #[cfg(not(unix))]
-fn account() -> Option<(String, PathBuf)> {
+fn os_account() -> Option<(String, PathBuf)> {
     let name = std::env::var("USERNAME").ok()?;
     Some((name, std::env::home_dir()?))
 }

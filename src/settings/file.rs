@@ -2,9 +2,12 @@
 //!
 //! All keys are optional, and unknown keys are rejected.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
 use std::time::Duration;
 
 use serde::de::IntoDeserializer;
@@ -32,16 +35,14 @@ use crate::error::{Error, Result};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 
 /// Path of the configuration file: `WHIZBANG_CONFIG`, else `$XDG_CONFIG_HOME/whizbang/config.toml`
-/// (by default in `~/.config`). `None` where there is no home folder either.
+/// (by default in `~/.config`). Returns `None` if there is no home folder either.
 pub fn config_path(env: &Env) -> Option<PathBuf> {
-    match env.var("WHIZBANG_CONFIG") {
-        Some(path) => Some(env.absolute(path)),
-        None => Some(
-            env.xdg("XDG_CONFIG_HOME", ".config")?
-                .join("whizbang")
-                .join("config.toml"),
-        ),
+    if let Some(path) = env.var("WHIZBANG_CONFIG") {
+        return Some(env.absolute(path));
     }
+
+    let folder = env.xdg("XDG_CONFIG_HOME", ".config")?;
+    Some(folder.join("whizbang").join("config.toml"))
 }
 
 #[derive(Debug, Default)]
@@ -112,6 +113,14 @@ impl std::fmt::Debug for ProfileFile {
 #[serde(deny_unknown_fields)]
 struct RedactFile {
     keys: Option<Vec<String>>,
+}
+
+/// Deserializes a string with [`FromStr`].
+pub(super) fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    deserializer: D,
+) -> std::result::Result<Option<T>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    text.parse().map(Some).map_err(serde::de::Error::custom)
 }
 
 pub(super) fn duration<'de, D: Deserializer<'de>>(
@@ -203,23 +212,23 @@ pub(super) fn load_demo(env: &Env, problems: &mut Problems) -> Option<Option<Con
 fn load_from(
     path: &Path,
     env: &Env,
-    find: FindProblems,
+    validator: Validator,
     problems: &mut Problems,
 ) -> Option<Option<Configuration>> {
     let shown = env.display(path);
     let Some(text) = problems.keep(read(path, &shown))? else {
         return Some(None);
     };
-    of_text(&text, shown, find, problems).map(Some)
+    from_text(&text, shown, validator, problems).map(Some)
 }
 
-fn of_text(
+fn from_text(
     text: &str,
     shown: String,
-    find: FindProblems,
+    validator: Validator,
     problems: &mut Problems,
 ) -> Option<Configuration> {
-    let file = parse::<ConfigurationFile>(text, &shown, find, problems)?;
+    let file = parse(text, &shown, validator, problems)?;
     let in_file = || Origin::File(shown.clone());
     Some(Configuration {
         default_profile: file
@@ -256,55 +265,47 @@ pub(super) fn read(path: &Path, shown: &str) -> Result<Option<String>> {
     }
 }
 
-type FindProblems = fn(&DeTable<'_>, &mut Vec<Fault>);
+type Validator = fn(&DeTable<'_>, &mut Vec<Fault>);
 
-/// Parses the text. `find` first checks it key by key, so that every problem is reported rather
-/// than only the first.
-fn parse<T: for<'de> Deserialize<'de>>(
+/// Parses the text, or records its problems with their lines.
+fn parse(
     text: &str,
     shown: &str,
-    find: FindProblems,
+    validator: Validator,
     problems: &mut Problems,
-) -> Option<T> {
-    let mut faults = Vec::new();
-    let parsed = match DeTable::parse(text) {
-        Ok(table) => {
-            find(table.get_ref(), &mut faults);
-            match toml::from_str::<T>(text) {
-                Ok(parsed) => Some(parsed),
-                Err(cause) if faults.is_empty() => {
-                    faults.push(Fault::new(
-                        cause.span().map_or(0, |span| span.start),
-                        cause.message(),
-                    ));
-                    None
-                }
-                Err(_) => None,
-            }
-        }
-        Err(cause) => {
-            faults.push(Fault::new(
-                cause.span().map_or(0, |span| span.start),
-                cause.message(),
-            ));
-            None
-        }
+) -> Option<ConfigurationFile> {
+    let faults = match validate_and_deserialize(text, validator) {
+        Ok(file) => return Some(file),
+        Err(faults) => faults,
     };
 
-    let sound = faults.is_empty();
-    for fault in faults.into_iter().take(REPORTED_MISTAKES) {
+    for Fault { at, message } in faults.into_iter().take(REPORTED_MISTAKES) {
         let line = text
-            .get(..fault.at)
+            .get(..at)
             .map_or(1, |before| before.matches('\n').count() + 1);
-        problems.push(Error::config(format!(
-            "{shown}, line {line}: {}",
-            fault.message
-        )));
+        problems.push(Error::config(format!("{shown}, line {line}: {message}")));
     }
-
-    parsed.filter(|_| sound)
+    None
 }
 
+/// `validator` first checks the text key by key, so that every problem is reported rather than only
+/// the first.
+fn validate_and_deserialize(
+    text: &str,
+    validator: Validator,
+) -> Result<ConfigurationFile, Vec<Fault>> {
+    let table = DeTable::parse(text).map_err(|error| vec![Fault::from_toml(&error)])?;
+
+    let mut faults = Vec::new();
+    validator(table.get_ref(), &mut faults);
+    if !faults.is_empty() {
+        return Err(faults);
+    }
+
+    toml::from_str(text).map_err(|error| vec![Fault::from_toml(&error)])
+}
+
+/// A mistake at a position in the configuration file.
 pub(super) struct Fault {
     at: usize,
     message: String,
@@ -318,17 +319,20 @@ impl Fault {
             message: printable(&message.as_ref().replace('\n', ": "), 400),
         }
     }
+
+    fn from_toml(error: &toml::de::Error) -> Self {
+        Self::new(error.span().map_or(0, |span| span.start), error.message())
+    }
 }
 
 /// Validates the user's file, in which the demo's profile names are reserved.
 fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
     if let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) {
-        for (name, _) in DEMO_PROFILES
-            .iter()
-            .filter_map(|name| profiles.get_key_value(*name))
-        {
-            let message = format!("the name {} is reserved for the demo", name.get_ref());
-            faults.push(Fault::new(name.span().start, message));
+        for reserved in DEMO_PROFILES {
+            if let Some((name, _)) = profiles.get_key_value(reserved) {
+                let message = format!("the name {reserved} is reserved for the demo");
+                faults.push(Fault::new(name.span().start, message));
+            }
         }
     }
 
@@ -338,53 +342,47 @@ fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
 fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
     for (key, value) in table.iter() {
         match (key.get_ref().as_ref(), value.get_ref()) {
-            ("profile", DeValue::Table(profiles)) => {
-                for (name, profile) in profiles.iter() {
-                    let path = format!("profile.{}", name.get_ref());
-                    match profile.get_ref() {
-                        DeValue::Table(keys) => profile_problems(keys, &path, faults),
-                        other => {
-                            faults.push(wrong_type(name.span().start, &path, other, "a table"))
-                        }
-                    }
-                }
-            }
+            ("profile", DeValue::Table(profiles)) => profile_problems(profiles, faults),
             ("invariant", DeValue::Array(sections)) => invariant::problems(sections, faults),
             ("saga", DeValue::Table(sagas)) => saga::problems(sagas, &profile_names(table), faults),
             ("fleet", DeValue::Table(fleets)) => {
-                fleet::problems(fleets, &profile_names(table), faults)
+                fleet::problems(fleets, &profile_names(table), faults);
             }
             ("notify", DeValue::Table(webhooks)) => webhook::problems(webhooks, faults),
             ("classify", _) => classify_problems(value, faults),
             ("judgement", DeValue::Table(keys)) => judgement_problems(keys, faults),
             ("redact", DeValue::Table(keys)) => key_problems::<RedactFile>(keys, "redact", faults),
             ("retention", DeValue::Table(keys)) => {
-                key_problems::<RetentionFile>(keys, "retention", faults)
+                key_problems::<RetentionFile>(keys, "retention", faults);
             }
-            (name, _) => key_problem::<ConfigurationFile>(name, key, value, "", faults),
+            _ => key_problem::<ConfigurationFile>(key, value, "", faults),
         }
     }
 }
 
 /// Lists the profile names, to validate sections that refer to them.
 fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
-    let profiles =
-        table.iter().filter_map(
-            |(key, value)| match (key.get_ref().as_ref(), value.get_ref()) {
-                ("profile", DeValue::Table(profiles)) => Some(profiles),
-                _ => None,
-            },
-        );
-
+    let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) else {
+        return Vec::new();
+    };
     profiles
-        .flat_map(|profiles| profiles.iter())
+        .iter()
         .map(|(name, _)| name.get_ref().as_ref())
         .collect()
 }
 
-fn profile_problems(table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
-    key_problems::<ProfileFile>(table, path, faults);
-    exactly_one_of(&["url", "url_command", "url_from"], table, path, faults);
+fn profile_problems(profiles: &DeTable<'_>, faults: &mut Vec<Fault>) {
+    for (name, profile) in profiles.iter() {
+        let at = name.span().start;
+        let path = format!("profile.{}", name.get_ref());
+        let DeValue::Table(keys) = profile.get_ref() else {
+            faults.push(wrong_type(at, &path, profile.get_ref(), "a table"));
+            continue;
+        };
+
+        key_problems::<ProfileFile>(keys, &path, faults);
+        exactly_one_of(&["url", "url_command", "url_from"], keys, &path, faults);
+    }
 }
 
 pub(super) fn exactly_one_of(
@@ -393,32 +391,31 @@ pub(super) fn exactly_one_of(
     path: &str,
     faults: &mut Vec<Fault>,
 ) {
-    let found: Vec<_> = names
+    let present: Vec<_> = names
         .iter()
-        .filter_map(|name| Some(table.get_key_value(*name)?.0))
+        .filter_map(|name| table.get_key_value(*name))
+        .map(|(key, _)| key)
         .collect();
 
-    match found[..] {
+    match present[..] {
         [_] => {}
-        [first, second, ..] => faults.push(Fault::new(
-            first.span().start.max(second.span().start),
-            format!(
+        [first, second, ..] => {
+            let at = first.span().start.max(second.span().start);
+            let message = format!(
                 "{path} has both {} and {}; only one is allowed",
                 first.get_ref(),
                 second.get_ref()
-            ),
-        )),
+            );
+            faults.push(Fault::new(at, message));
+        }
         [] => {
             let at = table
                 .iter()
                 .map(|(key, _)| key.span().start)
                 .min()
                 .unwrap_or(0);
-
-            faults.push(Fault::new(
-                at,
-                format!("{path} has neither {}", names.join(" nor ")),
-            ));
+            let message = format!("{path} has neither {}", names.join(" nor "));
+            faults.push(Fault::new(at, message));
         }
     }
 }
@@ -426,10 +423,11 @@ pub(super) fn exactly_one_of(
 /// Checks a text that is about to become the user's configuration file.
 pub(super) fn validate(text: &str, shown: &str) -> Result<Configuration> {
     let mut problems = Problems::default();
-    let configuration = of_text(text, shown.to_owned(), user_problems, &mut problems);
-    problems
-        .into_first()
-        .map_or(Ok(configuration.unwrap_or_default()), Err)
+    let configuration = from_text(text, shown.to_owned(), user_problems, &mut problems);
+    match problems.into_first() {
+        Some(problem) => Err(problem),
+        None => Ok(configuration.unwrap_or_default()),
+    }
 }
 
 /// Validates each key of a table separately.
@@ -439,14 +437,13 @@ pub(super) fn key_problems<T: for<'de> Deserialize<'de>>(
     faults: &mut Vec<Fault>,
 ) {
     for (key, value) in table.iter() {
-        key_problem::<T>(key.get_ref(), key, value, path, faults);
+        key_problem::<T>(key, value, path, faults);
     }
 }
 
 /// Deserialises a table with only this key, so that any error must be about this key.
 pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
-    name: &str,
-    key: &Spanned<std::borrow::Cow<'_, str>>,
+    key: &Spanned<Cow<'_, str>>,
     value: &Spanned<DeValue<'_>>,
     path: &str,
     faults: &mut Vec<Fault>,
@@ -458,41 +455,40 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
         return;
     };
 
-    let at = key.span().start;
+    let name = key.get_ref();
     let path = if path.is_empty() {
-        name.to_owned()
+        name.to_string()
     } else {
         format!("{path}.{name}")
     };
-    let message = cause.message();
-    let expected = || message.rsplit(", expected ").next().unwrap_or_default();
 
-    if message.starts_with("unknown field") {
-        let allowed = expected().trim_start_matches("one of ").to_owned();
-        faults.push(Fault::new(
+    let at = key.span().start;
+    let message = cause.message();
+    let expected = message.rsplit(", expected ").next().unwrap_or_default();
+    let fault = if message.starts_with("unknown field") {
+        let allowed = expected.trim_start_matches("one of ");
+        Fault::new(
             at,
             format!("unknown key `{path}`, expected one of {allowed}"),
-        ));
+        )
     } else if message.starts_with("invalid type") {
-        faults.push(wrong_type(at, &path, value.get_ref(), expected()));
+        wrong_type(at, &path, value.get_ref(), expected)
     } else {
-        faults.push(Fault::new(at, format!("{path}: {message}")));
-    }
+        Fault::new(at, format!("{path}: {message}"))
+    };
+    faults.push(fault);
 }
 
 /// Omits the value, which may contain a password.
 pub(super) fn wrong_type(at: usize, path: &str, value: &DeValue<'_>, expected: &str) -> Fault {
-    let article = if value.type_str().starts_with(['a', 'e', 'i', 'o', 'u']) {
+    let actual = value.type_str();
+    let article = if actual.starts_with(['a', 'e', 'i', 'o', 'u']) {
         "an"
     } else {
         "a"
     };
-
     Fault::new(
         at,
-        format!(
-            "{path} is {article} {}, expected {expected}",
-            value.type_str()
-        ),
+        format!("{path} is {article} {actual}, expected {expected}"),
     )
 }

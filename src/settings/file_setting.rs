@@ -26,15 +26,15 @@ impl<T> FileSetting<T> {
     ///
     /// `what` completes the sentence "cannot determine ..".
     pub fn known(&self, what: &str) -> Result<&T> {
-        match &self.fault {
-            None => Ok(&self.value),
-            Some(fault) => Err(
-                Error::config(format!("cannot determine {what}: {fault}")).hint(format!(
-                    "fix the configuration file; run {} for details",
-                    command!("config check")
-                )),
-            ),
-        }
+        let Some(fault) = &self.fault else {
+            return Ok(&self.value);
+        };
+
+        let hint = format!(
+            "fix the configuration file; run {} for details",
+            command!("config check")
+        );
+        Err(Error::config(format!("cannot determine {what}: {fault}")).hint(hint))
     }
 
     /// Returns the value, or the default if the file is unreadable. Use this only for display.

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::IntoDeserializer;
 use toml::de::{DeTable, DeValue};
 
-use super::demo::DEMO_PROFILES;
+use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Fault, key_problems, wrong_type};
 use super::problems::Problems;
@@ -28,17 +28,16 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
         return Ok(fleet.profiles);
     }
 
-    let known: Vec<String> = fleets.into_keys().collect();
-    Err(
-        Error::config(format!("unknown fleet `{name}`")).hint(if known.is_empty() {
-            format!(
-                "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the \
-                 configuration file"
-            )
-        } else {
-            format!("choose from: {}", known.join(", "))
-        }),
-    )
+    let names: Vec<String> = fleets.into_keys().collect();
+    let hint = if names.is_empty() {
+        format!(
+            "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the \
+             configuration file"
+        )
+    } else {
+        format!("choose from: {}", names.join(", "))
+    };
+    Err(Error::config(format!("unknown fleet `{name}`")).hint(hint))
 }
 
 /// The names of all fleets. There are none if the configuration has a mistake.
@@ -50,7 +49,7 @@ pub fn fleet_names(env: &Env) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fault>) {
+pub(super) fn problems(fleets: &DeTable<'_>, profile_names: &[&str], faults: &mut Vec<Fault>) {
     for (name, fleet) in fleets.iter() {
         let at = name.span().start;
         let path = format!("fleet.{}", name.get_ref());
@@ -70,19 +69,11 @@ pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fa
 
         for (index, profile) in profiles.iter().enumerate() {
             if profiles[..index].contains(profile) {
-                faults.push(Fault::new(
-                    at,
-                    format!("{path} lists the profile `{profile}` twice"),
-                ));
-            } else if !known
-                .iter()
-                .chain(&DEMO_PROFILES)
-                .any(|known| known == profile)
-            {
-                faults.push(Fault::new(
-                    at,
-                    format!("{path} lists an unknown profile `{profile}`"),
-                ));
+                let message = format!("{path} lists the profile `{profile}` twice");
+                faults.push(Fault::new(at, message));
+            } else if !is_demo(profile) && !profile_names.contains(&profile.as_str()) {
+                let message = format!("{path} lists an unknown profile `{profile}`");
+                faults.push(Fault::new(at, message));
             }
         }
     }

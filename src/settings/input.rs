@@ -7,7 +7,7 @@ use crate::base::text::escape_terminal;
 use crate::error::{Error, Result};
 
 /// The server keeps limits as milliseconds in an `int4`.
-const LONGEST: Duration = Duration::from_millis(i32::MAX as u64);
+const MAX_SERVER_TIMEOUT: Duration = Duration::from_millis(i32::MAX as u64);
 
 /// Reads a duration as humantime does (`30s`, `1m 30s`, `500ms`).
 pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
@@ -19,44 +19,34 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
 }
 
 /// Refuses zero, which would mean no limit.
-pub(super) fn refuse_zero(given: &Sourced<Duration>) -> Result<()> {
-    if given.value.is_zero() {
-        Err(invalid_value(
-            &given.origin,
-            format!("the duration from {} is zero", given.origin),
-        )
-        .hint("use a duration greater than zero; timeouts cannot be disabled"))
-    } else {
-        Ok(())
+pub(super) fn refuse_zero(duration: &Sourced<Duration>) -> Result<()> {
+    let Sourced { value, origin } = duration;
+    if value.is_zero() {
+        let message = format!("the duration from {origin} is zero");
+        return Err(invalid_value(origin, message)
+            .hint("use a duration greater than zero; timeouts cannot be disabled"));
     }
+    Ok(())
 }
 
 /// Rejects durations that the server would reject or treat as unlimited.
-pub(super) fn refuse_beyond_server(given: &Sourced<Duration>) -> Result<()> {
-    if given.value.as_millis() > 0 && given.value <= LONGEST {
-        Ok(())
-    } else {
-        Err(invalid_value(
-            &given.origin,
-            format!("the timeout from {} is out of range", given.origin),
-        )
-        .hint("use a duration from 1ms to 24days"))
+pub(super) fn refuse_beyond_server(timeout: &Sourced<Duration>) -> Result<()> {
+    let Sourced { value, origin } = timeout;
+    if value.as_millis() == 0 || *value > MAX_SERVER_TIMEOUT {
+        let message = format!("the timeout from {origin} is out of range");
+        return Err(invalid_value(origin, message).hint("use a duration from 1ms to 24days"));
     }
+    Ok(())
 }
 
-pub(super) fn refuse_bad_name(what: &str, given: &str, origin: &Origin) -> Result<()> {
-    if given.trim().is_empty() {
-        return Err(invalid_value(
-            origin,
-            format!("the {what} from {origin} is empty"),
-        ));
+pub(super) fn refuse_bad_name(what: &str, name: &str, origin: &Origin) -> Result<()> {
+    if name.trim().is_empty() {
+        let message = format!("the {what} from {origin} is empty");
+        return Err(invalid_value(origin, message));
     }
-
-    if escape_terminal(given) != given {
-        return Err(invalid_value(
-            origin,
-            format!("the {what} from {origin} contains control characters"),
-        ));
+    if escape_terminal(name) != name {
+        let message = format!("the {what} from {origin} contains control characters");
+        return Err(invalid_value(origin, message));
     }
     Ok(())
 }

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
 use toml::Spanned;
 use toml::de::DeValue;
 
-use super::file::{Fault, duration, key_problems, wrong_type};
+use super::file::{Fault, duration, key_problems, parsed, wrong_type};
+use super::profile::applies_to;
 use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, bad_name};
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -15,9 +16,9 @@ use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, bad_nam
 pub(super) struct InvariantFile {
     pub name: Option<String>,
     query: Option<String>,
-    #[serde(default, deserialize_with = "word")]
+    #[serde(default, deserialize_with = "parsed")]
     severity: Option<Severity>,
-    #[serde(default, deserialize_with = "word")]
+    #[serde(default, deserialize_with = "parsed")]
     repair: Option<RepairPolicy>,
     saga: Option<String>,
     #[serde(default, deserialize_with = "duration")]
@@ -27,10 +28,8 @@ pub(super) struct InvariantFile {
 
 impl InvariantFile {
     /// Returns `None` if the section is incomplete or does not apply to this profile.
-    pub fn of_profile(self, profile: Option<&str>) -> Option<Invariant> {
-        let named =
-            |profiles: &Vec<String>| profiles.iter().any(|name| Some(name.as_str()) == profile);
-        if !self.profiles.as_ref().is_none_or(named) {
+    pub fn into_invariant(self, profile: Option<&str>) -> Option<Invariant> {
+        if !applies_to(self.profiles.as_deref(), profile) {
             return None;
         }
 
@@ -43,15 +42,6 @@ impl InvariantFile {
             timeout: self.timeout,
         })
     }
-}
-
-fn word<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
-where
-    D: Deserializer<'de>,
-    T: std::str::FromStr<Err = String>,
-{
-    let word = String::deserialize(deserializer)?;
-    word.parse().map(Some).map_err(serde::de::Error::custom)
 }
 
 pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault>) {
@@ -68,10 +58,8 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
             match keys.get(required).map(Spanned::get_ref) {
                 None => faults.push(Fault::new(at, format!("an invariant has no {required}"))),
                 Some(DeValue::String(text)) if text.trim().is_empty() => {
-                    faults.push(Fault::new(
-                        at,
-                        format!("an invariant's {required} is empty"),
-                    ));
+                    let message = format!("an invariant's {required} is empty");
+                    faults.push(Fault::new(at, message));
                 }
                 Some(_) => {}
             }
@@ -80,8 +68,10 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
         let Some(DeValue::String(name)) = keys.get("name").map(Spanned::get_ref) else {
             continue;
         };
-        if let Some(wrong) = bad_name(name).filter(|_| !name.trim().is_empty()) {
-            faults.push(Fault::new(at, format!("invariant.name is {wrong}")));
+        if !name.trim().is_empty()
+            && let Some(problem) = bad_name(name)
+        {
+            faults.push(Fault::new(at, format!("invariant.name is {problem}")));
         }
         if !names.insert(name.to_string()) {
             faults.push(Fault::new(at, format!("duplicate invariant name {name}")));

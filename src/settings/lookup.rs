@@ -3,8 +3,8 @@
 
 use super::connection_string::ConnectionString;
 use super::env::Env;
-use super::origin::{Origin, Sourced};
-use super::parameters::{PARAMETERS, Treatment, find};
+use super::origin::Sourced;
+use super::parameters::{PARAMETERS, Parameter, Treatment, find};
 use super::problems::Problems;
 use super::service_file;
 use crate::error::{Error, Result};
@@ -21,9 +21,8 @@ impl<'a> Lookup<'a> {
         let mut lookup = Self::without_service(string, env);
         if let Some(service) = lookup.value("service") {
             let file = lookup.value("servicefile").map(|file| file.value);
-            lookup
-                .strings
-                .push(service_file::read(&service, file.as_deref(), env)?);
+            let section = service_file::read(&service, file.as_deref(), env)?;
+            lookup.strings.push(section);
         }
         Ok(lookup)
     }
@@ -38,17 +37,12 @@ impl<'a> Lookup<'a> {
 
     /// An empty value counts as unset.
     pub fn value(&self, name: &str) -> Option<Sourced<String>> {
-        let given = |string: &Sourced<ConnectionString>| {
-            string
-                .value
-                .get(name)
-                .map(|value| Sourced::new(value.to_owned(), string.origin.clone()))
-        };
-
-        self.strings
-            .iter()
-            .find_map(given)
-            .or_else(|| self.in_variable(name))
+        for string in &self.strings {
+            if let Some(value) = string.value.get(name) {
+                return Some(Sourced::new(value.to_owned(), string.origin.clone()));
+            }
+        }
+        self.env.sourced_var(find(name)?.variable?)
     }
 
     /// The connection string or service that sets a parameter, if any.
@@ -59,52 +53,42 @@ impl<'a> Lookup<'a> {
             .find(|string| string.get(name).is_some())
     }
 
-    fn in_variable(&self, name: &str) -> Option<Sourced<String>> {
-        let variable = find(name)?.variable?;
-        self.env
-            .var(variable)
-            .map(|value| Sourced::new(value.to_owned(), Origin::Variable(variable)))
-    }
-
     /// Rejects unknown and unsupported parameters, whichever source they come from.
     pub fn refuse_unsupported(&self, problems: &mut Problems) {
         for string in &self.strings {
             for name in string.value.names().filter(|name| find(name).is_none()) {
-                problems.push(
-                    Error::config(format!(
-                        "unknown parameter `{name}` in the URL from {}",
-                        string.origin
-                    ))
-                    .hint(
-                        "remove it or use the libpq name; other drivers' parameters (such as \
-                         Timeout or Pooling) don't work in a URL",
-                    ),
-                );
+                let origin = &string.origin;
+                let message = format!("unknown parameter `{name}` in the URL from {origin}");
+                problems.push(Error::config(message).hint(
+                    "remove it or use the libpq name; other drivers' parameters (such as \
+                     Timeout or Pooling) don't work in a URL",
+                ));
             }
         }
 
         for parameter in PARAMETERS {
-            let Some(given) = self.value(parameter.name) else {
-                continue;
-            };
-
-            let origin = &given.origin;
-            match parameter.treatment {
-                Treatment::Used | Treatment::Ignored => {}
-                Treatment::Only { allowed, .. } if allowed.contains(&given.value.as_str()) => {}
-                Treatment::Only { allowed, hint } => problems.push(
-                    Error::config(format!(
-                        "{} from {origin} has an unsupported value; allowed values: {}",
-                        parameter.name,
-                        allowed.join(", ")
-                    ))
-                    .hint(hint),
-                ),
-                Treatment::Refused { hint } => problems.push(
-                    Error::config(format!("{} from {origin} is not supported", parameter.name))
-                        .hint(hint),
-                ),
+            if let Some(setting) = self.value(parameter.name) {
+                problems.keep(check_supported(parameter, &setting));
             }
+        }
+    }
+}
+
+fn check_supported(parameter: &Parameter, setting: &Sourced<String>) -> Result<()> {
+    let name = parameter.name;
+    let origin = &setting.origin;
+    match parameter.treatment {
+        Treatment::Used | Treatment::Ignored => Ok(()),
+        Treatment::Only { allowed, .. } if allowed.contains(&setting.value.as_str()) => Ok(()),
+        Treatment::Only { allowed, hint } => {
+            let message = format!(
+                "{name} from {origin} has an unsupported value; allowed values: {}",
+                allowed.join(", ")
+            );
+            Err(Error::config(message).hint(hint))
+        }
+        Treatment::Refused { hint } => {
+            Err(Error::config(format!("{name} from {origin} is not supported")).hint(hint))
         }
     }
 }

@@ -55,12 +55,12 @@ fn mask_word(word: &str) -> String {
 
 fn mask_assignment(word: &str) -> String {
     let lower = word.to_ascii_lowercase();
-    let found = ["password=", "pwd="]
+    let value_start = ["password=", "pwd="]
         .iter()
         .filter_map(|key| lower.find(key).map(|at| at + key.len()))
         .min();
 
-    match found {
+    match value_start {
         Some(at) => format!("{}{MASK}{}", &word[..at], trailing_space(word)),
         None => word.to_owned(),
     }
@@ -74,13 +74,13 @@ fn trailing_space(word: &str) -> &str {
 pub(super) fn printable(text: &str, limit: usize) -> String {
     let masked = mask_passwords(text.trim());
     let shown: String = masked.chars().take(limit).collect();
-    let rest = if shown.len() < masked.len() {
+    let ellipsis = if shown.len() < masked.len() {
         "…"
     } else {
         ""
     };
 
-    format!("{}{rest}", escape_terminal(&shown))
+    format!("{}{ellipsis}", escape_terminal(&shown))
 }
 
 #[cfg(test)]
@@ -88,8 +88,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_in_a_foreign_text_is_masked() {
-        for (given, expected) in [
+    fn passwords_in_external_text_are_masked() {
+        for (text, expected) in [
             (
                 "cannot use postgres://ann:s3cret@db/orders now",
                 "cannot use postgres://***@db/orders now",
@@ -103,7 +103,7 @@ mod tests {
             ("postgres://db/x?password=s3cret", "postgres://***"),
             ("nothing to hide", "nothing to hide"),
         ] {
-            assert_eq!(mask_passwords(given), expected);
+            assert_eq!(mask_passwords(text), expected);
         }
     }
 

@@ -43,55 +43,38 @@ impl NewProfile {
             ..ProfileFile::default()
         };
 
-        let origin = Origin::File(self.connection.place.clone());
         let profile = Profile {
             name: Sourced::default(self.name.clone()),
-            origin,
+            origin: Origin::File(self.connection.place.clone()),
             file,
         };
-        let mut problems = Problems::default();
-        let target = target::resolve(
-            &Lookup::open(Some(&profile.url(env)?), env)?,
-            env,
-            &mut problems,
-        );
 
-        match (problems.into_first(), target) {
-            (None, Some(target)) => Ok(profile.complete(target, env)),
-            (problem, _) => Err(problem
-                .unwrap_or_else(|| Error::bug("the target is missing, but no problem was found"))),
+        let lookup = Lookup::open(Some(&profile.url(env)?), env)?;
+        let mut problems = Problems::default();
+        let target = target::resolve(&lookup, env, &mut problems);
+        if let Some(problem) = problems.into_first() {
+            return Err(problem);
         }
+
+        let target =
+            target.ok_or_else(|| Error::bug("the target is missing, but no problem was found"))?;
+        Ok(profile.add_password_command(target, env))
     }
 
     /// Adds the profile to the text of the configuration file, and leaves the rest exactly as it
     /// is.
     pub fn added_to_configuration(&self, env: &Env) -> Result<Rewritten> {
         let name = &self.name;
-        if name.is_empty()
-            || !name
-                .chars()
-                .all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
-        {
-            return Err(Error::usage(
-                "a profile name may contain only letters, digits, `-` and `_`",
-            ));
-        }
-
-        if is_demo(name) {
-            return Err(Error::usage(format!(
-                "the name {name} is reserved for the demo"
-            )));
-        }
+        check_profile_name(name)?;
 
         let path = file::config_path(env).ok_or_else(|| {
             Error::config("there is no home directory for the configuration file")
                 .hint("set WHIZBANG_CONFIG")
         })?;
         let shown = env.display(&path);
-        let before = file::read(&path, &shown)?.unwrap_or_default();
-        let known = file::validate(&before, &shown)?;
-
-        if known.profiles.contains_key(name) {
+        let old_text = file::read(&path, &shown)?.unwrap_or_default();
+        let existing = file::validate(&old_text, &shown)?;
+        if existing.profiles.contains_key(name) {
             return Err(
                 Error::usage(format!("{shown} already has a profile named {name}"))
                     .hint("choose another name with `--name`, or remove that profile first"),
@@ -99,35 +82,29 @@ impl NewProfile {
         }
 
         // A default profile overrides these variables, which would redirect the user's scripts.
-        let has_default = ["DATABASE_URL", "PGHOST", "PGSERVICE"]
+        let env_selects_database = ["DATABASE_URL", "PGHOST", "PGSERVICE"]
             .iter()
-            .any(|name| env.var(name).is_some());
-        let is_default =
-            known.profiles.is_empty() && known.default_profile.is_none() && !has_default;
-        let top = if is_default {
-            format!("default_profile = \"{name}\"\n")
-        } else {
-            String::new()
-        };
-        let end_of_line = if before.is_empty() || before.ends_with('\n') {
-            ""
+            .any(|variable| env.var(variable).is_some());
+        let is_default = existing.profiles.is_empty()
+            && existing.default_profile.is_none()
+            && !env_selects_database;
+
+        // The new lines end like the existing ones.
+        let newline = if old_text.contains("\r\n") {
+            "\r\n"
         } else {
             "\n"
         };
-
-        let added = |text: String| {
-            if before.contains("\r\n") {
-                text.replace('\n', "\r\n")
-            } else {
-                text
-            }
-        };
-
-        let text = format!(
-            "{}{before}{}",
-            added(top),
-            added(format!("{end_of_line}\n{}", self.section()))
-        );
+        let mut text = String::new();
+        if is_default {
+            text += &format!("default_profile = \"{name}\"{newline}");
+        }
+        text += &old_text;
+        if !old_text.is_empty() && !old_text.ends_with('\n') {
+            text += newline;
+        }
+        text += newline;
+        text += &self.section().replace('\n', newline);
         file::validate(&text, &shown)?;
 
         Ok(Rewritten {
@@ -157,13 +134,27 @@ impl NewProfile {
             ("environment", &self.environment),
         ];
 
-        let lines = settings
-            .iter()
-            .filter_map(|(key, value)| Some(format!("{key} = {}\n", json!(value.as_ref()?))));
-        format!(
-            "[profile.{}]\nurl_from = {{ {source} }}\n{}",
-            self.name,
-            lines.collect::<String>()
-        )
+        let mut section = format!("[profile.{}]\nurl_from = {{ {source} }}\n", self.name);
+        for (key, value) in settings {
+            if let Some(value) = value {
+                section += &format!("{key} = {}\n", json!(value));
+            }
+        }
+        section
     }
+}
+
+fn check_profile_name(name: &str) -> Result<()> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_".contains(c);
+    if name.is_empty() || !name.chars().all(is_allowed) {
+        return Err(Error::usage(
+            "a profile name may contain only letters, digits, `-` and `_`",
+        ));
+    }
+    if is_demo(name) {
+        return Err(Error::usage(format!(
+            "the name {name} is reserved for the demo"
+        )));
+    }
+    Ok(())
 }

@@ -62,9 +62,9 @@ impl<T> Sourced<T> {
         Self::new(value, Origin::Default)
     }
 
-    pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Sourced<U> {
+    pub fn map<U>(self, f: impl FnOnce(T) -> U) -> Sourced<U> {
         Sourced {
-            value: change(self.value),
+            value: f(self.value),
             origin: self.origin,
         }
     }

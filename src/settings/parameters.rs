@@ -72,9 +72,10 @@ const NO_GSS: &str = "use TLS; GSSAPI is not supported";
 const NO_REVOCATION: &str = "remove it; revocation lists are not checked, so the connection would \
                              be less secure than requested";
 const NO_AUTH_LIST: &str = "remove it; whizbang cannot restrict the server's authentication method";
-
 const NO_SCRAM_KEY: &str = "put the password in PGPASSWORD or ~/.pgpass";
 const NO_OAUTH: &str = "log in with a password or certificate; OAuth is not supported";
+const NO_TLS_13: &str =
+    "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
 
 pub(super) const PARAMETERS: &[Parameter] = &[
     used("host", "PGHOST"),
@@ -100,7 +101,7 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         variable: None,
         treatment: Treatment::Used,
     },
-    // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an
+    // `channel_binding::refuse` rejects every value but `disable` and `prefer`, and suggests an
     // alternative.
     used("channel_binding", "PGCHANNELBINDING"),
     // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is
@@ -201,9 +202,6 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     refused("oauth_scope", None, NO_OAUTH),
 ];
 
-const NO_TLS_13: &str =
-    "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
-
 pub(super) fn find(name: &str) -> Option<&'static Parameter> {
     PARAMETERS.iter().find(|parameter| parameter.name == name)
 }
@@ -222,7 +220,9 @@ mod tests {
             assert!(names.insert(parameter.name), "{} twice", parameter.name);
             if let Some(variable) = parameter.variable {
                 assert!(
-                    VARIABLES.iter().any(|known| known.name == variable),
+                    VARIABLES
+                        .iter()
+                        .any(|documented| documented.name == variable),
                     "{variable} is not in VARIABLES"
                 );
             }

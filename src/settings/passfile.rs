@@ -26,11 +26,12 @@ pub(super) fn find(
     login: &Login<'_>,
     notes: &mut Vec<String>,
 ) -> Option<Sourced<Secret>> {
-    let path = path(lookup, env)?;
-    let shown = env.display(&path);
-    let Ok(metadata) = std::fs::metadata(&path) else {
-        return None;
+    let path = match lookup.value("passfile") {
+        Some(path) => env.absolute(path.value),
+        None => default_path(env)?,
     };
+    let shown = env.display(&path);
+    let metadata = std::fs::metadata(&path).ok()?;
 
     if !metadata.is_file() {
         notes.push(format!(
@@ -38,11 +39,10 @@ pub(super) fn find(
         ));
         return None;
     }
-
     if is_open_to_others(&metadata) {
         notes.push(format!(
-            "the password file {shown} is ignored because other users can read it; run `chmod 600 \
-             {shown}`"
+            "the password file {shown} is ignored because other users can read it; \
+             run `chmod 600 {shown}`"
         ));
         return None;
     }
@@ -56,20 +56,11 @@ pub(super) fn find(
     };
 
     // A line in another encoding does not spoil the others.
-    let lines = bytes
+    let password = bytes
         .split(|byte| *byte == b'\n')
-        .filter_map(|line| std::str::from_utf8(line).ok());
-    let password = lines
-        .filter_map(|line| password_of(line.trim_end_matches('\r'), login))
-        .next()?;
+        .filter_map(|line| std::str::from_utf8(line).ok())
+        .find_map(|line| matching_password(line.trim_end_matches('\r'), login))?;
     Some(Sourced::new(Secret::new(password), Origin::File(shown)))
-}
-
-fn path(lookup: &Lookup<'_>, env: &Env) -> Option<PathBuf> {
-    match lookup.value("passfile") {
-        Some(given) => Some(env.absolute(given.value)),
-        None => default_path(env),
-    }
 }
 
 #[cfg(unix)]
@@ -99,14 +90,14 @@ pub(super) fn is_open_to_others(_: &std::fs::Metadata) -> bool {
 
 /// `host:port:database:user:password`; `*` matches anything, a backslash takes the next character
 /// literally.
-fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
+fn matching_password(line: &str, login: &Login<'_>) -> Option<String> {
     if line.starts_with('#') {
         return None;
     }
 
     let mut rest = line;
     for expected in [
-        &host_of(login.host),
+        &host_field(login.host),
         &login.port.to_string(),
         login.database,
         login.user,
@@ -125,14 +116,12 @@ fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
 
 /// A socket in a default folder matches `localhost`. Upstream and the distributions use different
 /// defaults.
-fn host_of(host: &Host) -> String {
+fn host_field(host: &Host) -> String {
+    let is_default_folder =
+        |folder: &Path| folder == Path::new("/tmp") || folder == Path::new("/var/run/postgresql");
     match host {
         Host::Tcp(name) => name.clone(),
-        Host::Socket(folder)
-            if [Path::new("/tmp"), Path::new("/var/run/postgresql")].contains(&&**folder) =>
-        {
-            "localhost".to_owned()
-        }
+        Host::Socket(folder) if is_default_folder(folder) => "localhost".to_owned(),
         Host::Socket(folder) => folder.display().to_string(),
     }
 }
@@ -167,8 +156,8 @@ fn unescape(field: &str) -> String {
 mod tests {
     use super::*;
 
-    fn look(line: &str, host: &Host) -> Option<String> {
-        password_of(
+    fn password_for(line: &str, host: &Host) -> Option<String> {
+        matching_password(
             line,
             &Login {
                 host,
@@ -183,7 +172,7 @@ mod tests {
     fn lines_match_as_in_libpq() {
         let db = Host::Tcp("db".to_owned());
         let tmp = Host::Socket("/tmp".into());
-        let own = Host::Socket("/srv/pg".into());
+        let custom = Host::Socket("/srv/pg".into());
         for (line, host, expected) in [
             (r"db:5433:or\:ders:a\\nn:pw", &db, Some("pw")),
             (r"*:*:*:*:pw", &db, Some("pw")),
@@ -197,13 +186,13 @@ mod tests {
             (r"\*:*:*:*:pw", &db, None),
             (r"localhost:*:*:*:pw", &tmp, Some("pw")),
             (r"/tmp:*:*:*:pw", &tmp, None),
-            (r"/srv/pg:*:*:*:pw", &own, Some("pw")),
-            (r"localhost:*:*:*:pw", &own, None),
+            (r"/srv/pg:*:*:*:pw", &custom, Some("pw")),
+            (r"localhost:*:*:*:pw", &custom, None),
             (r"*:*:*:*:", &db, None),
             (r"*:*:*", &db, None),
             ("", &db, None),
         ] {
-            assert_eq!(look(line, host).as_deref(), expected, "{line}");
+            assert_eq!(password_for(line, host).as_deref(), expected, "{line}");
         }
     }
 }

@@ -40,12 +40,12 @@ impl Problems {
     pub fn into_first(self) -> Option<Error> {
         let count = self.0.len();
         let first = self.0.into_iter().next()?;
-        Some(match count {
-            1 => first,
-            _ => first.hint(format!(
-                "run {} to see all {count} problems",
-                command!("config check")
-            )),
-        })
+        if count == 1 {
+            return Some(first);
+        }
+        Some(first.hint(format!(
+            "run {} to see all {count} problems",
+            command!("config check")
+        )))
     }
 }

@@ -32,10 +32,16 @@ pub(super) struct SelectedSource {
     pub demo: Option<Configuration>,
 }
 
+/// Whether a section applies to the active profile. A section without `profiles` always does, even
+/// if no profile is active.
+pub(super) fn applies_to(profiles: Option<&[String]>, active: Option<&str>) -> bool {
+    profiles.is_none_or(|names| names.iter().any(|name| Some(name.as_str()) == active))
+}
+
 /// Whether the target depends on the configuration file. It does not if a flag or variable
 /// overrides the URL, or if the demo is selected.
 pub(super) fn needs_configuration(flags: &SettingsFlags, env: &Env) -> bool {
-    match named(flags, env) {
+    match explicit_choice(flags, env) {
         Ok(Some(SourceChoice::Url(_))) => false,
         Ok(Some(SourceChoice::Profile(name))) => !is_demo(&name.value),
         _ => true,
@@ -57,7 +63,7 @@ pub(super) fn select(
 ) -> Option<SelectedSource> {
     match problems.keep(choose(flags, env, configuration))? {
         SourceChoice::Url(url) => {
-            let url = problems.keep(parse(url))?;
+            let url = problems.keep(parse_url(url))?;
             Some(SelectedSource {
                 url: Some(url),
                 ..SelectedSource::default()
@@ -69,7 +75,7 @@ pub(super) fn select(
             } else {
                 None
             };
-            let profile = find(name, env, demo.as_ref().or(configuration), problems)?;
+            let profile = find_profile(name, env, demo.as_ref().or(configuration), problems)?;
             let url = problems.keep(profile.url(env))?;
 
             Some(SelectedSource {
@@ -87,7 +93,7 @@ fn choose(
     env: &Env,
     configuration: Option<&Configuration>,
 ) -> Result<SourceChoice> {
-    if let Some(choice) = named(flags, env)? {
+    if let Some(choice) = explicit_choice(flags, env)? {
         return Ok(choice);
     }
 
@@ -97,11 +103,13 @@ fn choose(
         return Ok(SourceChoice::Profile(name));
     }
 
-    Ok(variable(env, "DATABASE_URL").map_or(SourceChoice::Neither, SourceChoice::Url))
+    Ok(env
+        .sourced_var("DATABASE_URL")
+        .map_or(SourceChoice::Neither, SourceChoice::Url))
 }
 
 /// The choice made by flags or `WHIZBANG_*` variables, which override the configuration file.
-fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
+fn explicit_choice(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
     match (&flags.database_url, &flags.profile) {
         (Some(_), Some(_)) => {
             return Err(Error::usage(
@@ -109,24 +117,19 @@ fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
             ));
         }
         (Some(url), None) => {
-            return Ok(Some(SourceChoice::Url(Sourced::new(
-                url.clone(),
-                Origin::Flag("--database-url"),
-            ))));
+            let url = Sourced::new(url.clone(), Origin::Flag("--database-url"));
+            return Ok(Some(SourceChoice::Url(url)));
         }
         (None, Some(name)) => {
-            return Ok(Some(SourceChoice::Profile(Sourced::new(
-                name.clone(),
-                Origin::Flag("--profile"),
-            ))));
+            let name = Sourced::new(name.clone(), Origin::Flag("--profile"));
+            return Ok(Some(SourceChoice::Profile(name)));
         }
         (None, None) => {}
     }
 
-    match (
-        variable(env, "WHIZBANG_DATABASE_URL"),
-        variable(env, "WHIZBANG_PROFILE"),
-    ) {
+    let url = env.sourced_var("WHIZBANG_DATABASE_URL");
+    let profile = env.sourced_var("WHIZBANG_PROFILE");
+    match (url, profile) {
         (Some(_), Some(_)) => Err(Error::config(
             "WHIZBANG_DATABASE_URL and WHIZBANG_PROFILE are both set",
         )
@@ -137,72 +140,54 @@ fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
     }
 }
 
-fn variable(env: &Env, name: &'static str) -> Option<Sourced<String>> {
-    env.var(name)
-        .map(|value| Sourced::new(value.to_owned(), Origin::Variable(name)))
-}
-
-fn parse(text: Sourced<String>) -> Result<Sourced<ConnectionString>> {
+fn parse_url(text: Sourced<String>) -> Result<Sourced<ConnectionString>> {
     let url = ConnectionString::parse(&text.value, &text.origin)?;
     Ok(Sourced::new(url, text.origin))
 }
 
-fn find(
+fn find_profile(
     name: Sourced<String>,
     env: &Env,
     configuration: Option<&Configuration>,
     problems: &mut Problems,
 ) -> Option<Profile> {
     let configuration = configuration?;
-    let shown = configuration.shown.clone();
-    match (configuration.profiles.get(&name.value), shown) {
-        (Some(profile), Some(file)) => {
-            let origin = Origin::Profile {
-                name: name.value.clone(),
-                file,
-            };
+    let (Some(profile), Some(shown)) = (
+        configuration.profiles.get(&name.value),
+        &configuration.shown,
+    ) else {
+        problems.push(unknown_profile(&name, configuration, env));
+        return None;
+    };
 
-            Some(Profile {
-                name,
-                origin,
-                file: profile.clone(),
-            })
-        }
-        (_, shown) => {
-            problems.push(unknown(&name, configuration, shown, env));
-            None
-        }
-    }
+    let origin = Origin::Profile {
+        name: name.value.clone(),
+        file: shown.clone(),
+    };
+    Some(Profile {
+        name,
+        origin,
+        file: profile.clone(),
+    })
 }
 
-fn unknown(
-    name: &Sourced<String>,
-    configuration: &Configuration,
-    shown: Option<String>,
-    env: &Env,
-) -> Error {
-    let error = Error::config(format!(
-        "unknown profile `{}` (from {})",
-        name.value, name.origin
-    ));
-
-    match shown {
-        Some(file) if configuration.profiles.is_empty() => {
-            error.hint(format!("add a profile to {file}"))
-        }
+fn unknown_profile(name: &Sourced<String>, configuration: &Configuration, env: &Env) -> Error {
+    let Sourced {
+        value: name,
+        origin,
+    } = name;
+    let hint = match &configuration.shown {
+        Some(file) if configuration.profiles.is_empty() => format!("add a profile to {file}"),
         Some(file) => {
             let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
-            error.hint(format!("use one of {} from {file}", names.join(", ")))
+            format!("use one of {} from {file}", names.join(", "))
         }
         None => match file::config_path(env) {
-            Some(path) => error.hint(format!(
-                "add [profile.{}] to {}",
-                name.value,
-                env.display(&path)
-            )),
-            None => error.hint("set WHIZBANG_CONFIG to a configuration file"),
+            Some(path) => format!("add [profile.{name}] to {}", env.display(&path)),
+            None => "set WHIZBANG_CONFIG to a configuration file".to_owned(),
         },
-    }
+    };
+    Error::config(format!("unknown profile `{name}` (from {origin})")).hint(hint)
 }
 
 /// Loads the demo's configuration, which exists only while the demo runs.
@@ -219,27 +204,26 @@ fn running_demo(env: &Env, problems: &mut Problems) -> Option<Configuration> {
 
 impl Profile {
     pub fn url(&self, env: &Env) -> Result<Sourced<ConnectionString>> {
-        let text = match (&self.file.url, &self.file.url_command, &self.file.url_from) {
-            (Some(url), ..) => url.clone(),
-            (_, Some(command), _) => self
-                .command("url_command", command, env)
-                .output()?
-                .reveal()
-                .to_owned(),
-            (.., Some(source)) => source.read(&self.origin, env)?,
-            _ => return Err(Error::config(format!("{} has no url", self.origin))),
+        let text = if let Some(url) = &self.file.url {
+            url.clone()
+        } else if let Some(command) = &self.file.url_command {
+            let output = self.command("url_command", command, env).output()?;
+            output.reveal().to_owned()
+        } else if let Some(source) = &self.file.url_from {
+            source.read(&self.origin, env)?
+        } else {
+            return Err(Error::config(format!("{} has no url", self.origin)));
         };
-        let mut url = parse(Sourced::new(text, self.origin.clone()))?;
-        self.file
-            .user
-            .iter()
-            .for_each(|user| url.value.set_user(user));
 
+        let mut url = parse_url(Sourced::new(text, self.origin.clone()))?;
+        if let Some(user) = &self.file.user {
+            url.value.set_user(user);
+        }
         Ok(url)
     }
 
     /// Adds the profile's `password_command`, which overrides every other source of a password.
-    pub fn complete(&self, target: ConnectTarget, env: &Env) -> ConnectTarget {
+    pub fn add_password_command(&self, target: ConnectTarget, env: &Env) -> ConnectTarget {
         match &self.file.password_command {
             Some(command) => {
                 target.with_password_command(self.command("password_command", command, env))

@@ -12,7 +12,7 @@ use super::invariant::InvariantFile;
 use super::lookup::Lookup;
 use super::origin::{Origin, Sourced};
 use super::problems::Problems;
-use super::profile::{self, Profile, SelectedSource};
+use super::profile::{self, SelectedSource, applies_to};
 use super::saga::SagaFile;
 use super::target::{self, ConnectTarget};
 use super::variables::VARIABLES;
@@ -24,9 +24,9 @@ use crate::domain::saga::Definition;
 use crate::domain::scope::Scope;
 use crate::error::{Error, Result};
 
-const STATEMENT_TIMEOUT: Duration = Duration::from_secs(30);
-const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const DEFAULT_STATEMENT_TIMEOUT: Duration = Duration::from_secs(30);
+const DEFAULT_LOCK_TIMEOUT: Duration = Duration::from_secs(2);
+const DEFAULT_CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// All settings, each with its origin.
 #[derive(Clone, Debug)]
@@ -96,17 +96,19 @@ impl Settings {
 }
 
 /// Keeps the sagas that apply to `profile`.
-fn sagas(written: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Definition> {
-    let holds = |file: &SagaFile| match (&file.profiles, profile) {
-        (None, _) => true,
-        (Some(names), Some(profile)) => names.iter().any(|name| name == profile),
-        (Some(_), None) => false,
-    };
-
-    written
+fn active_sagas(sections: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Definition> {
+    sections
         .into_iter()
-        .filter(|(_, file)| holds(file))
-        .map(|(name, file)| file.definition(name))
+        .filter(|(_, section)| applies_to(section.profiles.as_deref(), profile))
+        .map(|(name, section)| section.into_definition(name))
+        .collect()
+}
+
+/// Keeps the invariants that apply to `profile`.
+fn active_invariants(sections: Vec<InvariantFile>, profile: Option<&str>) -> Vec<Invariant> {
+    sections
+        .into_iter()
+        .filter_map(|section| section.into_invariant(profile))
         .collect()
 }
 
@@ -132,15 +134,14 @@ fn overridden_production_profile(
     configuration: &Configuration,
     selected: &SelectedSource,
 ) -> Option<Sourced<String>> {
-    let url = selected
-        .url
-        .as_ref()
-        .filter(|_| selected.profile.is_none())?;
+    let url = selected.url.as_ref()?;
+    if selected.profile.is_some() || !matches!(url.origin, Origin::Variable(_)) {
+        return None;
+    }
+
     let name = &configuration.default_profile.as_ref()?.value;
     let environment = configuration.profiles.get(name)?.environment.as_deref()?;
-    let wanted = matches!(url.origin, Origin::Variable(_)) && is_production(environment);
-
-    wanted.then(|| Sourced::new(name.clone(), url.origin.clone()))
+    is_production(environment).then(|| Sourced::new(name.clone(), url.origin.clone()))
 }
 
 /// Resolves all settings. Reads the configuration and password files, and runs the profile's
@@ -164,172 +165,146 @@ pub(super) fn gather(
     env: &Env,
     problems: &mut Problems,
 ) -> Option<Settings> {
-    let demo = demo::is_asked_for(flags, env);
     // Variables meant for other databases must not break the demo.
-    let env = &if demo {
-        env.clone().without(demo::is_of_another_database)
-    } else {
-        env.clone()
-    };
-
-    // HOME is a path, so it need not be UTF-8.
-    let texts = VARIABLES.iter().filter(|variable| variable.name != "HOME");
-    for variable in texts.filter(|variable| env.is_garbled(variable.name)) {
-        problems.push(Error::config(format!(
-            "{} is not valid UTF-8",
-            variable.name
-        )));
+    let is_demo = demo::is_selected(flags, env);
+    let mut env = env.clone();
+    if is_demo {
+        env = env.without(demo::configures_another_database);
     }
+    let env = &env;
+    check_variable_encoding(env, problems);
 
-    let mut of_file = Problems::default();
-    let configuration = if demo {
+    let mut file_problems = Problems::default();
+    let configuration = if is_demo {
         Some(Configuration::default())
     } else {
-        file::load(env, &mut of_file)
+        file::load(env, &mut file_problems)
     };
-    let mut left_out = None;
 
     // During an outage, a typo in the file must not block a connection that does not need the file.
+    let mut file_error = None;
     if profile::needs_configuration(flags, env) {
-        problems.append(of_file);
-    } else {
-        left_out = of_file
-            .into_first()
-            .map(|fault| Arc::from(fault.with_causes()));
+        problems.append(file_problems);
+    } else if let Some(problem) = file_problems.into_first() {
+        file_error = Some(Arc::from(problem.with_causes()));
     }
 
-    let selected = profile::select(flags, env, configuration.as_ref(), problems);
-    // Without the requested profile or URL, we would resolve the wrong target.
-    let mut selected = selected.unwrap_or_default();
-    let lookup = if problems.is_empty() {
-        problems.keep(Lookup::open(selected.url.as_ref(), env))
-    } else {
-        None
-    };
-    let target = lookup
-        .as_ref()
-        .and_then(|lookup| target::resolve(lookup, env, problems));
-    let target = match &selected.profile {
-        Some(profile) => target.map(|target| profile.complete(target, env)),
-        None => target,
-    };
-    let lookup = lookup.unwrap_or_else(|| Lookup::without_service(selected.url.as_ref(), env));
-    let configuration = selected.demo.take().or(configuration);
+    let mut selected =
+        profile::select(flags, env, configuration.as_ref(), problems).unwrap_or_default();
+    let configuration = selected.demo.take().or(configuration).unwrap_or_default();
+    let (lookup, target) = resolve_target(&selected, env, problems);
 
-    let inputs = Inputs {
+    let sources = SettingSources {
         flags,
         env,
         selected,
         lookup,
-        left_out,
+        file_error,
     };
-
-    inputs.assemble(target, configuration.unwrap_or_default(), problems)
+    sources.into_settings(target, configuration, problems)
 }
 
-/// Keeps the invariants that apply to the active profile.
-fn invariants(
-    written: Vec<InvariantFile>,
-    shown: Option<String>,
-    profile: Option<&Profile>,
-) -> Sourced<Vec<Invariant>> {
-    let profile = profile.map(|profile| profile.name.value.as_str());
-    let holding = written
-        .into_iter()
-        .filter_map(|section| section.of_profile(profile))
-        .collect();
-    Sourced::new(holding, shown.map_or(Origin::Default, Origin::File))
+fn check_variable_encoding(env: &Env, problems: &mut Problems) {
+    for name in VARIABLES.iter().map(|variable| variable.name) {
+        // HOME is a path, so it need not be UTF-8.
+        if name != "HOME" && env.is_invalid_utf8(name) {
+            problems.push(Error::config(format!("{name} is not valid UTF-8")));
+        }
+    }
+}
+
+/// Returns a lookup even if there is no target, so that the other settings can still be checked.
+fn resolve_target<'e>(
+    selected: &SelectedSource,
+    env: &'e Env,
+    problems: &mut Problems,
+) -> (Lookup<'e>, Option<ConnectTarget>) {
+    // Without the requested profile or URL, we would resolve the wrong target.
+    let url = selected.url.as_ref();
+    let lookup = if problems.is_empty() {
+        problems.keep(Lookup::open(url, env))
+    } else {
+        None
+    };
+    let Some(lookup) = lookup else {
+        return (Lookup::without_service(url, env), None);
+    };
+
+    let mut target = target::resolve(&lookup, env, problems);
+    if let Some(profile) = &selected.profile {
+        target = target.map(|target| profile.add_password_command(target, env));
+    }
+    (lookup, target)
 }
 
 /// Reads libpq's `connect_timeout`.
 pub(super) fn connect_timeout_of(lookup: &Lookup<'_>) -> Result<Sourced<Duration>> {
-    let Some(given) = lookup.value("connect_timeout") else {
-        return Ok(Sourced::default(CONNECT_TIMEOUT));
+    let Some(Sourced { value, origin }) = lookup.value("connect_timeout") else {
+        return Ok(Sourced::default(DEFAULT_CONNECT_TIMEOUT));
     };
 
-    match given.value.trim().parse::<i64>() {
+    match value.trim().parse::<i64>() {
         // libpq would wait forever here. We always use a timeout.
-        Ok(seconds) if seconds <= 0 => Ok(Sourced::default(CONNECT_TIMEOUT)),
+        Ok(seconds) if seconds <= 0 => Ok(Sourced::default(DEFAULT_CONNECT_TIMEOUT)),
         Ok(seconds) => Ok(Sourced::new(
             Duration::from_secs(seconds.unsigned_abs()),
-            given.origin,
+            origin,
         )),
         Err(_) => Err(Error::config(format!(
-            "connect_timeout from {} is not a number of seconds",
-            given.origin
+            "connect_timeout from {origin} is not a number of seconds"
         ))),
     }
 }
 
-struct Inputs<'a> {
+/// Everything that a setting can come from, besides the file's global sections.
+struct SettingSources<'a> {
     flags: &'a SettingsFlags,
     env: &'a Env,
     selected: SelectedSource,
     lookup: Lookup<'a>,
-    left_out: Option<Arc<str>>,
+    /// The error in the configuration file, if this run continues without the file.
+    file_error: Option<Arc<str>>,
 }
 
-impl Inputs<'_> {
-    fn assemble(
+impl SettingSources<'_> {
+    fn into_settings(
         self,
         target: Option<ConnectTarget>,
         configuration: Configuration,
         problems: &mut Problems,
     ) -> Option<Settings> {
-        let profile = self.selected.profile.as_ref();
-        let in_profile = |origin: &Profile| origin.origin.clone();
-        let statement_timeout = problems.keep(self.server_limit(
-            "--statement-timeout",
-            self.flags.statement_timeout,
-            "WHIZBANG_STATEMENT_TIMEOUT",
-            profile.and_then(|found| {
-                Some(Sourced::new(
-                    found.file.statement_timeout?,
-                    in_profile(found),
-                ))
-            }),
-            STATEMENT_TIMEOUT,
-        ));
-
-        let lock_timeout = problems.keep(self.server_limit(
-            "--lock-timeout",
-            self.flags.lock_timeout,
-            "WHIZBANG_LOCK_TIMEOUT",
-            None,
-            LOCK_TIMEOUT,
-        ));
-
+        // Read every setting before giving up, so that all problems are reported.
+        let statement_timeout = problems.keep(self.statement_timeout());
+        let lock_timeout = problems.keep(self.lock_timeout());
         let connect_timeout = problems.keep(self.connect_timeout());
         let timeout =
             problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
         let schemas = problems.keep(self.schemas());
         let partial_view = problems.keep(self.partial_view());
-        let library_sagas =
-            problems.keep(self.switch("WHIZBANG_LIBRARY_SAGAS", |file| file.library_sagas, true));
+        let library_sagas = problems.keep(self.library_sagas());
         let actor = problems.keep(self.actor());
-        let reason = problems.keep(self.text("WHIZBANG_REASON"));
-        let ticket = problems.keep(self.text("WHIZBANG_TICKET"));
+        let reason = problems.keep(self.text_variable("WHIZBANG_REASON"));
+        let ticket = problems.keep(self.text_variable("WHIZBANG_TICKET"));
+
+        let overridden_production_profile =
+            overridden_production_profile(&configuration, &self.selected);
+        let profile = self.selected.profile.as_ref();
+        let profile_name = profile.map(|profile| profile.name.value.as_str());
+        let file_origin = configuration.shown.map_or(Origin::Default, Origin::File);
+        let invariants = active_invariants(configuration.invariants, profile_name);
+        let sagas = active_sagas(configuration.sagas, profile_name);
+        let judge = configuration.classification.into_judge(profile_name);
+        let redact_keys = configuration
+            .redact_keys
+            .unwrap_or_else(|| Sourced::default(Vec::new()));
 
         Some(Settings {
             target: target?,
-            profile: profile.map(|found| found.name.clone()),
-            environment: profile.and_then(|found| {
-                Some(Sourced::new(
-                    found.file.environment.clone()?,
-                    in_profile(found),
-                ))
-            }),
-            overridden_production_profile: overridden_production_profile(
-                &configuration,
-                &self.selected,
-            ),
+            profile: profile.map(|profile| profile.name.clone()),
+            environment: self.profile_value(|file| file.environment.clone()),
+            overridden_production_profile,
             schemas: schemas?,
-            trace_url: profile.and_then(|found| {
-                Some(Sourced::new(
-                    found.file.trace_url.clone()?,
-                    in_profile(found),
-                ))
-            }),
+            trace_url: self.profile_value(|file| file.trace_url.clone()),
             partial_view: partial_view?,
             library_sagas: library_sagas?,
             statement_timeout: statement_timeout?,
@@ -339,79 +314,69 @@ impl Inputs<'_> {
             actor: actor?,
             reason: reason?,
             ticket: ticket?,
-            invariants: self.of_file(invariants(
-                configuration.invariants,
-                configuration.shown.clone(),
-                profile,
-            )),
-            sagas: self.of_file(Sourced::new(
-                sagas(
-                    configuration.sagas,
-                    profile.map(|found| found.name.value.as_str()),
-                ),
-                configuration.shown.map_or(Origin::Default, Origin::File),
-            )),
-            retention_items: self.of_file(configuration.retention_items),
-            redact_keys: self.of_file(
-                configuration
-                    .redact_keys
-                    .unwrap_or_else(|| Sourced::default(Vec::new())),
-            ),
-            judge: self.of_file(Arc::new(
-                configuration
-                    .classification
-                    .judge(profile.map(|found| found.name.value.as_str())),
-            )),
-            left_out: self.left_out.clone(),
+            invariants: self.file_setting(Sourced::new(invariants, file_origin.clone())),
+            sagas: self.file_setting(Sourced::new(sagas, file_origin)),
+            retention_items: self.file_setting(configuration.retention_items),
+            redact_keys: self.file_setting(redact_keys),
+            judge: self.file_setting(Arc::new(judge)),
+            left_out: self.file_error,
         })
     }
 
-    fn of_file<T>(&self, value: T) -> FileSetting<T> {
-        FileSetting::new(value, self.left_out.clone())
+    fn file_setting<T>(&self, value: T) -> FileSetting<T> {
+        FileSetting::new(value, self.file_error.clone())
     }
 
+    /// A value of the active profile, if there is one and it sets the key.
+    fn profile_value<T>(&self, key: impl FnOnce(&ProfileFile) -> Option<T>) -> Option<Sourced<T>> {
+        let profile = self.selected.profile.as_ref()?;
+        Some(Sourced::new(key(&profile.file)?, profile.origin.clone()))
+    }
+
+    /// A duration from a flag, or else from a variable.
     fn duration(
         &self,
         flag: &'static str,
-        given: Option<Duration>,
+        flag_value: Option<Duration>,
         variable: &'static str,
     ) -> Result<Option<Sourced<Duration>>> {
-        let found = match given {
-            Some(given) => Sourced::new(given, Origin::Flag(flag)),
-            None => match self.env.var(variable) {
-                Some(text) => {
-                    Sourced::new(input::duration(variable, text)?, Origin::Variable(variable))
-                }
-                None => return Ok(None),
-            },
+        let duration = if let Some(duration) = flag_value {
+            Sourced::new(duration, Origin::Flag(flag))
+        } else if let Some(text) = self.env.var(variable) {
+            Sourced::new(input::duration(variable, text)?, Origin::Variable(variable))
+        } else {
+            return Ok(None);
         };
-        input::refuse_zero(&found)?;
-        Ok(Some(found))
+
+        input::refuse_zero(&duration)?;
+        Ok(Some(duration))
     }
 
-    fn server_limit(
-        &self,
-        flag: &'static str,
-        given: Option<Duration>,
-        variable: &'static str,
-        profile: Option<Sourced<Duration>>,
-        default: Duration,
-    ) -> Result<Sourced<Duration>> {
-        let limit = self
-            .duration(flag, given, variable)?
-            .or(profile)
-            .unwrap_or_else(|| Sourced::default(default));
-        input::refuse_beyond_server(&limit)?;
-        Ok(limit)
+    fn statement_timeout(&self) -> Result<Sourced<Duration>> {
+        let flag = self.flags.statement_timeout;
+        let timeout = self
+            .duration("--statement-timeout", flag, "WHIZBANG_STATEMENT_TIMEOUT")?
+            .or_else(|| self.profile_value(|file| file.statement_timeout))
+            .unwrap_or(Sourced::default(DEFAULT_STATEMENT_TIMEOUT));
+        input::refuse_beyond_server(&timeout)?;
+        Ok(timeout)
+    }
+
+    fn lock_timeout(&self) -> Result<Sourced<Duration>> {
+        let flag = self.flags.lock_timeout;
+        let timeout = self
+            .duration("--lock-timeout", flag, "WHIZBANG_LOCK_TIMEOUT")?
+            .unwrap_or(Sourced::default(DEFAULT_LOCK_TIMEOUT));
+        input::refuse_beyond_server(&timeout)?;
+        Ok(timeout)
     }
 
     fn connect_timeout(&self) -> Result<Sourced<Duration>> {
-        let own = self.duration(
-            "--connect-timeout",
-            self.flags.connect_timeout,
-            "WHIZBANG_CONNECT_TIMEOUT",
-        )?;
-        own.map_or_else(|| connect_timeout_of(&self.lookup), Ok)
+        let flag = self.flags.connect_timeout;
+        match self.duration("--connect-timeout", flag, "WHIZBANG_CONNECT_TIMEOUT")? {
+            Some(timeout) => Ok(timeout),
+            None => connect_timeout_of(&self.lookup),
+        }
     }
 
     fn schemas(&self) -> Result<Sourced<Scope>> {
@@ -432,91 +397,72 @@ impl Inputs<'_> {
                 named.push(schema.clone());
             }
         }
-
         if named.len() > 1 {
             return Ok(Sourced::new(Scope::Named(named), Origin::Flag("--schema")));
         }
 
-        let profile = self.selected.profile.as_ref();
-        let one = named
+        let schema = named
             .pop()
             .map(|schema| Sourced::new(schema, Origin::Flag("--schema")))
-            .or_else(|| {
-                self.env.var("WHIZBANG_SCHEMA").map(|schema| {
-                    Sourced::new(schema.to_owned(), Origin::Variable("WHIZBANG_SCHEMA"))
-                })
-            })
-            .or_else(|| {
-                profile.and_then(|found| {
-                    Some(Sourced::new(
-                        found.file.schema.clone()?,
-                        found.origin.clone(),
-                    ))
-                })
-            });
-        let Some(one) = one else {
+            .or_else(|| self.env.sourced_var("WHIZBANG_SCHEMA"))
+            .or_else(|| self.profile_value(|file| file.schema.clone()));
+        let Some(schema) = schema else {
             return Ok(Sourced::default(Scope::Only));
         };
 
-        input::refuse_bad_name("schema", &one.value, &one.origin)?;
-        Ok(one.map(Scope::one))
+        input::refuse_bad_name("schema", &schema.value, &schema.origin)?;
+        Ok(schema.map(Scope::one))
     }
 
     fn partial_view(&self) -> Result<Sourced<bool>> {
         if self.flags.partial_view {
-            Ok(Sourced::new(true, Origin::Flag("--partial-view")))
-        } else {
-            self.switch("WHIZBANG_PARTIAL_VIEW", |file| file.partial_view, false)
+            return Ok(Sourced::new(true, Origin::Flag("--partial-view")));
         }
+        Ok(self
+            .bool_variable("WHIZBANG_PARTIAL_VIEW")?
+            .or_else(|| self.profile_value(|file| file.partial_view))
+            .unwrap_or(Sourced::default(false)))
     }
 
-    fn switch(
-        &self,
-        variable: &'static str,
-        key: fn(&ProfileFile) -> Option<bool>,
-        default: bool,
-    ) -> Result<Sourced<bool>> {
-        let in_profile =
-            |found: &Profile| Some(Sourced::new(key(&found.file)?, found.origin.clone()));
-        match self.env.var(variable) {
-            Some("1" | "true") => Ok(Sourced::new(true, Origin::Variable(variable))),
-            Some("0" | "false") => Ok(Sourced::new(false, Origin::Variable(variable))),
-            Some(_) => Err(Error::config(format!(
-                "{variable} must be 1, 0, true or false"
-            ))),
-            None => Ok(self
-                .selected
-                .profile
-                .as_ref()
-                .and_then(in_profile)
-                .unwrap_or(Sourced::default(default))),
-        }
+    fn library_sagas(&self) -> Result<Sourced<bool>> {
+        Ok(self
+            .bool_variable("WHIZBANG_LIBRARY_SAGAS")?
+            .or_else(|| self.profile_value(|file| file.library_sagas))
+            .unwrap_or(Sourced::default(true)))
     }
 
     fn actor(&self) -> Result<Option<Sourced<String>>> {
-        match &self.flags.actor {
-            Some(actor) => {
-                input::refuse_bad_name("actor", actor, &Origin::Flag("--actor"))?;
-                Ok(Some(Sourced::new(actor.clone(), Origin::Flag("--actor"))))
-            }
-            None => self.text("WHIZBANG_ACTOR"),
-        }
-    }
-
-    fn text(&self, variable: &'static str) -> Result<Option<Sourced<String>>> {
-        let Some(text) = self
-            .env
-            .var(variable)
-            .map(str::trim)
-            .filter(|text| !text.is_empty())
-        else {
-            return Ok(None);
+        let Some(actor) = &self.flags.actor else {
+            return self.text_variable("WHIZBANG_ACTOR");
         };
 
-        input::refuse_bad_name("text", text, &Origin::Variable(variable))?;
-        Ok(Some(Sourced::new(
-            text.to_owned(),
-            Origin::Variable(variable),
-        )))
+        let origin = Origin::Flag("--actor");
+        input::refuse_bad_name("actor", actor, &origin)?;
+        Ok(Some(Sourced::new(actor.clone(), origin)))
+    }
+
+    fn bool_variable(&self, variable: &'static str) -> Result<Option<Sourced<bool>>> {
+        let value = match self.env.var(variable) {
+            None => return Ok(None),
+            Some("1" | "true") => true,
+            Some("0" | "false") => false,
+            Some(_) => {
+                return Err(Error::config(format!(
+                    "{variable} must be 1, 0, true or false"
+                )));
+            }
+        };
+        Ok(Some(Sourced::new(value, Origin::Variable(variable))))
+    }
+
+    fn text_variable(&self, variable: &'static str) -> Result<Option<Sourced<String>>> {
+        let text = self.env.var(variable).unwrap_or_default().trim();
+        if text.is_empty() {
+            return Ok(None);
+        }
+
+        let origin = Origin::Variable(variable);
+        input::refuse_bad_name("text", text, &origin)?;
+        Ok(Some(Sourced::new(text.to_owned(), origin)))
     }
 }

@@ -11,22 +11,24 @@ pub const LEAST_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 #[serde(deny_unknown_fields)]
 pub(super) struct RetentionFile {
     /// `audit prune` keeps row images at least this long.
-    #[serde(default, deserialize_with = "items")]
+    #[serde(default, deserialize_with = "retention_period")]
     pub items: Option<Duration>,
 }
 
-fn items<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+fn retention_period<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    let items = humantime::parse_duration(&text).map_err(|cause| {
+    let period = humantime::parse_duration(&text).map_err(|cause| {
         serde::de::Error::custom(format!(
             "invalid duration ({cause}); use a value such as 180d"
         ))
     })?;
 
-    if items < LEAST_RETENTION {
+    if period < LEAST_RETENTION {
         return Err(serde::de::Error::custom(
             "must be at least a day, the minimum retention for saved rows",
         ));
     }
-    Ok(Some(items))
+    Ok(Some(period))
 }

@@ -4,20 +4,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::Deserialize;
 use serde::de::IntoDeserializer;
-use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{Fault, duration, key_problem, key_problems, wrong_type};
+use super::file::{Fault, duration, key_problem, key_problems, parsed, wrong_type};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{Call, Callee, Probe, REPAIR_KEY, SAGA_ID};
 use crate::domain::saga::{Definition, Messages};
 
 /// The default timeout of a probe or other call.
-const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// The default settle time.
-const SETTLE: Duration = Duration::from_secs(300);
+const DEFAULT_CALL_TIMEOUT: Duration = Duration::from_secs(10);
+const DEFAULT_SETTLE_TIME: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -39,14 +38,14 @@ pub(super) struct SagaFile {
     sla: Option<Duration>,
     #[serde(default, deserialize_with = "duration")]
     no_progress: Option<Duration>,
-    #[serde(default, deserialize_with = "messages")]
+    #[serde(default, deserialize_with = "parsed")]
     messages: Option<Messages>,
     steps: Option<String>,
     #[serde(default)]
     expected_steps: Vec<String>,
     #[serde(default)]
     probes: BTreeMap<String, CallFile>,
-    #[serde(default, deserialize_with = "policy")]
+    #[serde(default, deserialize_with = "parsed")]
     repair: Option<RepairPolicy>,
     #[serde(default, deserialize_with = "duration")]
     settle: Option<Duration>,
@@ -66,29 +65,24 @@ struct CallFile {
     timeout: Option<Duration>,
 }
 
-fn messages<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Messages>, D::Error> {
-    String::deserialize(deserializer)?
-        .parse()
-        .map(Some)
-        .map_err(serde::de::Error::custom)
-}
-
-fn policy<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<RepairPolicy>, D::Error> {
-    String::deserialize(deserializer)?
-        .parse()
-        .map(Some)
-        .map_err(serde::de::Error::custom)
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CallPurpose {
+    Probe,
+    /// Compensates or completes a saga. It has side effects and therefore needs the repair key.
+    Repair,
 }
 
 impl SagaFile {
     /// Builds the definition. Call this only after [`problems`] has found nothing.
-    pub(super) fn definition(self, name: String) -> Definition {
-        let probe = |(name, file): (String, CallFile)| {
-            Some(Probe {
-                name,
-                call: file.call()?,
+    pub(super) fn into_definition(self, name: String) -> Definition {
+        let probes = self
+            .probes
+            .into_iter()
+            .filter_map(|(name, file)| {
+                let call = file.into_call()?;
+                Some(Probe { name, call })
             })
-        };
+            .collect();
 
         let mapping = match self.query {
             None => Definition::of_library(name),
@@ -111,18 +105,18 @@ impl SagaFile {
             no_progress: self.no_progress.or(mapping.no_progress),
             steps: self.steps,
             expected_steps: self.expected_steps,
-            probes: self.probes.into_iter().filter_map(probe).collect(),
+            probes,
             repair: self.repair,
-            settle: self.settle.unwrap_or(SETTLE),
-            compensate: self.compensate.and_then(CallFile::call),
-            complete: self.complete.and_then(CallFile::call),
+            settle: self.settle.unwrap_or(DEFAULT_SETTLE_TIME),
+            compensate: self.compensate.and_then(CallFile::into_call),
+            complete: self.complete.and_then(CallFile::into_call),
             ..mapping
         }
     }
 }
 
 impl CallFile {
-    fn call(self) -> Option<Call> {
+    fn into_call(self) -> Option<Call> {
         let what = match (self.sql, self.command) {
             (Some(sql), _) => Callee::Sql(sql),
             (None, Some(command)) => Callee::Command(command),
@@ -131,60 +125,47 @@ impl CallFile {
 
         Some(Call {
             what,
-            timeout: self.timeout.unwrap_or(CALL_TIMEOUT),
+            timeout: self.timeout.unwrap_or(DEFAULT_CALL_TIMEOUT),
         })
     }
 
-    /// Validates the call. `changes` means that it has side effects and therefore needs the repair
-    /// key.
-    fn problem(&self, changes: bool) -> Option<String> {
-        let has = |place: &str| {
-            self.command
-                .iter()
-                .flatten()
-                .skip(1)
-                .any(|argument| argument.contains(place))
-        };
-
-        match (&self.sql, &self.command) {
-            (Some(_), Some(_)) => {
-                return Some("has both sql and command; only one is allowed".to_owned());
-            }
-            (None, None) => return Some("has neither sql nor command".to_owned()),
-            (Some(sql), None) if sql.trim().is_empty() => {
-                return Some("has an empty sql value".to_owned());
-            }
-            (Some(sql), None) if !sql.contains("$1") => {
-                return Some("has sql that doesn't use $1 (the saga id)".to_owned());
-            }
+    fn problem(&self, purpose: CallPurpose) -> Option<String> {
+        let problem = match (&self.sql, &self.command) {
+            (Some(_), Some(_)) => "has both sql and command; only one is allowed",
+            (None, None) => "has neither sql nor command",
+            (Some(sql), None) if sql.trim().is_empty() => "has an empty sql value",
+            (Some(sql), None) if !sql.contains("$1") => "has sql that doesn't use $1 (the saga id)",
             (Some(_), None) => return None,
-            (None, Some(command)) => {
-                let program = command.first().map_or("", String::as_str);
-                if program.trim().is_empty()
-                    || program.contains(SAGA_ID)
-                    || program.contains(REPAIR_KEY)
-                {
-                    return Some(
-                        "has a command that does not start with a program name".to_owned(),
-                    );
-                }
-            }
-        }
+            (None, Some(command)) => return command_problem(command, purpose),
+        };
+        Some(problem.to_owned())
+    }
+}
 
-        if !has(SAGA_ID) {
-            return Some(format!("has a command without {SAGA_ID} in its arguments"));
-        }
+fn command_problem(command: &[String], purpose: CallPurpose) -> Option<String> {
+    let program = command.first().map_or("", String::as_str);
+    if program.trim().is_empty() || program.contains(SAGA_ID) || program.contains(REPAIR_KEY) {
+        return Some("has a command that does not start with a program name".to_owned());
+    }
 
-        match (changes, has(REPAIR_KEY)) {
-            // Without the key, the receiver cannot tell a retry from a second repair.
-            (true, false) => Some(format!(
-                "has a command without {REPAIR_KEY} in its arguments"
-            )),
-            (false, true) => Some(format!(
-                "has {REPAIR_KEY} in its arguments, which is not available to probes"
-            )),
-            _ => None,
-        }
+    let uses = |placeholder: &str| {
+        command[1..]
+            .iter()
+            .any(|argument| argument.contains(placeholder))
+    };
+    if !uses(SAGA_ID) {
+        return Some(format!("has a command without {SAGA_ID} in its arguments"));
+    }
+
+    match purpose {
+        // Without the key, the receiver cannot tell a retry from a second repair.
+        CallPurpose::Repair if !uses(REPAIR_KEY) => Some(format!(
+            "has a command without {REPAIR_KEY} in its arguments"
+        )),
+        CallPurpose::Probe if uses(REPAIR_KEY) => Some(format!(
+            "has {REPAIR_KEY} in its arguments, which is not available to probes"
+        )),
+        _ => None,
     }
 }
 
@@ -193,12 +174,10 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
     for (name, saga) in sagas.iter() {
         let at = name.span().start;
         let path = format!("saga.{}", name.get_ref());
-        let plain = |c: char| c.is_alphanumeric() || "-_.".contains(c);
-        if name.get_ref().is_empty() || !name.get_ref().chars().all(plain) {
-            faults.push(Fault::new(
-                at,
-                "a saga name can only contain letters, digits, `-`, `_` and `.`",
-            ));
+        let is_allowed = |c: char| c.is_alphanumeric() || "-_.".contains(c);
+        if name.get_ref().is_empty() || !name.get_ref().chars().all(is_allowed) {
+            let message = "a saga name can only contain letters, digits, `-`, `_` and `.`";
+            faults.push(Fault::new(at, message));
         }
 
         let DeValue::Table(keys) = saga.get_ref() else {
@@ -206,32 +185,35 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
             continue;
         };
 
-        let before = faults.len();
-        for (key, value) in keys.iter() {
-            let within = format!("{path}.{}", key.get_ref());
-            match (key.get_ref().as_ref(), value.get_ref()) {
-                ("probes", DeValue::Table(probes)) => {
-                    for (name, probe) in probes.iter() {
-                        let path = format!("{within}.{}", name.get_ref());
-                        call_problems(name.span().start, probe, &path, false, faults);
-                    }
-                }
-                ("compensate" | "complete", _) => {
-                    call_problems(key.span().start, value, &within, true, faults);
-                }
-                (name, _) => key_problem::<SagaFile>(name, key, value, &path, faults),
-            }
-        }
-
-        if faults.len() == before
+        let earlier_faults = faults.len();
+        saga_key_problems(keys, &path, faults);
+        if faults.len() == earlier_faults
             && let Ok(file) = SagaFile::deserialize(saga.clone().into_deserializer())
         {
-            let wrong = section_problems(&file, profiles);
-            faults.extend(
-                wrong
-                    .into_iter()
-                    .map(|wrong| Fault::new(at, format!("{path} {wrong}"))),
-            );
+            for problem in section_problems(&file, profiles) {
+                faults.push(Fault::new(at, format!("{path} {problem}")));
+            }
+        }
+    }
+}
+
+/// Validates each key of a saga section separately.
+fn saga_key_problems(keys: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
+    for (key, value) in keys.iter() {
+        let key_path = format!("{path}.{}", key.get_ref());
+        match (key.get_ref().as_ref(), value.get_ref()) {
+            ("probes", DeValue::Table(probes)) => {
+                for (name, probe) in probes.iter() {
+                    let at = name.span().start;
+                    let probe_path = format!("{key_path}.{}", name.get_ref());
+                    call_problems(at, probe, &probe_path, CallPurpose::Probe, faults);
+                }
+            }
+            ("compensate" | "complete", _) => {
+                let at = key.span().start;
+                call_problems(at, value, &key_path, CallPurpose::Repair, faults);
+            }
+            _ => key_problem::<SagaFile>(key, value, path, faults),
         }
     }
 }
@@ -240,7 +222,7 @@ fn call_problems(
     at: usize,
     call: &Spanned<DeValue<'_>>,
     path: &str,
-    changes: bool,
+    purpose: CallPurpose,
     faults: &mut Vec<Fault>,
 ) {
     let DeValue::Table(keys) = call.get_ref() else {
@@ -248,19 +230,52 @@ fn call_problems(
         return;
     };
 
-    let before = faults.len();
+    let earlier_faults = faults.len();
     key_problems::<CallFile>(keys, path, faults);
-    if faults.len() == before
+    if faults.len() == earlier_faults
         && let Ok(file) = CallFile::deserialize(call.clone().into_deserializer())
-        && let Some(wrong) = file.problem(changes)
+        && let Some(problem) = file.problem(purpose)
     {
-        faults.push(Fault::new(at, format!("{path} {wrong}")));
+        faults.push(Fault::new(at, format!("{path} {problem}")));
     }
 }
 
 /// Validates a saga section as a whole.
 fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
-    let mut wrong = Vec::new();
+    let mut problems = Vec::new();
+    if lacks_query(file) {
+        problems.push("has no query".to_owned());
+    }
+    problems.extend(state_problems(file));
+
+    match &file.steps {
+        Some(steps) if !steps.contains("$1") => {
+            problems.push("has a steps query that doesn't use $1 (the saga id)".to_owned());
+        }
+        None if !file.expected_steps.is_empty() => {
+            problems.push("has expected_steps, but no steps query".to_owned());
+        }
+        _ => {}
+    }
+
+    let unknown_profile = file
+        .profiles
+        .iter()
+        .flatten()
+        .find(|name| !profiles.contains(&name.as_str()));
+    if let Some(name) = unknown_profile {
+        problems.push(format!(
+            "refers to the profile `{name}`, which does not exist"
+        ));
+    }
+    problems
+}
+
+fn lacks_query(file: &SagaFile) -> bool {
+    if let Some(query) = &file.query {
+        return query.trim().is_empty();
+    }
+
     // Without a query, the section extends one of the library's sagas, whose states and messages
     // are fixed.
     let states = [
@@ -270,26 +285,18 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
         &file.compensation_failed,
         &file.dead_end,
     ];
-    let has_mapping = file.messages.is_some() || states.iter().any(|states| !states.is_empty());
+    file.messages.is_some() || states.iter().any(|states| !states.is_empty())
+}
 
-    if file
-        .query
-        .as_deref()
-        .map_or(has_mapping, |query| query.trim().is_empty())
-    {
-        wrong.push("has no query".to_owned());
-    }
-
-    let contained = |states: &[String], others: &[String]| {
-        states.iter().find(|state| others.contains(state)).cloned()
-    };
-
+/// Finds states whose categories contradict each other.
+fn state_problems(file: &SagaFile) -> Vec<String> {
+    let mut problems = Vec::new();
     if let Some(state) = file
         .succeeded
         .iter()
         .find(|state| !file.terminal.contains(state))
     {
-        wrong.push(format!(
+        problems.push(format!(
             "has the state `{state}` in succeeded, but not in terminal"
         ));
     }
@@ -299,37 +306,21 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
         ("compensation_failed", &file.compensation_failed),
         ("dead_end", &file.dead_end),
     ] {
-        if let Some(state) = contained(states, &file.terminal) {
-            wrong.push(format!(
+        if let Some(state) = first_common(states, &file.terminal) {
+            problems.push(format!(
                 "has the state `{state}` in both terminal and {name}"
             ));
         }
     }
 
-    if let Some(state) = contained(&file.compensating, &file.compensation_failed) {
-        wrong.push(format!(
+    if let Some(state) = first_common(&file.compensating, &file.compensation_failed) {
+        problems.push(format!(
             "has the state `{state}` in both compensating and compensation_failed"
         ));
     }
+    problems
+}
 
-    if file
-        .steps
-        .as_deref()
-        .is_some_and(|steps| !steps.contains("$1"))
-    {
-        wrong.push("has a steps query that doesn't use $1 (the saga id)".to_owned());
-    }
-
-    if file.steps.is_none() && !file.expected_steps.is_empty() {
-        wrong.push("has expected_steps, but no steps query".to_owned());
-    }
-
-    let unknown = |name: &&String| !profiles.contains(&name.as_str());
-    if let Some(name) = file.profiles.iter().flatten().find(unknown) {
-        wrong.push(format!(
-            "refers to the profile `{name}`, which does not exist"
-        ));
-    }
-
-    wrong
+fn first_common<'s>(states: &'s [String], others: &[String]) -> Option<&'s String> {
+    states.iter().find(|state| others.contains(state))
 }

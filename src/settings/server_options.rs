@@ -11,24 +11,20 @@ use crate::error::{Error, Result};
 pub(super) type ServerOptions = Vec<(String, String)>;
 
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<ServerOptions>>> {
-    let Some(given) = lookup.value("options") else {
+    let Some(Sourced { value, origin }) = lookup.value("options") else {
         return Ok(None);
     };
 
     // sqlx always adds PGOPTIONS, so the URL's options cannot replace them as they do in libpq.
-    if env
-        .var("PGOPTIONS")
-        .is_some_and(|other| other != given.value)
-    {
-        return Err(Error::config(format!(
-            "options from {} and PGOPTIONS differ",
-            given.origin
-        ))
-        .hint("unset PGOPTIONS, or remove the options from the URL"));
+    if env.var("PGOPTIONS").is_some_and(|other| other != value) {
+        return Err(
+            Error::config(format!("options from {origin} and PGOPTIONS differ"))
+                .hint("unset PGOPTIONS, or remove the options from the URL"),
+        );
     }
 
-    let options = parse(&given.value).ok_or_else(|| invalid_options(&given.origin))?;
-    Ok(Some(Sourced::new(options, given.origin)))
+    let options = parse(&value).ok_or_else(|| invalid_options(&origin))?;
+    Ok(Some(Sourced::new(options, origin)))
 }
 
 fn invalid_options(origin: &Origin) -> Error {
@@ -49,11 +45,11 @@ fn parse(text: &str) -> Option<ServerOptions> {
         };
         let (name, value) = setting.split_once('=')?;
         let name = name.replace('-', "_");
-        let valid = |character: char| character.is_ascii_alphanumeric() || "_.".contains(character);
+        let is_name_char = |c: char| c.is_ascii_alphanumeric() || "_.".contains(c);
 
         // sqlx escapes only spaces. The server would split the value at any other white space.
-        let splits = |character: char| character.is_ascii_whitespace() && character != ' ';
-        if name.is_empty() || !name.chars().all(valid) || value.contains(splits) {
+        let would_split = |c: char| c.is_ascii_whitespace() && c != ' ';
+        if name.is_empty() || !name.chars().all(is_name_char) || value.contains(would_split) {
             return None;
         }
 

@@ -74,24 +74,16 @@ impl WantedServer {
     }
 
     pub(super) fn resolve(lookup: &Lookup<'_>) -> Result<Sourced<Self>> {
-        let Some(given) = lookup.value("target_session_attrs") else {
+        let Some(Sourced { value, origin }) = lookup.value("target_session_attrs") else {
             return Ok(Sourced::default(Self::Any));
         };
-
-        match Self::ALL
-            .into_iter()
-            .find(|wanted| wanted.name() == given.value)
-        {
-            Some(wanted) => Ok(Sourced::new(wanted, given.origin)),
-            None => Err(Error::config(format!(
-                "target_session_attrs from {} has an invalid value",
-                given.origin
-            ))
-            .hint(format!(
-                "use one of {}",
-                Self::ALL.map(Self::name).join(", ")
-            ))),
+        if let Some(wanted) = Self::ALL.into_iter().find(|wanted| wanted.name() == value) {
+            return Ok(Sourced::new(wanted, origin));
         }
+
+        let message = format!("target_session_attrs from {origin} has an invalid value");
+        let names = Self::ALL.map(Self::name).join(", ");
+        Err(Error::config(message).hint(format!("use one of {names}")))
     }
 }
 
@@ -103,44 +95,73 @@ impl fmt::Display for WantedServer {
 
 /// Whether the servers are tried in random order (`load_balance_hosts`).
 pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
-    let Some(given) = lookup.value("load_balance_hosts") else {
+    let Some(Sourced { value, origin }) = lookup.value("load_balance_hosts") else {
         return Ok(Sourced::default(false));
     };
 
-    match given.value.as_str() {
-        "random" => Ok(Sourced::new(true, given.origin)),
-        "disable" => Ok(Sourced::new(false, given.origin)),
-        _ => Err(Error::config(format!(
-            "load_balance_hosts from {} has an invalid value",
-            given.origin
-        ))
-        .hint("use disable or random")),
+    match value.as_str() {
+        "random" => Ok(Sourced::new(true, origin)),
+        "disable" => Ok(Sourced::new(false, origin)),
+        _ => {
+            let message = format!("load_balance_hosts from {origin} has an invalid value");
+            Err(Error::config(message).hint("use disable or random"))
+        }
     }
 }
 
 /// Returns at least one server, in order. Passwords are filled in later.
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
     let addresses = lookup.value("hostaddr");
-    let hosts = lookup.value("host").or_else(|| addresses.clone());
+    let hosts = lookup
+        .value("host")
+        .or_else(|| addresses.clone())
+        .unwrap_or_else(|| Sourced::default(String::new()));
 
     // Addresses that only repeat the hosts add nothing.
     let addresses = addresses
-        .filter(|addresses| {
-            hosts
-                .as_ref()
-                .is_some_and(|hosts| hosts.value != addresses.value)
-        })
-        .map(|addresses| addresses.map(|addresses| list(&addresses)));
+        .filter(|addresses| addresses.value != hosts.value)
+        .map(split_list);
+    let hosts = split_list(hosts);
+    let ports = resolve_ports(lookup)?;
+    check_lengths(&hosts, addresses.as_ref(), &ports)?;
 
-    let hosts = hosts.map_or_else(
-        || Sourced::default(vec![String::new()]),
-        |hosts| hosts.map(|hosts| list(&hosts)),
-    );
-    let ports = ports(lookup)?;
+    let mut servers = Vec::new();
+    for (index, name) in hosts.value.into_iter().enumerate() {
+        // A single port applies to all hosts.
+        let port = ports
+            .value
+            .get(index)
+            .or(ports.value.first())
+            .copied()
+            .unwrap_or(DEFAULT_PORT);
+        let address = match &addresses {
+            Some(addresses) => parse_address(addresses, index)?,
+            None => None,
+        };
+        let host = if name.is_empty() {
+            default_host(env, port)
+        } else {
+            parse_host(Sourced::new(name, hosts.origin.clone()), address.as_ref())?
+        };
+
+        servers.push(Server {
+            host,
+            address,
+            port: Sourced::new(port, ports.origin.clone()),
+            password: None,
+        });
+    }
+    Ok(servers)
+}
+
+fn check_lengths(
+    hosts: &Sourced<Vec<String>>,
+    addresses: Option<&Sourced<Vec<String>>>,
+    ports: &Sourced<Vec<u16>>,
+) -> Result<()> {
     let count = hosts.value.len();
     if let Some(addresses) = addresses
-        .as_ref()
-        .filter(|addresses| addresses.value.len() != count)
+        && addresses.value.len() != count
     {
         return Err(Error::config(format!(
             "host from {} and hostaddr from {} have different lengths ({count} and {})",
@@ -160,116 +181,80 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
         ))
         .hint("specify one port for all hosts, or one for each"));
     }
-
-    let Sourced {
-        value: names,
-        origin,
-    } = hosts;
-    let server = |(at, name): (usize, String)| {
-        let port = ports
-            .value
-            .get(at)
-            .or(ports.value.first())
-            .copied()
-            .unwrap_or(DEFAULT_PORT);
-
-        let address = addresses
-            .as_ref()
-            .map(|addresses| address(at, addresses))
-            .transpose()?
-            .flatten();
-        let host = if name.is_empty() {
-            default_host(env, port)
-        } else {
-            host(Sourced::new(name, origin.clone()), address.as_ref())?
-        };
-
-        Ok(Server {
-            host,
-            address,
-            port: Sourced::new(port, ports.origin.clone()),
-            password: None,
-        })
-    };
-
-    names.into_iter().enumerate().map(server).collect()
+    Ok(())
 }
 
-fn list(text: &str) -> Vec<String> {
-    text.split(',')
-        .map(|part| part.trim_matches(' ').to_owned())
-        .collect()
+fn split_list(list: Sourced<String>) -> Sourced<Vec<String>> {
+    list.map(|text| {
+        text.split(',')
+            .map(|part| part.trim_matches(' ').to_owned())
+            .collect()
+    })
 }
 
-fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
-    let Some(given) = lookup.value("port") else {
+fn resolve_ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
+    let Some(Sourced { value, origin }) = lookup.value("port").map(split_list) else {
         return Ok(Sourced::default(vec![DEFAULT_PORT]));
     };
-
-    let port = |text: &String| {
-        if text.is_empty() {
-            Some(DEFAULT_PORT)
-        } else {
-            text.parse().ok().filter(|port| *port > 0)
-        }
-    };
-
-    match list(&given.value).iter().map(port).collect() {
-        Some(ports) => Ok(Sourced::new(ports, given.origin)),
-        // Never show the value: it may be part of a password that was not URL-encoded.
-        None => Err(Error::config(format!(
-            "the port from {} is not a number from 1 to 65535",
-            given.origin
-        ))
-        .hint(
-            "put the port after the host, as in db.example:5432; in a password, encode : as %3A \
-             and / as %2F",
-        )),
+    if let Some(ports) = value.iter().map(|port| parse_port(port)).collect() {
+        return Ok(Sourced::new(ports, origin));
     }
+
+    // Never show the value: it may be part of a password that was not URL-encoded.
+    let message = format!("the port from {origin} is not a number from 1 to 65535");
+    Err(Error::config(message).hint(
+        "put the port after the host, as in db.example:5432; \
+         in a password, encode : as %3A and / as %2F",
+    ))
 }
 
-fn address(at: usize, addresses: &Sourced<Vec<String>>) -> Result<Option<Sourced<IpAddr>>> {
-    let Some(text) = addresses.value.get(at).filter(|text| !text.is_empty()) else {
+fn parse_port(text: &str) -> Option<u16> {
+    if text.is_empty() {
+        return Some(DEFAULT_PORT);
+    }
+    text.parse().ok().filter(|port| *port > 0)
+}
+
+fn parse_address(
+    addresses: &Sourced<Vec<String>>,
+    index: usize,
+) -> Result<Option<Sourced<IpAddr>>> {
+    let Some(text) = addresses.value.get(index).filter(|text| !text.is_empty()) else {
         return Ok(None);
     };
 
-    match text.parse() {
-        Ok(address) => Ok(Some(Sourced::new(address, addresses.origin.clone()))),
-        Err(_) => Err(Error::config(format!(
-            "hostaddr from {} is not an IP address",
-            addresses.origin
-        ))
-        .hint("put host names in host or PGHOST")),
-    }
+    let origin = &addresses.origin;
+    let address = text.parse().map_err(|_| {
+        Error::config(format!("hostaddr from {origin} is not an IP address"))
+            .hint("put host names in host or PGHOST")
+    })?;
+    Ok(Some(Sourced::new(address, origin.clone())))
 }
 
-fn host(given: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sourced<Host>> {
-    if given.value.starts_with('@') {
-        return Err(Error::config(format!(
-            "the host from {} is an abstract socket",
-            given.origin
-        ))
-        .hint("use a socket directory or a host name"));
+fn parse_host(name: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sourced<Host>> {
+    if name.value.starts_with('@') {
+        let message = format!("the host from {} is an abstract socket", name.origin);
+        return Err(Error::config(message).hint("use a socket directory or a host name"));
     }
+    refuse_unprintable("host", &name)?;
 
-    refuse_unprintable("host", &given)?;
+    if !name.value.starts_with('/') {
+        return Ok(name.map(Host::Tcp));
+    }
     Ok(match address {
         // As in libpq, an address overrides a socket.
-        Some(address) if given.value.starts_with('/') => {
-            Sourced::new(Host::Tcp(address.value.to_string()), address.origin.clone())
-        }
-        None if given.value.starts_with('/') => given.map(|folder| Host::Socket(folder.into())),
-        _ => given.map(Host::Tcp),
+        Some(address) => Sourced::new(Host::Tcp(address.value.to_string()), address.origin.clone()),
+        None => name.map(|folder| Host::Socket(folder.into())),
     })
 }
 
 fn default_host(env: &Env, port: u16) -> Sourced<Host> {
     let socket = format!(".s.PGSQL.{port}");
-    match env
+    let folder = env
         .socket_folders()
         .iter()
-        .find(|folder| folder.join(&socket).exists())
-    {
+        .find(|folder| folder.join(&socket).exists());
+    match folder {
         Some(folder) => Sourced::new(
             Host::Socket(folder.clone()),
             Origin::Derived("a server socket was found there"),

@@ -23,7 +23,7 @@ pub(super) fn read(
     file: Option<&str>,
     env: &Env,
 ) -> Result<Sourced<ConnectionString>> {
-    let files = files(file, env);
+    let files = candidate_files(file, env);
     for path in &files {
         let shown = env.display(path);
         let text = match read_file(path, SETTINGS_BYTES) {
@@ -32,54 +32,55 @@ pub(super) fn read(
             Err(cause) => return Err(Error::config(format!("cannot read {shown}")).because(cause)),
         };
 
-        if let Some(found) = section(&text, &service.value, &shown)? {
+        if let Some(parameters) = parse_section(&text, &service.value, &shown)? {
             let origin = Origin::Service {
                 name: service.value.clone(),
                 file: shown,
             };
-            return Ok(Sourced::new(found, origin));
+            return Ok(Sourced::new(parameters, origin));
         }
     }
 
-    let looked: Vec<_> = files.iter().map(|path| env.display(path)).collect();
-    Err(Error::config(format!(
-        "unknown service `{}` (from {})",
-        service.value, service.origin
-    ))
-    .hint(format!(
-        "add a [{}] section to {}",
-        service.value,
-        looked.first().map_or("a file", String::as_str)
-    ))
-    .hint("if the file is somewhere else, set PGSERVICEFILE to its path"))
+    let Sourced {
+        value: name,
+        origin,
+    } = service;
+    let first_file = match files.first() {
+        Some(path) => env.display(path),
+        None => "a file".to_owned(),
+    };
+    Err(
+        Error::config(format!("unknown service `{name}` (from {origin})"))
+            .hint(format!("add a [{name}] section to {first_file}"))
+            .hint("if the file is somewhere else, set PGSERVICEFILE to its path"),
+    )
 }
 
-fn files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
-    let own = match file {
+/// The user's file, and then the system-wide ones.
+fn candidate_files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
+    let user_file = match file {
         Some(path) => Some(env.absolute(path)),
-        None => own_file(env),
+        None => default_user_file(env),
     };
-    let system = match env.var("PGSYSCONFDIR") {
+    let system_folders = match env.var("PGSYSCONFDIR") {
         Some(folder) => vec![env.absolute(folder)],
         None => SYSTEM_FOLDERS.map(PathBuf::from).to_vec(),
     };
 
-    own.into_iter()
-        .chain(
-            system
-                .into_iter()
-                .map(|folder| folder.join("pg_service.conf")),
-        )
-        .collect()
+    let mut files = Vec::from_iter(user_file);
+    for folder in system_folders {
+        files.push(folder.join("pg_service.conf"));
+    }
+    files
 }
 
 #[cfg(unix)]
-fn own_file(env: &Env) -> Option<PathBuf> {
+fn default_user_file(env: &Env) -> Option<PathBuf> {
     Some(env.home()?.join(".pg_service.conf"))
 }
 
 #[cfg(not(unix))]
-fn own_file(env: &Env) -> Option<PathBuf> {
+fn default_user_file(env: &Env) -> Option<PathBuf> {
     Some(
         PathBuf::from(env.var("APPDATA")?)
             .join("postgresql")
@@ -88,46 +89,39 @@ fn own_file(env: &Env) -> Option<PathBuf> {
 }
 
 /// Parses the first `[name]` section. Errors never quote a line, because it may contain a password.
-fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionString>> {
-    let mut lines = text
-        .lines()
-        .enumerate()
-        .map(|(at, line)| (at + 1, line.trim()));
-
-    if !lines.by_ref().any(|(_, line)| {
-        line.strip_prefix('[')
-            .and_then(|line| line.strip_suffix(']'))
-            == Some(name)
-    }) {
+fn parse_section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionString>> {
+    let mut lines = (1..).zip(text.lines().map(str::trim));
+    let heading = format!("[{name}]");
+    if !lines.any(|(_, line): (usize, &str)| line == heading) {
         return Ok(None);
     }
 
-    let mut found = Vec::new();
+    let mut pairs = Vec::new();
     for (number, line) in lines.take_while(|(_, line)| !line.starts_with('[')) {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
 
-        let wrong = |what: &str| Error::config(format!("{shown}, line {number}: {what}"));
+        let error = |problem: &str| Error::config(format!("{shown}, line {number}: {problem}"));
         let Some((key, value)) = line.split_once('=') else {
-            return Err(wrong("expected `key=value`")
+            return Err(error("expected `key=value`")
                 .hint("write parameters as `host=db.example`; LDAP lookups are not supported"));
         };
 
         if key == "service" || key == "servicefile" {
             return Err(
-                wrong("a service cannot refer to another service").hint("copy its parameters here")
+                error("a service cannot refer to another service").hint("copy its parameters here")
             );
         }
 
         if parameters::find(key).is_none() {
-            return Err(wrong("unknown libpq parameter").hint("don't put spaces around the `=`"));
+            return Err(error("unknown libpq parameter").hint("don't put spaces around the `=`"));
         }
 
-        found.push((key.to_owned(), value.to_owned()));
+        pairs.push((key.to_owned(), value.to_owned()));
     }
 
     // If a key is repeated, libpq uses the first value.
-    found.reverse();
-    Ok(Some(ConnectionString::of_lines(found)))
+    pairs.reverse();
+    Ok(Some(ConnectionString::from_pairs(pairs)))
 }

@@ -58,11 +58,10 @@ impl ConnectTarget {
     /// Restricts the target to one server, which is accepted whatever its role.
     #[must_use]
     pub fn on(&self, server: &Server) -> Self {
-        let wanted = Sourced::default(WantedServer::Any);
         Self {
             server: server.clone(),
             others: Vec::new(),
-            wanted,
+            wanted: Sourced::default(WantedServer::Any),
             ..self.clone()
         }
     }
@@ -71,10 +70,8 @@ impl ConnectTarget {
     /// its origin.
     pub(super) fn with_password_command(mut self, command: SecretCommand) -> Self {
         self.set_password(&Sourced::new(Secret::new(""), Origin::PasswordCommand));
-        Self {
-            password_command: Some(command),
-            ..self
-        }
+        self.password_command = Some(command);
+        self
     }
 
     /// Runs the `password_command`, if there is one, because the previous token may have expired.
@@ -90,8 +87,10 @@ impl ConnectTarget {
     }
 
     fn set_password(&mut self, password: &Sourced<Secret>) {
-        let servers = std::iter::once(&mut self.server).chain(&mut self.others);
-        servers.for_each(|server| server.password = Some(password.clone()));
+        self.server.password = Some(password.clone());
+        for server in &mut self.others {
+            server.password = Some(password.clone());
+        }
     }
 
     /// Keeps the `password_command` off the terminal, for as long as something else uses it.
@@ -110,17 +109,11 @@ impl ConnectTarget {
 
     /// The first server in the format of [`PARENT_SERVER`]: address, host and port.
     pub fn place(&self) -> String {
-        let Server {
-            host,
-            address,
-            port,
-            ..
-        } = &self.server;
-
-        let address = address
-            .as_ref()
-            .map_or_else(|| "-".to_owned(), |address| address.value.to_string());
-        format!("{address} {}:{}", host.value, port.value)
+        let address = match &self.server.address {
+            Some(address) => address.value.to_string(),
+            None => "-".to_owned(),
+        };
+        format!("{address} {}", host_and_port(&self.server))
     }
 
     /// Restricts the target to the server at `place`. A target without that server is a different
@@ -131,20 +124,21 @@ impl ConnectTarget {
         };
 
         let address: Option<IpAddr> = address.parse().ok();
-        let is_there = |server: &&Server| {
-            format!("{}:{}", server.host.value, server.port.value) == name
+        let is_match = |server: &&Server| {
+            host_and_port(server) == name
                 && server
                     .address
                     .as_ref()
-                    .is_none_or(|known| Some(known.value) == address)
+                    .is_none_or(|explicit| Some(explicit.value) == address)
         };
-        let Some(server) = self.servers().find(is_there) else {
+        let Some(server) = self.servers().find(is_match) else {
             return self;
         };
 
-        match (self.on(server), address) {
-            (target, Some(address)) if target.server.address.is_none() => target.at(address),
-            (target, _) => target,
+        let target = self.on(server);
+        match address {
+            Some(address) if target.server.address.is_none() => target.at(address),
+            _ => target,
         }
     }
 
@@ -155,10 +149,7 @@ impl ConnectTarget {
     /// TLS. `verify-ca` becomes `verify-full`, because sqlx also trusts the system's authorities,
     /// so any public certificate would pass without the name check.
     pub fn effective_sslmode(&self) -> SslMode {
-        if self
-            .servers()
-            .all(|server| matches!(server.host.value, Host::Socket(_)))
-        {
+        if self.servers().all(uses_socket) {
             return SslMode::Disable;
         }
 
@@ -174,7 +165,7 @@ impl ConnectTarget {
     /// ~/.pgpass`.
     pub fn origins(&self) -> String {
         let server = &self.server;
-        let mut from: Vec<(&Origin, Vec<&str>)> = Vec::new();
+        let mut names_by_origin: Vec<(&Origin, Vec<&str>)> = Vec::new();
         for (name, origin) in [
             ("host", Some(&server.host.origin)),
             ("port", Some(&server.port.origin)),
@@ -187,24 +178,26 @@ impl ConnectTarget {
             ("sslmode", Some(&self.sslmode.origin)),
         ] {
             let Some(origin) = origin else { continue };
-            match from.iter_mut().find(|(known, _)| *known == origin) {
+            match names_by_origin
+                .iter_mut()
+                .find(|(other, _)| *other == origin)
+            {
                 Some((_, names)) => names.push(name),
-                None => from.push((origin, vec![name])),
+                None => names_by_origin.push((origin, vec![name])),
             }
         }
 
-        let parts = from
+        names_by_origin
             .iter()
-            .map(|(origin, names)| format!("{} from {origin}", names.join(", ")));
-        parts.collect::<Vec<_>>().join("; ")
+            .map(|(origin, names)| format!("{} from {origin}", names.join(", ")))
+            .collect::<Vec<_>>()
+            .join("; ")
     }
 
     /// How the connection is protected, for people.
     pub fn protection(&self) -> &'static str {
         match (self.effective_sslmode(), self.sslmode.value) {
-            (SslMode::Disable, _) if matches!(self.server.host.value, Host::Socket(_)) => {
-                "local, over a Unix socket"
-            }
+            (SslMode::Disable, _) if uses_socket(&self.server) => "local, over a Unix socket",
             (SslMode::Disable, _) => "not encrypted",
             (SslMode::Allow | SslMode::Prefer, _) => {
                 "encrypted if the server supports it; the server is not verified"
@@ -222,10 +215,7 @@ impl ConnectTarget {
 
 impl fmt::Display for ConnectTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let servers: Vec<_> = self
-            .servers()
-            .map(|server| format!("{}:{}", server.host.value, server.port.value))
-            .collect();
+        let servers: Vec<_> = self.servers().map(host_and_port).collect();
         write!(
             f,
             "{}@{}/{}",
@@ -235,17 +225,25 @@ impl fmt::Display for ConnectTarget {
         )?;
 
         // Resolved addresses add nothing to the host name.
-        let given = |server: &Server| {
-            let address = server.address.as_ref()?;
-            (!matches!(address.origin, Origin::Derived(_))).then(|| address.value.to_string())
-        };
-        let addresses: Vec<_> = self.servers().filter_map(given).collect();
-        if addresses.is_empty() {
-            Ok(())
-        } else {
-            write!(f, " at {}", addresses.join(","))
+        let addresses: Vec<_> = self
+            .servers()
+            .filter_map(|server| server.address.as_ref())
+            .filter(|address| !matches!(address.origin, Origin::Derived(_)))
+            .map(|address| address.value.to_string())
+            .collect();
+        if !addresses.is_empty() {
+            write!(f, " at {}", addresses.join(","))?;
         }
+        Ok(())
     }
+}
+
+fn host_and_port(server: &Server) -> String {
+    format!("{}:{}", server.host.value, server.port.value)
+}
+
+fn uses_socket(server: &Server) -> bool {
+    matches!(server.host.value, Host::Socket(_))
 }
 
 /// Resolves the target, or records the problems and returns `None`.
@@ -254,74 +252,47 @@ pub(super) fn resolve(
     env: &Env,
     problems: &mut Problems,
 ) -> Option<ConnectTarget> {
+    // Read every part before giving up, so that all problems are reported.
     lookup.refuse_unsupported(problems);
     problems.keep(channel_binding::refuse(lookup));
     let servers = problems.keep(servers::resolve(lookup, env));
     let wanted = problems.keep(WantedServer::resolve(lookup));
     let shuffled = problems.keep(servers::shuffled(lookup));
-    let user = problems.keep(user(lookup, env));
+    let user = problems.keep(resolve_user(lookup, env));
     let database = user
         .as_ref()
-        .and_then(|user| problems.keep(database(lookup, user)));
+        .and_then(|user| problems.keep(resolve_database(lookup, user)));
     let server_options = problems.keep(server_options::resolve(lookup, env));
-    let on_sockets = |servers: &Vec<Server>| {
-        servers
-            .iter()
-            .all(|server| matches!(server.host.value, Host::Socket(_)))
+    let tls = match &servers {
+        Some(servers) if servers.iter().all(uses_socket) => Tls::on_socket(),
+        _ => problems.keep(tls::resolve(lookup, env))?,
     };
-    let tls = if servers.as_ref().is_some_and(on_sockets) {
-        Some(Tls::on_socket())
-    } else {
-        tls::resolve(lookup, env, problems)
-    };
-    let mut servers = servers?;
-    let wanted = wanted?;
-    let shuffled = shuffled?;
-    let user = user?;
-    let database = database?;
-    let server_options = server_options?;
-    let tls = tls?;
-    let mut notes = tls.notes;
-    notes.extend(servers.iter().filter_map(mixed_origins_note));
 
-    let given = lookup
-        .value("password")
-        .map(|password| password.map(Secret::new));
-
-    for server in &mut servers {
-        let login = passfile::Login {
-            host: &server.host.value,
-            port: server.port.value,
-            database: &database.value,
-            user: &user.value,
-        };
-
-        server.password = given
-            .clone()
-            .or_else(|| passfile::find(lookup, env, &login, &mut notes));
-    }
-
-    notes.dedup();
-    let mut servers = servers.into_iter();
-    let target = ConnectTarget {
+    let mut servers = servers?.into_iter();
+    let mut target = ConnectTarget {
         server: servers.next()?,
         others: servers.collect(),
-        wanted,
-        shuffled,
-        database,
-        user,
+        wanted: wanted?,
+        shuffled: shuffled?,
+        database: database?,
+        user: user?,
         sslmode: tls.mode,
         root_certificates: tls.roots,
         client_certificate: tls.client_certificate,
         client_key: tls.client_key,
-        server_options,
+        server_options: server_options?,
         search_path: lookup
             .value("search_path")
-            .map(|path| schemas(&path.value))
+            .map(|path| split_search_path(&path.value))
             .unwrap_or_default(),
         password_command: None,
-        notes,
+        notes: tls.notes,
     };
+
+    let origin_notes: Vec<String> = target.servers().filter_map(mixed_origins_note).collect();
+    target.notes.extend(origin_notes);
+    fill_in_passwords(&mut target, lookup, env);
+    target.notes.dedup();
 
     Some(match env.var(PARENT_SERVER) {
         Some(place) => target.restricted_to(place),
@@ -329,37 +300,59 @@ pub(super) fn resolve(
     })
 }
 
+/// Gives each server the explicit password, or else its own from the password file.
+fn fill_in_passwords(target: &mut ConnectTarget, lookup: &Lookup<'_>, env: &Env) {
+    if let Some(password) = lookup.value("password") {
+        target.set_password(&password.map(Secret::new));
+        return;
+    }
+
+    for server in std::iter::once(&mut target.server).chain(&mut target.others) {
+        let login = passfile::Login {
+            host: &server.host.value,
+            port: server.port.value,
+            database: &target.database.value,
+            user: &target.user.value,
+        };
+        server.password = passfile::find(lookup, env, &login, &mut target.notes);
+    }
+}
+
 /// Splits a search path. As in PostgreSQL, names without quotes are lower case.
-fn schemas(search_path: &str) -> Vec<String> {
-    let name = |part: &str| match part
+fn split_search_path(search_path: &str) -> Vec<String> {
+    search_path
+        .split(',')
+        .map(str::trim)
+        .map(unquote_identifier)
+        .collect()
+}
+
+fn unquote_identifier(name: &str) -> String {
+    match name
         .strip_prefix('"')
         .and_then(|rest| rest.strip_suffix('"'))
     {
         Some(quoted) => quoted.replace("\"\"", "\""),
-        None => part.to_lowercase(),
-    };
-
-    search_path.split(',').map(str::trim).map(name).collect()
+        None => name.to_lowercase(),
+    }
 }
 
 /// Warns if address and host come from different sources, because one may be left over from earlier
 /// work.
 fn mixed_origins_note(server: &Server) -> Option<String> {
-    let address = server
-        .address
-        .as_ref()
-        .filter(|address| address.origin != server.host.origin)?;
     let host = &server.host;
-    let at = address.value;
-    let origin = &address.origin;
+    let address = server.address.as_ref()?;
+    if address.origin == host.origin {
+        return None;
+    }
 
     Some(format!(
-        "host {} from {} uses address {at} from {origin}",
-        host.value, host.origin
+        "host {} from {} uses address {} from {}",
+        host.value, host.origin, address.value, address.origin
     ))
 }
 
-fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
+fn resolve_user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
     let os_user = || {
         env.os_user()
             .map(|name| Sourced::new(name.to_owned(), Origin::OsUser))
@@ -385,13 +378,24 @@ fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
 /// replacement, tags, and right-to-left letters, which may not follow the protocol's own
 /// left-to-right prefix).
 fn breaks_login(character: char) -> bool {
-    matches!(character,
-        '\u{340}' | '\u{341}' | '\u{590}'..='\u{8ff}' | '\u{2ff0}'..='\u{2ffb}' | '\u{e000}'..='\u{f8ff}'
-        | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefe}' | '\u{fff0}'..='\u{ffff}' | '\u{1d173}'..='\u{1d17a}'
-        | '\u{10800}'..='\u{10fff}' | '\u{1e800}'..='\u{1efff}' | '\u{e0000}'..='\u{10ffff}')
+    matches!(
+        character,
+        '\u{340}'
+            | '\u{341}'
+            | '\u{590}'..='\u{8ff}'
+            | '\u{2ff0}'..='\u{2ffb}'
+            | '\u{e000}'..='\u{f8ff}'
+            | '\u{fb1d}'..='\u{fdff}'
+            | '\u{fe70}'..='\u{fefe}'
+            | '\u{fff0}'..='\u{ffff}'
+            | '\u{1d173}'..='\u{1d17a}'
+            | '\u{10800}'..='\u{10fff}'
+            | '\u{1e800}'..='\u{1efff}'
+            | '\u{e0000}'..='\u{10ffff}'
+    )
 }
 
-fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<String>> {
+fn resolve_database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<String>> {
     let database = lookup
         .value("dbname")
         .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user name")));
@@ -409,11 +413,11 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
     Ok(database)
 }
 
-pub(super) fn refuse_unprintable(name: &str, given: &Sourced<String>) -> Result<()> {
-    if escape_terminal(&given.value) != given.value {
+pub(super) fn refuse_unprintable(name: &str, setting: &Sourced<String>) -> Result<()> {
+    if escape_terminal(&setting.value) != setting.value {
         return Err(Error::config(format!(
             "the {name} from {} contains control characters",
-            given.origin
+            setting.origin
         )));
     }
     Ok(())

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use super::env::Env;
 use super::lookup::Lookup;
 use super::origin::{Origin, Sourced};
-use super::problems::Problems;
 use crate::error::{Error, Result};
 use crate::input::limits::{CERTIFICATE_BYTES, read_bytes};
 
@@ -44,14 +43,14 @@ impl SslMode {
         self.into()
     }
 
-    fn parse(given: &Sourced<String>) -> Result<Self> {
+    fn parse(setting: &Sourced<String>) -> Result<Self> {
         Self::ALL
             .into_iter()
-            .find(|mode| mode.name() == given.value)
+            .find(|mode| mode.name() == setting.value)
             .ok_or_else(|| {
                 Error::config(format!(
                     "sslmode from {} has an invalid value",
-                    given.origin
+                    setting.origin
                 ))
                 .hint("use one of disable, allow, prefer, require, verify-ca, verify-full")
             })
@@ -93,88 +92,33 @@ pub(super) struct Tls {
 }
 
 impl Tls {
-    /// As in libpq, a socket uses no TLS, whatever was requested.
-    pub fn on_socket() -> Self {
+    fn disabled(origin: Origin) -> Self {
         Self {
-            mode: Sourced::new(
-                SslMode::Disable,
-                Origin::Derived("Unix sockets don't use TLS"),
-            ),
+            mode: Sourced::new(SslMode::Disable, origin),
             roots: None,
             client_certificate: None,
             client_key: None,
             notes: Vec::new(),
         }
+    }
+
+    /// As in libpq, a socket uses no TLS, whatever was requested.
+    pub fn on_socket() -> Self {
+        Self::disabled(Origin::Derived("Unix sockets don't use TLS"))
     }
 }
 
 /// Resolves TLS for a TCP connection.
-pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -> Option<Tls> {
-    let explicit_roots = lookup.value("sslrootcert");
-    let wants_system = explicit_roots
-        .as_ref()
-        .is_some_and(|roots| roots.value == "system");
-    let mode = mode(lookup, wants_system, problems)?;
+pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Tls> {
+    let mode = resolve_mode(lookup)?;
     if mode.value == SslMode::Disable {
-        return Some(Tls {
-            mode,
-            roots: None,
-            client_certificate: None,
-            client_key: None,
-            notes: Vec::new(),
-        });
+        return Ok(Tls::disabled(mode.origin));
     }
 
-    let verifies = matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull);
-    let roots = match explicit_roots {
-        Some(roots) if wants_system => Some(Sourced::new(RootCertificates::System, roots.origin)),
-        Some(roots) => {
-            let file = problems.keep(readable("sslrootcert", roots, env))?;
-            Some(file.map(RootCertificates::File))
-        }
-        None => default_file(env, "root.crt")
-            .map(|file| file.map(RootCertificates::File))
-            .or_else(|| {
-                let of_driver = lookup
-                    .string_with("sslmode")
-                    .is_some_and(|string| string.of_driver);
-                let origin = Origin::Derived("no root certificate was specified");
-                (verifies && of_driver).then(|| Sourced::new(RootCertificates::System, origin))
-            }),
-    };
-
-    if let Some(Sourced {
-        value: RootCertificates::File(path),
-        origin,
-    }) = &roots
-    {
-        // sqlx would silently ignore an invalid file.
-        problems.keep(refuse_other_than(
-            "certificate",
-            "-----BEGIN CERTIFICATE-----",
-            path,
-            origin,
-        ))?;
-    }
-
-    if roots.is_none() && verifies {
-        // Fail as libpq does. sqlx would silently fall back to the system's authorities.
-        problems.push(
-            Error::config(format!(
-                "sslmode {} from {} needs a root certificate",
-                mode.value, mode.origin
-            ))
-            .hint(
-                "set sslrootcert to your CA certificate file, or copy it to ~/.postgresql/root.crt",
-            )
-            .hint("use sslrootcert=system with sslmode=verify-full to trust the system CAs"),
-        );
-        return None;
-    }
-
-    let (client_certificate, client_key) = problems.keep(client_pair(lookup, env))?;
+    let roots = resolve_roots(lookup, env, &mode)?;
+    let (client_certificate, client_key) = resolve_client_files(lookup, env)?.unzip();
     let notes = notes(mode.value, roots.as_ref(), env);
-    Some(Tls {
+    Ok(Tls {
         mode,
         roots,
         client_certificate,
@@ -183,96 +127,130 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
     })
 }
 
-fn mode(
-    lookup: &Lookup<'_>,
-    wants_system: bool,
-    problems: &mut Problems,
-) -> Option<Sourced<SslMode>> {
-    let Some(given) = lookup.value("sslmode") else {
-        return Some(match wants_system {
+fn resolve_mode(lookup: &Lookup<'_>) -> Result<Sourced<SslMode>> {
+    let uses_system_roots = lookup
+        .value("sslrootcert")
+        .is_some_and(|roots| roots.value == "system");
+    let Some(setting) = lookup.value("sslmode") else {
+        if uses_system_roots {
             // As in libpq, the default is the strongest mode, because anybody can get a certificate
             // from the system's authorities.
-            true => Sourced::new(SslMode::VerifyFull, Origin::Derived("sslrootcert=system")),
-            false => Sourced::default(SslMode::Prefer),
-        });
+            return Ok(Sourced::new(
+                SslMode::VerifyFull,
+                Origin::Derived("sslrootcert=system"),
+            ));
+        }
+        return Ok(Sourced::default(SslMode::Prefer));
     };
 
-    let mode = problems.keep(SslMode::parse(&given))?;
-    if wants_system && mode != SslMode::VerifyFull {
-        problems.push(
-            Error::config(format!(
-                "sslmode {mode} from {} is too weak for sslrootcert=system",
-                given.origin
-            ))
-            .hint("use sslmode=verify-full, because anyone can get a certificate from a public CA"),
-        );
-        return None;
+    let mode = SslMode::parse(&setting)?;
+    let origin = setting.origin;
+    if uses_system_roots && mode != SslMode::VerifyFull {
+        let message = format!("sslmode {mode} from {origin} is too weak for sslrootcert=system");
+        return Err(Error::config(message).hint(
+            "use sslmode=verify-full, because anyone can get a certificate from a public CA",
+        ));
+    }
+    Ok(Sourced::new(mode, origin))
+}
+
+fn resolve_roots(
+    lookup: &Lookup<'_>,
+    env: &Env,
+    mode: &Sourced<SslMode>,
+) -> Result<Option<Sourced<RootCertificates>>> {
+    let file = match lookup.value("sslrootcert") {
+        Some(roots) if roots.value == "system" => {
+            return Ok(Some(Sourced::new(RootCertificates::System, roots.origin)));
+        }
+        Some(roots) => Some(readable_file("sslrootcert", roots, env)?),
+        None => default_file(env, "root.crt"),
+    };
+    if let Some(file) = file {
+        // sqlx would silently ignore an invalid file.
+        require_certificate(&file)?;
+        return Ok(Some(file.map(RootCertificates::File)));
     }
 
-    Some(Sourced::new(mode, given.origin))
+    if !matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull) {
+        return Ok(None);
+    }
+
+    // Npgsql and JDBC verify against the system's authorities by default.
+    if lookup
+        .string_with("sslmode")
+        .is_some_and(|string| string.is_driver_syntax)
+    {
+        let origin = Origin::Derived("no root certificate was specified");
+        return Ok(Some(Sourced::new(RootCertificates::System, origin)));
+    }
+
+    // Fail as libpq does. sqlx would silently fall back to the system's authorities.
+    let message = format!(
+        "sslmode {} from {} needs a root certificate",
+        mode.value, mode.origin
+    );
+    Err(Error::config(message)
+        .hint("set sslrootcert to your CA certificate file, or copy it to ~/.postgresql/root.crt")
+        .hint("use sslrootcert=system with sslmode=verify-full to trust the system CAs"))
 }
 
-type ClientPair = (Option<Sourced<PathBuf>>, Option<Sourced<PathBuf>>);
-
-fn client_pair(lookup: &Lookup<'_>, env: &Env) -> Result<ClientPair> {
+/// Returns the client's certificate and its key.
+fn resolve_client_files(
+    lookup: &Lookup<'_>,
+    env: &Env,
+) -> Result<Option<(Sourced<PathBuf>, Sourced<PathBuf>)>> {
     let (certificate, key) = match (lookup.value("sslcert"), lookup.value("sslkey")) {
         (Some(certificate), Some(key)) => (
-            readable("sslcert", certificate, env)?,
-            readable("sslkey", key, env)?,
+            readable_file("sslcert", certificate, env)?,
+            readable_file("sslkey", key, env)?,
         ),
-        (None, None) => match (
-            default_file(env, "postgresql.crt"),
-            default_file(env, "postgresql.key"),
-        ) {
-            (Some(certificate), Some(key)) => (certificate, key),
-            _ => return Ok((None, None)),
-        },
-        (Some(only), None) => return Err(half_pair("sslcert", "sslkey", &only.origin)),
-        (None, Some(only)) => return Err(half_pair("sslkey", "sslcert", &only.origin)),
+        (None, None) => {
+            let certificate = default_file(env, "postgresql.crt");
+            let key = default_file(env, "postgresql.key");
+            let Some(files) = certificate.zip(key) else {
+                return Ok(None);
+            };
+            files
+        }
+        (Some(certificate), None) => {
+            return Err(incomplete_pair("sslcert", "sslkey", &certificate.origin));
+        }
+        (None, Some(key)) => return Err(incomplete_pair("sslkey", "sslcert", &key.origin)),
     };
 
-    refuse_other_than(
-        "certificate",
-        "-----BEGIN CERTIFICATE-----",
-        &certificate.value,
-        &certificate.origin,
-    )?;
-
-    refuse_other_than(
-        "private key without a passphrase",
-        "PRIVATE KEY-----",
-        &key.value,
-        &key.origin,
-    )?;
-
+    require_certificate(&certificate)?;
+    require_pem(&key, "private key without a passphrase", "PRIVATE KEY-----")?;
     refuse_open_key(&key)?;
-    Ok((Some(certificate), Some(key)))
+    Ok(Some((certificate, key)))
 }
 
-fn half_pair(given: &str, missing: &str, origin: &Origin) -> Error {
-    Error::config(format!("{given} from {origin} is set without {missing}"))
+fn incomplete_pair(present: &str, missing: &str, origin: &Origin) -> Error {
+    Error::config(format!("{present} from {origin} is set without {missing}"))
         .hint(format!("set {missing} as well"))
 }
 
-fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Result<()> {
-    let text = std::fs::File::open(path)
+fn require_certificate(file: &Sourced<PathBuf>) -> Result<()> {
+    require_pem(file, "certificate", "-----BEGIN CERTIFICATE-----")
+}
+
+/// Fails unless the file contains `marker` and is not encrypted. `what` names the expected content.
+fn require_pem(file: &Sourced<PathBuf>, what: &str, marker: &str) -> Result<()> {
+    let path = file.value.display();
+    let origin = &file.origin;
+    let bytes = std::fs::File::open(&file.value)
         .and_then(|file| read_bytes(file, CERTIFICATE_BYTES))
         .map_err(|cause| {
-            Error::config(format!(
-                "cannot read the file {} from {origin}",
-                path.display()
-            ))
-            .because(cause)
+            Error::config(format!("cannot read the file {path} from {origin}")).because(cause)
         })?;
-    let text = String::from_utf8_lossy(&text);
-    if text.contains(mark) && !text.contains("ENCRYPTED") {
-        return Ok(());
-    }
 
-    Err(Error::config(format!(
-        "the file {} from {origin} contains no {what} in PEM format",
-        path.display()
-    )))
+    let text = String::from_utf8_lossy(&bytes);
+    if !text.contains(marker) || text.contains("ENCRYPTED") {
+        return Err(Error::config(format!(
+            "the file {path} from {origin} contains no {what} in PEM format"
+        )));
+    }
+    Ok(())
 }
 
 /// As in libpq, group and others must have no access to the key, except that the group may read a
@@ -303,8 +281,8 @@ fn refuse_open_key(_: &Sourced<PathBuf>) -> Result<()> {
     Ok(())
 }
 
-fn readable(name: &str, given: Sourced<String>, env: &Env) -> Result<Sourced<PathBuf>> {
-    let file = given.map(|path| env.absolute(path));
+fn readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result<Sourced<PathBuf>> {
+    let file = path.map(|path| env.absolute(path));
     match std::fs::File::open(&file.value) {
         Ok(_) => Ok(file),
         Err(cause) => Err(Error::config(format!(
@@ -323,36 +301,31 @@ fn default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
 }
 
 fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) -> Vec<String> {
-    let mut notes = Vec::new();
     let verifies = matches!(
         mode,
         SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull
     );
-    let Some(Sourced {
-        value: RootCertificates::File(_),
-        ..
-    }) = roots.filter(|_| verifies)
-    else {
-        return notes;
-    };
-
-    notes.push(match mode {
-        SslMode::VerifyFull => "the system's certificate authorities are trusted in addition to \
-                                sslrootcert"
-            .to_owned(),
-        _ => format!(
-            "with sslmode {mode} the host name is checked as with verify-full, because the \
-             system's certificate authorities are trusted in addition to sslrootcert"
-        ),
-    });
-
-    if env.home().is_some_and(has_revocations) {
-        notes.push("the revocation list ~/.postgresql/root.crl is not checked".to_owned());
+    let has_root_file = roots.is_some_and(|roots| matches!(roots.value, RootCertificates::File(_)));
+    if !verifies || !has_root_file {
+        return Vec::new();
     }
 
+    let mut notes = Vec::new();
+    let trust = "the system's certificate authorities are trusted in addition to sslrootcert";
+    if mode == SslMode::VerifyFull {
+        notes.push(trust.to_owned());
+    } else {
+        notes.push(format!(
+            "with sslmode {mode} the host name is checked as with verify-full, because {trust}"
+        ));
+    }
+
+    if env.home().is_some_and(has_revocation_list) {
+        notes.push("the revocation list ~/.postgresql/root.crl is not checked".to_owned());
+    }
     notes
 }
 
-fn has_revocations(home: &Path) -> bool {
+fn has_revocation_list(home: &Path) -> bool {
     home.join(".postgresql/root.crl").is_file()
 }

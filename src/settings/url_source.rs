@@ -30,66 +30,65 @@ pub(super) enum UrlSource {
 
 impl UrlSource {
     pub fn read(&self, origin: &Origin, env: &Env) -> Result<String> {
-        let missing = |what: String| Error::config(format!("{origin} refers to {what}"));
-        let (file, key) = match self {
-            Self::Variable { env: name } => {
-                let value = env.var(name).map(str::to_owned);
-                return value
-                    .ok_or_else(|| missing(format!("the variable {name}, which is not set")));
-            }
-            Self::File { file, key } => (file, key),
-        };
-
-        let path = match (file.strip_prefix("~"), env.home()) {
-            (Ok(rest), Some(home)) => home.join(rest),
-            _ => env.absolute(file),
-        };
-        let shown = env.display(&path);
-        let unreadable = |cause| {
-            missing(format!("{shown}, which can't be read")).because(anyhow::Error::msg(cause))
-        };
-        let Some(key) = key else {
-            return read_file(&path, SETTINGS_BYTES).map_err(|cause| unreadable(cause.to_string()));
-        };
-
-        let found = json_settings(&path)
-            .map_err(unreadable)?
-            .into_iter()
-            .find(|(name, _)| name.eq_ignore_ascii_case(key));
-
-        found
-            .map(|(_, value)| value)
-            .ok_or_else(|| missing(format!("{key}, which is not in {shown}")))
+        match self {
+            Self::File { file, key } => read_from_file(file, key.as_deref(), origin, env),
+            Self::Variable { env: name } => env.var(name).map(str::to_owned).ok_or_else(|| {
+                Error::config(format!(
+                    "{origin} refers to the variable {name}, which is not set"
+                ))
+            }),
+        }
     }
+}
+
+fn read_from_file(file: &Path, key: Option<&str>, origin: &Origin, env: &Env) -> Result<String> {
+    let path = match (file.strip_prefix("~"), env.home()) {
+        (Ok(rest), Some(home)) => home.join(rest),
+        _ => env.absolute(file),
+    };
+    let shown = env.display(&path);
+    let unreadable = |cause: String| {
+        Error::config(format!("{origin} refers to {shown}, which can't be read"))
+            .because(anyhow::Error::msg(cause))
+    };
+
+    let Some(key) = key else {
+        return read_file(&path, SETTINGS_BYTES).map_err(|cause| unreadable(cause.to_string()));
+    };
+    json_settings(&path)
+        .map_err(unreadable)?
+        .into_iter()
+        .find(|(name, _)| name.eq_ignore_ascii_case(key))
+        .map(|(_, value)| value)
+        .ok_or_else(|| Error::config(format!("{origin} refers to {key}, which is not in {shown}")))
 }
 
 /// The strings of a JSON file, under keys that are joined with `:` as in .NET's configuration.
 pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String> {
     let text = read_file(path, SETTINGS_BYTES).map_err(|cause| cause.to_string())?;
+
     // The parser's message could quote a part of a password.
     let root = jsonc_parser::parse_to_value(
         text.trim_start_matches('\u{feff}'),
         &ParseOptions::default(),
     )
     .map_err(|cause| format!("invalid JSON on line {}", cause.line_display()))?;
-    let mut pending = Vec::from_iter(root.map(|root| (String::new(), root)));
-    let mut found = Vec::new();
 
+    let mut pending = Vec::from_iter(root.map(|root| (String::new(), root)));
+    let mut settings = Vec::new();
     while let Some((path, value)) = pending.pop() {
         match value {
-            JsonValue::String(text) => found.push((path, text.into_owned())),
+            JsonValue::String(text) => settings.push((path, text.into_owned())),
             JsonValue::Object(fields) => {
                 let separator = if path.is_empty() { "" } else { ":" };
-                pending.extend(
-                    fields
-                        .into_iter()
-                        .map(|(key, value)| (format!("{path}{separator}{key}"), value)),
-                );
+                for (key, value) in fields {
+                    pending.push((format!("{path}{separator}{key}"), value));
+                }
             }
             _ => {}
         }
     }
 
-    found.sort();
-    Ok(found)
+    settings.sort();
+    Ok(settings)
 }

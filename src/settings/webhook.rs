@@ -39,16 +39,17 @@ impl Webhook {
     pub fn named(name: &str, env: &Env) -> Result<Self> {
         let mut problems = Problems::default();
         let mut webhooks = file::load(env, &mut problems).unwrap_or_default().webhooks;
-        match (problems.into_first(), webhooks.remove(name)) {
-            (Some(problem), _) => Err(problem),
-            (None, Some(file)) => Ok(Self {
-                name: name.to_owned(),
-                file,
-            }),
-            (None, None) => Err(Error::config(format!(
-                "the configuration file has no [notify.{name}]"
-            ))),
+        if let Some(problem) = problems.into_first() {
+            return Err(problem);
         }
+
+        let file = webhooks.remove(name).ok_or_else(|| {
+            Error::config(format!("the configuration file has no [notify.{name}]"))
+        })?;
+        Ok(Self {
+            name: name.to_owned(),
+            file,
+        })
     }
 
     pub fn format(&self) -> WebhookFormat {
@@ -57,18 +58,21 @@ impl Webhook {
 
     /// Runs the `url_command`, if there is one.
     pub fn url(&self, env: &Env) -> Result<Secret> {
-        let origin = Origin::Section(format!("notify.{}", self.name));
-        match (&self.file.url, &self.file.url_command) {
-            (Some(url), _) => Ok(url.clone()),
-            (_, Some(command)) => SecretCommand {
-                key: "url_command",
-                command: command.reveal().to_owned(),
-                origin,
-                env: env.clone(),
-            }
-            .output(),
-            (None, None) => Err(Error::config(format!("{origin} has no url"))),
+        if let Some(url) = &self.file.url {
+            return Ok(url.clone());
         }
+
+        let origin = Origin::Section(format!("notify.{}", self.name));
+        let Some(command) = &self.file.url_command else {
+            return Err(Error::config(format!("{origin} has no url")));
+        };
+        let command = SecretCommand {
+            key: "url_command",
+            command: command.reveal().to_owned(),
+            origin,
+            env: env.clone(),
+        };
+        command.output()
     }
 }
 
@@ -84,10 +88,8 @@ pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<Fault>) {
         key_problems::<WebhookFile>(keys, &path, faults);
         exactly_one_of(&["url", "url_command"], keys, &path, faults);
         if keys.get("format").is_none() {
-            faults.push(Fault::new(
-                at,
-                format!("{path} needs a format: slack, teams or json"),
-            ));
+            let message = format!("{path} needs a format: slack, teams or json");
+            faults.push(Fault::new(at, message));
         }
     }
 }

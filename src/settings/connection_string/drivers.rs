@@ -7,13 +7,13 @@ pub(super) enum DriverParameter {
     /// The equivalent libpq parameter and value.
     Parameter(&'static str, String),
     /// A driver setting that affects neither the target nor the security of the connection.
-    Nothing,
+    Ignored,
     /// A setting that can't be honoured, with the reason.
     Unsupported(&'static str),
 }
 
 /// The drivers' aliases for each libpq parameter.
-const NAMES: &[(&[&str], &str)] = &[
+const ALIASES: &[(&[&str], &str)] = &[
     (&["host", "server"], "host"),
     (&["port"], "port"),
     (&["database", "db", "dbname"], "dbname"),
@@ -110,52 +110,34 @@ const IGNORED: &[&str] = &[
 ];
 
 /// Returns `None` for an unknown parameter.
-pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
-    let name: String = name
-        .chars()
-        .filter(|letter| *letter != ' ')
-        .collect::<String>()
-        .to_lowercase();
-
-    match (name.as_str(), value.to_lowercase().as_str()) {
-        ("integratedsecurity" | "checkcertificaterevocation", "false") => {
-            return Some(DriverParameter::Nothing);
-        }
+pub(super) fn translate(name: &str, value: &str) -> Option<DriverParameter> {
+    let name = name.replace(' ', "").to_lowercase();
+    let translation = match (name.as_str(), value.to_lowercase().as_str()) {
+        ("integratedsecurity" | "checkcertificaterevocation", "false") => DriverParameter::Ignored,
         ("integratedsecurity", _) => {
-            return Some(DriverParameter::Unsupported(
-                "log in with a password or a token",
-            ));
+            DriverParameter::Unsupported("log in with a password or a token")
         }
         ("checkcertificaterevocation", _) => {
-            return Some(DriverParameter::Unsupported(
-                "remove it; revocation lists are not checked",
-            ));
+            DriverParameter::Unsupported("remove it; revocation lists are not checked")
         }
         // This JDBC factory verifies against the system's authorities, as we do without a root
         // certificate.
-        ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => {
-            return Some(DriverParameter::Nothing);
+        ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => DriverParameter::Ignored,
+        (name, _) if IGNORED.contains(&name) => DriverParameter::Ignored,
+        (name, _) => {
+            let (_, parameter) = ALIASES
+                .iter()
+                .find(|(aliases, _)| aliases.contains(&name))?;
+            DriverParameter::Parameter(parameter, libpq_value(parameter, value))
         }
-        _ => {}
-    }
-
-    if IGNORED.contains(&name.as_str()) {
-        return Some(DriverParameter::Nothing);
-    }
-
-    let (_, parameter) = NAMES
-        .iter()
-        .find(|(names, _)| names.contains(&name.as_str()))?;
-    Some(DriverParameter::Parameter(
-        parameter,
-        word(parameter, value),
-    ))
+    };
+    Some(translation)
 }
 
 /// Converts a keyword value to libpq's spelling.
-fn word(parameter: &str, value: &str) -> String {
+fn libpq_value(parameter: &str, value: &str) -> String {
     let lower = value.to_lowercase();
-    let word = match (parameter, lower.as_str()) {
+    let keyword = match (parameter, lower.as_str()) {
         ("sslmode", "verifyca") => "verify-ca",
         ("sslmode", "verifyfull") => "verify-full",
         ("target_session_attrs", "master") => "primary",
@@ -175,9 +157,9 @@ fn word(parameter: &str, value: &str) -> String {
             | "channel_binding"
             | "gssencmode"
             | "target_session_attrs",
-            word,
-        ) => word,
+            keyword,
+        ) => keyword,
         _ => value,
     };
-    word.to_owned()
+    keyword.to_owned()
 }

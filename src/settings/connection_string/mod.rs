@@ -13,7 +13,7 @@ use super::mask::Secret;
 use super::origin::Origin;
 use crate::error::{Error, Result};
 
-const FORM: &str = "postgresql://USER@HOST:PORT/DATABASE";
+const URL_TEMPLATE: &str = "postgresql://USER@HOST:PORT/DATABASE";
 
 /// Quotes that may have been copied along with the string.
 const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“', '”'), ('‘', '’')];
@@ -25,37 +25,31 @@ pub(super) struct ConnectionString {
     /// The separator between parameters.
     separator: &'static str,
     /// Whether it is in Npgsql's or JDBC's syntax, where verification needs no root certificate.
-    pub of_driver: bool,
+    pub is_driver_syntax: bool,
 }
 
 impl ConnectionString {
     /// Reads a string in any of its forms. `origin` is for messages.
     pub fn parse(text: &str, origin: &Origin) -> Result<Self> {
-        let text = unwrapped(text);
-        let parameters = Parameters {
+        let text = strip_wrapping(text);
+        let builder = ConnectionStringBuilder {
             origin,
-            found: BTreeMap::new(),
-            of_driver: false,
+            parameters: BTreeMap::new(),
+            is_driver_syntax: false,
         };
         if let Some(rest) = text.strip_prefix("jdbc:postgresql://") {
-            return url::read_jdbc(rest, parameters);
+            return url::read_jdbc(rest, builder);
         }
 
-        match text.split_once("://") {
-            Some(("postgres" | "postgresql", rest)) => url::read(rest, parameters),
+        let result = match text.split_once("://") {
+            Some(("postgres" | "postgresql", rest)) => url::read(rest, builder),
             Some((scheme, _)) if !scheme.contains('=') => {
-                Err(parameters.invalid("is not a PostgreSQL URL"))
+                Err(builder.invalid("is not a PostgreSQL URL"))
             }
-            _ if text.contains('=') => pairs::read(text, parameters),
-            _ => Err(parameters.invalid("is neither a URL nor `key=value` pairs")),
-        }
-        .map_err(|error| {
-            if error.hints().is_empty() {
-                error.hint(write_as_url())
-            } else {
-                error
-            }
-        })
+            _ if text.contains('=') => pairs::read(text, builder),
+            _ => Err(builder.invalid("is neither a URL nor `key=value` pairs")),
+        };
+        result.map_err(with_default_hint)
     }
 
     /// An empty value counts as unset.
@@ -68,7 +62,7 @@ impl ConnectionString {
 
     /// Logs in as another user, without the password of the one that the string names.
     pub fn set_user(&mut self, user: &str) {
-        if self.get("user").is_some_and(|named| named != user) {
+        if self.get("user").is_some_and(|current| current != user) {
             self.parameters.remove("password");
         }
         self.parameters.insert("user".to_owned(), Secret::new(user));
@@ -79,13 +73,13 @@ impl ConnectionString {
     }
 
     /// Joins parameters in this string's syntax, for a hint.
-    pub fn written(&self, parameters: &[&str]) -> String {
+    pub fn join_parameters(&self, parameters: &[&str]) -> String {
         parameters.join(self.separator)
     }
 
     /// Builds a connection string from a section of the service file.
-    pub fn of_lines(lines: impl IntoIterator<Item = (String, String)>) -> Self {
-        let parameters = lines
+    pub fn from_pairs(pairs: impl IntoIterator<Item = (String, String)>) -> Self {
+        let parameters = pairs
             .into_iter()
             .map(|(name, value)| (name, Secret::new(value)))
             .collect();
@@ -93,63 +87,73 @@ impl ConnectionString {
         Self {
             parameters,
             separator: "` and `",
-            of_driver: false,
+            is_driver_syntax: false,
         }
     }
 }
 
-fn write_as_url() -> String {
-    format!("write it as {FORM}, with the password in PGPASSWORD or ~/.pgpass")
+fn with_default_hint(error: Error) -> Error {
+    if !error.hints().is_empty() {
+        return error;
+    }
+    error.hint(format!(
+        "write it as {URL_TEMPLATE}, with the password in PGPASSWORD or ~/.pgpass"
+    ))
 }
 
 /// Strips copy-and-paste debris: white space, quotes, and the `psql` prefix that web consoles add.
-fn unwrapped(text: &str) -> &str {
+fn strip_wrapping(text: &str) -> &str {
     let text = text.trim();
     let text = text.strip_prefix("psql ").map_or(text, str::trim_start);
-    let within = |(open, close)| text.strip_prefix(open)?.strip_suffix(close);
-    QUOTES.into_iter().find_map(within).map_or(text, str::trim)
+    let unquote = |(open, close)| text.strip_prefix(open)?.strip_suffix(close);
+    QUOTES.into_iter().find_map(unquote).map_or(text, str::trim)
 }
 
-/// The parameters found so far.
-struct Parameters<'a> {
+/// Collects the parameters while a string is parsed.
+struct ConnectionStringBuilder<'a> {
     origin: &'a Origin,
-    found: BTreeMap<String, Secret>,
-    of_driver: bool,
+    parameters: BTreeMap<String, Secret>,
+    is_driver_syntax: bool,
 }
 
-impl Parameters<'_> {
+impl ConnectionStringBuilder<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
-        if self.found.contains_key(name) {
+        if self.parameters.contains_key(name) {
             return Err(self
                 .invalid(&format!("sets `{name}` twice"))
                 .hint("keep one of them"));
         }
-        self.found.insert(name.to_owned(), Secret::new(value));
+        self.parameters.insert(name.to_owned(), Secret::new(value));
         Ok(())
     }
 
-    /// Finishes parsing. Without an explicit mode, `ssl=true` selects `mode_of_ssl`.
-    fn done(mut self, mode_of_ssl: &str, separator: &'static str) -> ConnectionString {
-        match self.found.get("ssl").map(Secret::reveal) {
+    /// Finishes parsing. Without an explicit mode, `ssl=true` selects `implied_mode`.
+    fn build(mut self, implied_mode: &str, separator: &'static str) -> ConnectionString {
+        match self.parameters.get("ssl").map(Secret::reveal) {
             Some("true") => {
-                self.found.remove("ssl");
-                self.found
+                self.parameters.remove("ssl");
+                self.parameters
                     .entry("sslmode".to_owned())
-                    .or_insert_with(|| Secret::new(mode_of_ssl));
+                    .or_insert_with(|| Secret::new(implied_mode));
             }
             // The drivers still prefer TLS in this case, which is our default too.
-            Some("false") if self.of_driver => drop(self.found.remove("ssl")),
+            Some("false") if self.is_driver_syntax => {
+                self.parameters.remove("ssl");
+            }
             _ => {}
         }
 
         ConnectionString {
-            parameters: self.found,
+            parameters: self.parameters,
             separator,
-            of_driver: self.of_driver,
+            is_driver_syntax: self.is_driver_syntax,
         }
     }
 
-    fn invalid(&self, what: &str) -> Error {
-        Error::config(format!("the connection string from {} {what}", self.origin))
+    fn invalid(&self, problem: &str) -> Error {
+        Error::config(format!(
+            "the connection string from {} {problem}",
+            self.origin
+        ))
     }
 }

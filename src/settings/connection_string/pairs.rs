@@ -1,7 +1,7 @@
 //! Parses `key=value` pairs, separated by white space (libpq) or by `;` (.NET).
 
 use super::drivers::{self, DriverParameter};
-use super::{ConnectionString, Parameters};
+use super::{ConnectionString, ConnectionStringBuilder};
 use crate::error::Result;
 use crate::settings::parameters;
 
@@ -19,210 +19,219 @@ const WITH_SPACES: [&str; 7] = [
 /// Names that may contain spaces, unless they look like further libpq parameters.
 const NAMES_WITH_SPACES: [&str; 3] = ["dbname", "user", "search_path"];
 
-struct Fault {
-    what: String,
+type Pairs = Vec<(String, String)>;
+
+struct PairsError {
+    /// Completes the sentence "the connection string has ..".
+    problem: String,
     /// The known parameter that precedes the error.
-    behind: Option<String>,
+    previous: Option<String>,
     /// The hint, if the cause isn't a missing quote.
-    remedy: Option<&'static str>,
+    hint: Option<&'static str>,
 }
 
-impl Fault {
-    fn syntax(what: &str, behind: Option<String>) -> Self {
+impl PairsError {
+    fn syntax(problem: &str, previous: Option<&str>) -> Self {
         Self {
-            what: what.to_owned(),
-            behind,
-            remedy: None,
+            problem: problem.to_owned(),
+            previous: previous.map(str::to_owned),
+            hint: None,
         }
     }
 
     /// Names the parameter, unless it may be the rest of a password that lacks its quotes.
-    fn unknown(name: &str, behind: Option<String>) -> Self {
-        let is_password = |name: &str| {
-            matches!(
-                drivers::meaning(name, ""),
-                Some(DriverParameter::Parameter("password" | "sslpassword", _))
-            )
-        };
-
+    fn unknown(name: &str, previous: Option<&str>) -> Self {
         let is_plain = name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
+        if !is_plain || previous.is_some_and(is_password) {
+            return Self::syntax("an unknown parameter", previous);
+        }
 
-        if is_plain && !behind.as_deref().is_some_and(is_password) {
-            Self {
-                what: format!("an unknown parameter `{name}`"),
-                behind: None,
-                remedy: Some("remove it, or check its spelling"),
-            }
-        } else {
-            Self::syntax("an unknown parameter", behind)
+        Self {
+            problem: format!("an unknown parameter `{name}`"),
+            previous: None,
+            hint: Some("remove it, or check its spelling"),
+        }
+    }
+
+    fn unsupported(name: &str, hint: &'static str) -> Self {
+        Self {
+            problem: format!("an unsupported parameter `{name}`"),
+            previous: None,
+            hint: Some(hint),
         }
     }
 }
 
-pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString> {
-    let (fault, quoting) = match (parse_dotnet(text), parse_libpq(text)) {
-        (Ok(pairs), _) => {
-            return collect(
-                pairs,
-                Parameters {
-                    of_driver: text.contains(';'),
-                    ..found
-                },
-                ";",
-            );
-        }
-        (_, Ok(pairs)) => return collect(pairs, found, " "),
-        (Err(fault), Err(_)) if text.contains(';') => (
-            fault,
-            "use double quotes around a value that contains `;`, as in Password=\"..\"",
-        ),
-        (_, Err(fault)) => (
-            fault,
-            "use single quotes around a value that contains spaces, as in password='..'",
-        ),
-    };
-
-    let Fault {
-        what,
-        behind,
-        remedy,
-    } = fault;
-    let place = behind
-        .map(|name| format!(" after `{name}`"))
-        .unwrap_or_default();
-
-    Err(found
-        .invalid(&format!("has {what}{place}"))
-        .hint(remedy.unwrap_or(quoting)))
+fn is_password(name: &str) -> bool {
+    matches!(
+        drivers::translate(name, ""),
+        Some(DriverParameter::Parameter("password" | "sslpassword", _))
+    )
 }
 
-fn collect(
-    pairs: Vec<(String, String)>,
-    mut found: Parameters<'_>,
+pub(super) fn read(
+    text: &str,
+    mut builder: ConnectionStringBuilder<'_>,
+) -> Result<ConnectionString> {
+    const DOTNET_QUOTING: &str =
+        "use double quotes around a value that contains `;`, as in Password=\"..\"";
+    const LIBPQ_QUOTING: &str =
+        "use single quotes around a value that contains spaces, as in password='..'";
+
+    let has_semicolon = text.contains(';');
+    let (error, quoting_hint) = match (parse_dotnet(text), parse_libpq(text)) {
+        (Ok(pairs), _) => {
+            builder.is_driver_syntax = has_semicolon;
+            return build(pairs, builder, ";");
+        }
+        (_, Ok(pairs)) => return build(pairs, builder, " "),
+        (Err(error), _) if has_semicolon => (error, DOTNET_QUOTING),
+        (_, Err(error)) => (error, LIBPQ_QUOTING),
+    };
+
+    let position = match &error.previous {
+        Some(name) => format!(" after `{name}`"),
+        None => String::new(),
+    };
+    Err(builder
+        .invalid(&format!("has {}{position}", error.problem))
+        .hint(error.hint.unwrap_or(quoting_hint)))
+}
+
+fn build(
+    pairs: Pairs,
+    mut builder: ConnectionStringBuilder<'_>,
     separator: &'static str,
 ) -> Result<ConnectionString> {
     for (name, value) in pairs {
-        found.add(&name, value)?;
+        builder.add(&name, value)?;
     }
-    Ok(found.done("require", separator))
+    Ok(builder.build("require", separator))
 }
 
 /// `Host=db;Username=ann;Password="a;b"`. A quote within quotes is doubled.
-fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
-    let mut pairs: Vec<(String, String)> = Vec::new();
-    let mut behind = None;
+fn parse_dotnet(text: &str) -> Result<Pairs, PairsError> {
+    let mut pairs = Pairs::new();
+    let mut previous = None;
     let mut rest = text;
-    let between = |character: char| character == ';' || character.is_whitespace();
     loop {
-        rest = rest.trim_start_matches(between);
+        rest = rest.trim_start_matches(|c: char| c == ';' || c.is_whitespace());
         if rest.is_empty() {
             break;
         }
 
-        let fault = |what| Fault::syntax(what, behind.clone());
-        let named = rest.split_once('=').filter(|(name, _)| !name.contains(';'));
-        let (name, after) = named.ok_or_else(|| fault("a part without `=`"))?;
+        let syntax_error = move |problem| PairsError::syntax(problem, previous);
+        let (name, after_name) = rest
+            .split_once('=')
+            .filter(|(name, _)| !name.contains(';'))
+            .ok_or_else(|| syntax_error("a part without `=`"))?;
         let name = name.trim();
-        let (value, quoted, after) =
-            dotnet_value(after).ok_or_else(|| fault("an unclosed quote"))?;
-        match drivers::meaning(name, &value) {
-            Some(DriverParameter::Parameter(parameter, value)) => {
-                let is_name = NAMES_WITH_SPACES.contains(&parameter) && !value.contains('=');
-                let is_list =
-                    parameter == "host" && value.split(',').all(|host| !host.trim().contains(' '));
-                let is_text = WITH_SPACES.contains(&parameter);
-                let may_have_spaces =
-                    quoted || (text.contains(';') && (is_name || is_list || is_text));
-                if !may_have_spaces && value.contains(char::is_whitespace) {
-                    return Err(fault("a value with a space"));
-                }
+        let value =
+            DotnetValue::parse(after_name).ok_or_else(|| syntax_error("an unclosed quote"))?;
 
-                pairs.push((parameter.to_owned(), value));
+        match drivers::translate(name, &value.text) {
+            Some(DriverParameter::Parameter(parameter, translated)) => {
+                let may_have_spaces = value.is_quoted
+                    || (text.contains(';') && allows_unquoted_spaces(parameter, &translated));
+                if !may_have_spaces && translated.contains(char::is_whitespace) {
+                    return Err(syntax_error("a value with a space"));
+                }
+                pairs.push((parameter.to_owned(), translated));
             }
-            Some(DriverParameter::Nothing) => {}
-            Some(DriverParameter::Unsupported(remedy)) => {
-                let what = format!("an unsupported parameter `{name}`");
-                return Err(Fault {
-                    what,
-                    behind: None,
-                    remedy: Some(remedy),
-                });
+            Some(DriverParameter::Ignored) => {}
+            Some(DriverParameter::Unsupported(hint)) => {
+                return Err(PairsError::unsupported(name, hint));
             }
-            None => return Err(Fault::unknown(name, behind)),
+            None => return Err(PairsError::unknown(name, previous)),
         }
 
-        behind = Some(name.to_owned());
-        rest = after;
+        previous = Some(name);
+        rest = value.rest;
     }
 
     split_ports(&mut pairs);
     Ok(pairs)
 }
 
-/// Returns the value, whether it was quoted, and the remaining text.
-fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
-    let text = text.trim_start_matches(' ');
-    let Some(quote) = text
-        .chars()
-        .next()
-        .filter(|first| ['"', '\''].contains(first))
-    else {
-        let (value, after) = text.split_once(';').unwrap_or((text, ""));
-        return Some((value.trim_end().to_owned(), false, after));
-    };
+fn allows_unquoted_spaces(parameter: &str, value: &str) -> bool {
+    if parameter == "host" {
+        // Only around the commas of a list.
+        value.split(',').all(|host| !host.trim().contains(' '))
+    } else if NAMES_WITH_SPACES.contains(&parameter) {
+        !value.contains('=')
+    } else {
+        WITH_SPACES.contains(&parameter)
+    }
+}
 
-    let mut value = String::new();
-    let mut rest = &text[1..];
-    loop {
-        let (before, after) = rest.split_once(quote)?;
-        value.push_str(before);
-        match after.strip_prefix(quote) {
-            Some(after) => {
-                value.push(quote);
-                rest = after;
-            }
-            None => {
-                let after = after.trim_start();
-                return (after.is_empty() || after.starts_with(';'))
-                    .then_some((value, true, after));
-            }
+struct DotnetValue<'t> {
+    text: String,
+    is_quoted: bool,
+    /// The input after the value.
+    rest: &'t str,
+}
+
+impl<'t> DotnetValue<'t> {
+    fn parse(input: &'t str) -> Option<Self> {
+        let input = input.trim_start_matches(' ');
+        if let Some(quote @ ('"' | '\'')) = input.chars().next() {
+            return Self::parse_quoted(&input[1..], quote);
         }
+
+        let (text, rest) = input.split_once(';').unwrap_or((input, ""));
+        Some(Self {
+            text: text.trim_end().to_owned(),
+            is_quoted: false,
+            rest,
+        })
+    }
+
+    /// Parses a value after its opening quote.
+    fn parse_quoted(mut rest: &'t str, quote: char) -> Option<Self> {
+        let mut text = String::new();
+        loop {
+            let (before, after) = rest.split_once(quote)?;
+            text.push_str(before);
+            let Some(after_doubled_quote) = after.strip_prefix(quote) else {
+                rest = after.trim_start();
+                break;
+            };
+            text.push(quote);
+            rest = after_doubled_quote;
+        }
+
+        if !rest.is_empty() && !rest.starts_with(';') {
+            return None;
+        }
+        Some(Self {
+            text,
+            is_quoted: true,
+            rest,
+        })
     }
 }
 
 /// Npgsql allows ports in the host list (`Host=a:5432,b:5433`). They override `Port`.
-fn split_ports(pairs: &mut Vec<(String, String)>) {
-    let given = pairs
+fn split_ports(pairs: &mut Pairs) {
+    let default_port = pairs
         .iter()
         .find(|(name, _)| name == "port")
         .map(|(_, port)| port.clone())
         .unwrap_or_default();
-
     let Some((_, hosts)) = pairs.iter_mut().find(|(name, _)| name == "host") else {
         return;
     };
 
-    let split = |host: &str| {
-        let (name, port) = match host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((address, rest)) => (address, rest.strip_prefix(':').unwrap_or(rest)),
-            None => host
-                .split_once(':')
-                .filter(|(_, port)| !port.contains(':'))
-                .unwrap_or((host, "")),
-        };
-
-        (
-            name.to_owned(),
-            if port.is_empty() {
-                given.clone()
-            } else {
-                port.to_owned()
-            },
-        )
-    };
-    let (names, ports): (Vec<_>, Vec<_>) = hosts.split(',').map(|host| split(host.trim())).unzip();
+    let mut names = Vec::new();
+    let mut ports = Vec::new();
+    for host in hosts.split(',') {
+        let (name, port) = split_host_and_port(host.trim());
+        let port = if port.is_empty() { &default_port } else { port };
+        names.push(name);
+        ports.push(port.to_owned());
+    }
     *hosts = names.join(",");
 
     if ports.iter().any(|port| !port.is_empty()) {
@@ -231,47 +240,59 @@ fn split_ports(pairs: &mut Vec<(String, String)>) {
     }
 }
 
+/// The port is empty if there is none. An IPv6 address needs brackets to have a port.
+fn split_host_and_port(host: &str) -> (&str, &str) {
+    if let Some((address, rest)) = host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+        return (address, rest.strip_prefix(':').unwrap_or(rest));
+    }
+    match host.split_once(':') {
+        Some((name, port)) if !port.contains(':') => (name, port),
+        _ => (host, ""),
+    }
+}
+
 /// `host=db user=ann password='a b'`. A backslash takes the next character literally.
-fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
-    let mut pairs: Vec<(String, String)> = Vec::new();
+fn parse_libpq(text: &str) -> Result<Pairs, PairsError> {
+    let mut pairs = Pairs::new();
+    let mut previous = None;
     let mut rest = text.trim_start();
     while !rest.is_empty() {
-        let behind = pairs.last().map(|(name, _)| name.clone());
-        let fault = |what| Fault::syntax(what, behind.clone());
-        let (name, after) = rest
+        let syntax_error = move |problem| PairsError::syntax(problem, previous);
+        let (name, after_name) = rest
             .split_once('=')
-            .ok_or_else(|| fault("a part without `=`"))?;
+            .ok_or_else(|| syntax_error("a part without `=`"))?;
         let name = name.trim_end();
         if name.contains(char::is_whitespace) {
-            return Err(fault("a part without `=`"));
+            return Err(syntax_error("a part without `=`"));
         }
         if parameters::find(name).is_none() {
-            return Err(Fault::unknown(name, behind));
+            return Err(PairsError::unknown(name, previous));
         }
 
-        let (value, after) =
-            value_of_libpq(after.trim_start()).ok_or_else(|| fault("an unclosed quote"))?;
+        let (value, after_value) = parse_libpq_value(after_name.trim_start())
+            .ok_or_else(|| syntax_error("an unclosed quote"))?;
         pairs.push((name.to_owned(), value));
-        rest = after.trim_start();
+        previous = Some(name);
+        rest = after_value.trim_start();
     }
-
     Ok(pairs)
 }
 
-fn value_of_libpq(text: &str) -> Option<(String, &str)> {
-    let (text, quoted) = text
-        .strip_prefix('\'')
-        .map_or((text, false), |text| (text, true));
+/// Returns the value and the remaining text, or `None` if a quote is not closed.
+fn parse_libpq_value(text: &str) -> Option<(String, &str)> {
+    let is_quoted = text.starts_with('\'');
+    let text = text.strip_prefix('\'').unwrap_or(text);
+
     let mut value = String::new();
-    let mut characters = text.char_indices();
-    while let Some((at, character)) = characters.next() {
-        match character {
-            '\\' => value.extend(characters.next().map(|(_, next)| next)),
-            '\'' if quoted => return Some((value, &text[at + 1..])),
-            space if !quoted && space.is_whitespace() => return Some((value, &text[at..])),
-            other => value.push(other),
+    let mut chars = text.char_indices();
+    while let Some((at, c)) = chars.next() {
+        match c {
+            '\\' => value.extend(chars.next().map(|(_, escaped)| escaped)),
+            '\'' if is_quoted => return Some((value, &text[at + 1..])),
+            _ if !is_quoted && c.is_whitespace() => return Some((value, &text[at..])),
+            _ => value.push(c),
         }
     }
 
-    (!quoted).then_some((value, ""))
+    if is_quoted { None } else { Some((value, "")) }
 }

@@ -3,44 +3,49 @@
 //! An unencoded `@` is read as part of the password if that is unambiguous, and rejected otherwise.
 
 use super::drivers::{self, DriverParameter};
-use super::{ConnectionString, Parameters};
+use super::{ConnectionString, ConnectionStringBuilder};
 use crate::error::Result;
 
-const ENCODE: &str =
+const ENCODING_HINT: &str =
     "encode special characters in the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
 
 /// Reads what follows `postgres://`.
-pub(super) fn read(text: &str, mut found: Parameters<'_>) -> Result<ConnectionString> {
-    for (name, value) in pairs(text, &found)? {
-        found.add(&name, value)?;
+pub(super) fn read(
+    text: &str,
+    mut builder: ConnectionStringBuilder<'_>,
+) -> Result<ConnectionString> {
+    for (name, value) in parse_pairs(text, &builder)? {
+        builder.add(&name, value)?;
     }
     // libpq accepts JDBC's `ssl=true` as `require`, although JDBC itself is stricter.
-    Ok(found.done("require", "&"))
+    Ok(builder.build("require", "&"))
 }
 
 /// Reads what follows `jdbc:postgresql://`. Its parameters have names of their own, and a `+` in
 /// them is a space.
-pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<ConnectionString> {
-    let (place, query) = text.split_once('?').unwrap_or((text, ""));
-    found.of_driver = true;
-    for (name, value) in pairs(&format!("{place}?{}", query.replace('+', "%20")), &found)? {
-        match drivers::meaning(&name, &value) {
-            Some(DriverParameter::Parameter(name, value)) => found.add(name, value)?,
-            Some(DriverParameter::Nothing) => {}
-            Some(DriverParameter::Unsupported(_)) | None => found.add(&name, value)?,
+pub(super) fn read_jdbc(
+    text: &str,
+    mut builder: ConnectionStringBuilder<'_>,
+) -> Result<ConnectionString> {
+    builder.is_driver_syntax = true;
+
+    let (location, query) = text.split_once('?').unwrap_or((text, ""));
+    let url = format!("{location}?{}", query.replace('+', "%20"));
+    for (name, value) in parse_pairs(&url, &builder)? {
+        match drivers::translate(&name, &value) {
+            Some(DriverParameter::Parameter(name, value)) => builder.add(name, value)?,
+            Some(DriverParameter::Ignored) => {}
+            Some(DriverParameter::Unsupported(_)) | None => builder.add(&name, value)?,
         }
     }
 
-    Ok(found.done("verify-full", "&"))
+    Ok(builder.build("verify-full", "&"))
 }
 
 /// Returns the URL's non-empty parameters, decoded.
-fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
-    if text
-        .chars()
-        .any(|character| character.is_whitespace() || character.is_control())
-    {
-        return Err(found
+fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<(String, String)>> {
+    if text.chars().any(|c| c.is_whitespace() || c.is_control()) {
+        return Err(builder
             .invalid("has spaces or control characters")
             .hint("encode spaces as %20"));
     }
@@ -50,28 +55,14 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
 
     // libpq allows this, but it is more likely the end of an unencoded password.
     if database.contains('@') || query.contains('@') {
-        return Err(found.invalid("has an unexpected `@`").hint(ENCODE));
+        return Err(builder.invalid("has an unexpected `@`").hint(ENCODING_HINT));
     }
 
     // Hosts cannot contain `@`, so everything before the last one is the login.
     let (login, addresses) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
-    let addresses: Vec<_> = addresses
-        .split(',')
-        .map(|address| split_address(address, found))
-        .collect::<Result<_>>()?;
-    let list = |part: fn(&(&str, &str)) -> String| {
-        addresses.iter().map(part).collect::<Vec<_>>().join(",")
-    };
-    let hosts = list(|(host, _)| (*host).to_owned());
-    let ports = list(|(_, port)| (*port).to_owned());
+    let (hosts, ports) = split_addresses(addresses, builder)?;
 
-    // If there are only commas, no address specified a port.
-    let ports = if ports.trim_matches(',').is_empty() {
-        String::new()
-    } else {
-        ports
-    };
     let mut pairs = Vec::new();
     for (name, encoded) in [
         ("user", user),
@@ -80,59 +71,89 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
         ("port", &ports),
         ("dbname", database),
     ] {
-        pairs.push((name.to_owned(), decode(encoded, found)?));
+        pairs.push((name.to_owned(), decode(encoded, builder)?));
     }
 
-    for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-        let Some((name, value)) = pair.split_once('=') else {
-            return Err(found
-                .invalid("has a parameter without a value")
-                .hint(ENCODE));
-        };
-
-        let name = decode(name, found)?;
-        if !name
-            .chars()
-            .all(|character| character.is_ascii_alphanumeric() || "_-".contains(character))
-        {
-            return Err(found.invalid("has an invalid parameter name").hint(ENCODE));
-        }
-
-        pairs.push((name, decode(value, found)?));
+    for parameter in query.split('&').filter(|parameter| !parameter.is_empty()) {
+        pairs.push(parse_query_parameter(parameter, builder)?);
     }
 
     pairs.retain(|(_, value)| !value.is_empty());
     Ok(pairs)
 }
 
-fn split_address<'t>(address: &'t str, found: &Parameters<'_>) -> Result<(&'t str, &'t str)> {
+fn parse_query_parameter(
+    parameter: &str,
+    builder: &ConnectionStringBuilder<'_>,
+) -> Result<(String, String)> {
+    let Some((name, value)) = parameter.split_once('=') else {
+        return Err(builder
+            .invalid("has a parameter without a value")
+            .hint(ENCODING_HINT));
+    };
+
+    let name = decode(name, builder)?;
+    if !name
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
+    {
+        return Err(builder
+            .invalid("has an invalid parameter name")
+            .hint(ENCODING_HINT));
+    }
+    Ok((name, decode(value, builder)?))
+}
+
+/// Turns `a:1,b:2` into the hosts `a,b` and the ports `1,2`.
+fn split_addresses(
+    addresses: &str,
+    builder: &ConnectionStringBuilder<'_>,
+) -> Result<(String, String)> {
+    let mut hosts = Vec::new();
+    let mut ports = Vec::new();
+    for address in addresses.split(',') {
+        let (host, port) = split_address(address, builder)?;
+        hosts.push(host);
+        ports.push(port);
+    }
+
+    if ports.iter().all(|port| port.is_empty()) {
+        ports.clear();
+    }
+    Ok((hosts.join(","), ports.join(",")))
+}
+
+fn split_address<'t>(
+    address: &'t str,
+    builder: &ConnectionStringBuilder<'_>,
+) -> Result<(&'t str, &'t str)> {
     if let Some(bracketed) = address.strip_prefix('[') {
         let Some((host, after)) = bracketed.split_once(']') else {
-            return Err(found
+            return Err(builder
                 .invalid("has an IPv6 address without its closing bracket")
                 .hint("write it as in [::1]:5432"));
         };
 
-        return match (after, after.strip_prefix(':')) {
-            ("", _) => Ok((host, "")),
-            (_, Some(port)) => Ok((host, port)),
-            _ => Err(found
+        return match after.strip_prefix(':') {
+            Some(port) => Ok((host, port)),
+            None if after.is_empty() => Ok((host, "")),
+            None => Err(builder
                 .invalid("has text between the IPv6 address and the port")
                 .hint("remove it")),
         };
     }
 
     match address.split_once(':') {
-        Some((_, port)) if port.contains(':') => Err(found
+        Some((_, port)) if port.contains(':') => Err(builder
             .invalid("has more than one `:` after the host")
             .hint("write an IPv6 address in brackets, as in [::1]")
-            .hint(ENCODE)),
+            .hint(ENCODING_HINT)),
         Some((host, port)) => Ok((host, port)),
         None => Ok((address, "")),
     }
 }
 
-fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
+fn decode(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {
@@ -143,14 +164,14 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
 
         let digit = |byte: Option<u8>| byte.and_then(|byte| char::from(byte).to_digit(16));
         match (digit(rest.next()), digit(rest.next())) {
-            (Some(high), Some(low)) if high + low > 0 => bytes.push((high * 16 + low) as u8),
-            (Some(_), Some(_)) => {
-                return Err(found
+            (Some(0), Some(0)) => {
+                return Err(builder
                     .invalid("contains %00, which is not allowed")
                     .hint("remove it"));
             }
+            (Some(high), Some(low)) => bytes.push((high * 16 + low) as u8),
             _ => {
-                return Err(found
+                return Err(builder
                     .invalid("has a `%` that is not followed by two hexadecimal digits")
                     .hint("encode a literal `%` as %25"));
             }
@@ -158,7 +179,7 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
     }
 
     String::from_utf8(bytes).map_err(|_| {
-        found
+        builder
             .invalid("has percent-encoded bytes that are not valid UTF-8")
             .hint("encode the password as UTF-8")
     })

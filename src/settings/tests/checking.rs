@@ -12,8 +12,8 @@ fn messages(findings: &[Finding], severity: Severity) -> Vec<&str> {
 }
 
 #[test]
-fn all_problems_are_found_in_one_go() {
-    let env = homeless()
+fn all_problems_are_reported_at_once() {
+    let env = empty_env()
         .with("PGSSLMODE", "requires")
         .with("PGCHANNELBINDING", "require")
         .with("PGPORT", "x")
@@ -33,28 +33,23 @@ fn all_problems_are_found_in_one_go() {
         findings
             .iter()
             .filter(|finding| finding.severity == Severity::Error)
-            .any(|found| !found.remedies.is_empty())
+            .any(|finding| !finding.remedies.is_empty())
     );
 }
 
 #[test]
-fn every_fault_of_the_file_is_found() {
+fn every_mistake_in_the_file_is_reported() {
     let home = tempfile::tempdir().unwrap();
     let text = "[profile.a]\nurl = 5\nshema = 'x'\n[profile.b]\nurl_command = 'x'\n\
                 url = 'postgres://db'\n[redakt]\n";
-    write(&home.path().join(".config/whizbang/config.toml"), text);
+    write_config(home.path(), text);
 
-    let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
+    let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
     let mut lines: Vec<_> = messages(&findings, Severity::Error)
         .into_iter()
         .map(|message| {
-            message
-                .split(" line ")
-                .nth(1)
-                .unwrap()
-                .split(':')
-                .next()
-                .unwrap()
+            let after_line = message.split(" line ").nth(1).unwrap();
+            after_line.split(':').next().unwrap()
         })
         .collect();
     lines.sort_unstable();
@@ -76,9 +71,9 @@ fn every_value_of_an_inactive_profile_is_checked() {
         let text = format!(
             "default_profile = 'a'\n[profile.a]\nurl = 'postgres://db'\n[profile.other]\n{keys}\n"
         );
-        write(&home.path().join(".config/whizbang/config.toml"), &text);
+        write_config(home.path(), &text);
 
-        let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
+        let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
         let errors = messages(&findings, Severity::Error);
         assert!(
             errors.len() == 1 && errors[0].contains("profile other"),
@@ -90,11 +85,13 @@ fn every_value_of_an_inactive_profile_is_checked() {
 #[test]
 fn profiles_that_are_not_in_use_are_checked_too() {
     let home = tempfile::tempdir().unwrap();
-    let text = "default_profile = 'a'\n[profile.a]\nurl = 'postgres://ann@db'\n[profile.b]\nurl = 'mysql://ann:s3cret@db'\n\
+    let text = "default_profile = 'a'\n\
+                [profile.a]\nurl = 'postgres://ann@db'\n\
+                [profile.b]\nurl = 'mysql://ann:s3cret@db'\n\
                 [profile.c]\nurl = 'postgres://db?require_auth=x'\n";
-    write(&home.path().join(".config/whizbang/config.toml"), text);
+    write_config(home.path(), text);
 
-    let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
+    let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error),
         [
@@ -114,27 +111,20 @@ fn profiles_that_are_not_in_use_are_checked_too() {
         ]
     );
 
-    let broken = SettingsFlags {
-        profile: Some("b".to_owned()),
-        ..SettingsFlags::default()
-    };
-    let findings = check(&broken, &surroundings(home.path()));
+    let findings = check(&with_profile("b"), &env_with_home(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error).len(),
         2,
-        "the profile in use is told once: {findings:?}"
+        "the active profile is reported only once: {findings:?}"
     );
 }
 
 #[test]
-fn a_default_profile_that_does_not_exist_is_found_even_where_it_is_not_in_use() {
+fn an_unknown_default_profile_is_reported_even_if_it_is_overridden() {
     let home = tempfile::tempdir().unwrap();
-    write(
-        &home.path().join(".config/whizbang/config.toml"),
-        "default_profile = 'x'",
-    );
+    write_config(home.path(), "default_profile = 'x'");
 
-    let findings = check(&with_url("postgres://db"), &surroundings(home.path()));
+    let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error),
         ["default_profile in ~/.config/whizbang/config.toml refers to `x`, which does not exist"]
@@ -147,8 +137,8 @@ fn a_password_that_others_can_see_is_a_warning() {
     let path = home.path().join(".config/whizbang/config.toml");
     let warnings = |text: &str, mode: u32| {
         write(&path, text);
-        restrict(&path, mode);
-        let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
+        set_mode(&path, mode);
+        let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
         messages(&findings, Severity::Warning).join("; ")
     };
 
@@ -167,7 +157,7 @@ fn a_password_that_others_can_see_is_a_warning() {
         ""
     );
 
-    let findings = check(&with_url("postgres://ann:s3cret@db"), &homeless());
+    let findings = check(&with_url("postgres://ann:s3cret@db"), &empty_env());
     assert!(messages(&findings, Severity::Warning)[0].contains("visible to other users"));
     assert!(!format!("{findings:?}").contains("s3cret"));
 }
@@ -176,7 +166,7 @@ fn a_password_that_others_can_see_is_a_warning() {
 fn an_ignored_password_file_is_a_warning() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join(".pgpass"), "*:*:*:*:pw");
-    restrict(&home.path().join(".pgpass"), 0o644);
-    let findings = check(&with_url("postgres://db"), &surroundings(home.path()));
+    set_mode(&home.path().join(".pgpass"), 0o644);
+    let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
     assert!(messages(&findings, Severity::Warning)[0].contains("~/.pgpass is ignored"));
 }

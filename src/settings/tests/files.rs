@@ -5,14 +5,21 @@ use crate::domain::scope::Scope;
 use crate::settings::demo_config_path;
 use crate::settings::file::config_path;
 
-fn refusal(text: &str) -> String {
-    let home = tempfile::tempdir().unwrap();
-    write(&home.path().join(".config/whizbang/config.toml"), text);
-    refused(&SettingsFlags::default(), &surroundings(home.path()))
+#[track_caller]
+fn assert_file_errors(cases: &[(&str, &str)]) {
+    for (text, expected) in cases {
+        let message = file_error(text);
+        assert!(
+            message.starts_with("~/.config/whizbang/config.toml, line "),
+            "{message}"
+        );
+        assert!(message.contains(expected), "{text}: {message}");
+        assert!(!message.contains("cret"), "{message}");
+    }
 }
 
 #[test]
-fn the_file_is_found_by_the_base_directories() {
+fn the_path_of_the_file_follows_the_xdg_rules() {
     let shown = |env: &Env| config_path(env).map(|path| path.display().to_string());
     let env = Env::empty().with_working_folder("/w");
     assert_eq!(shown(&env), None);
@@ -38,8 +45,8 @@ fn the_file_is_found_by_the_base_directories() {
 }
 
 #[test]
-fn errors_name_their_line() {
-    for (text, expected) in [
+fn unknown_keys_are_reported_with_their_line() {
+    assert_file_errors(&[
         (
             "\n\ndefault = 'x'",
             "line 3: unknown key `default`, expected one of `default_profile`, `profile`, \
@@ -55,12 +62,18 @@ fn errors_name_their_line() {
             "line 2: unknown key `retention.item`, expected one of `items`",
         ),
         (
-            "[retention]\nitems = '3h'",
-            "line 2: retention.items: must be at least a day, the minimum retention for saved rows",
-        ),
-        (
             "[redact]\nkey = []",
             "line 2: unknown key `redact.key`, expected one of `keys`",
+        ),
+    ]);
+}
+
+#[test]
+fn invalid_values_are_reported_with_their_line() {
+    assert_file_errors(&[
+        (
+            "[retention]\nitems = '3h'",
+            "line 2: retention.items: must be at least a day, the minimum retention for saved rows",
         ),
         (
             "default_profile = 5",
@@ -112,33 +125,24 @@ fn errors_name_their_line() {
             "[profile.a]\nurl = 'postgres://x'\nurl = 'postgres://ann:s3cret@db'",
             "line 3: ",
         ),
-    ] {
-        let message = refusal(text);
-        assert!(
-            message.starts_with("~/.config/whizbang/config.toml, line "),
-            "{message}"
-        );
-        assert!(message.contains(expected), "{text}: {message}");
-        assert!(!message.contains("cret"), "{message}");
-    }
+    ]);
 }
 
 #[test]
 fn the_first_of_several_problems_points_to_the_rest() {
-    let message = refusal("a = 1\nb = 2\n[profile.c]\nd = 3\nurl = 'postgres://db'");
+    let message = file_error("a = 1\nb = 2\n[profile.c]\nd = 3\nurl = 'postgres://db'");
     assert!(message.contains("line 1: unknown key `a`"), "{message}");
     assert!(message.contains("see all 3 problems"), "{message}");
 }
 
 #[test]
-fn an_unknown_profile_is_refused_with_the_known_ones() {
+fn the_error_for_an_unknown_profile_lists_the_existing_ones() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
-    let flags = SettingsFlags {
-        profile: Some("c".to_owned()),
-        ..SettingsFlags::default()
-    };
-    assert!(refused(&flags, &env).contains("add [profile.c] to ~/.config/whizbang/config.toml"));
+    let env = env_with_home(home.path());
+    let flags = with_profile("c");
+    assert!(
+        config_error(&flags, &env).contains("add [profile.c] to ~/.config/whizbang/config.toml")
+    );
 
     let path = home.path().join(".config/whizbang/config.toml");
     write(
@@ -146,7 +150,7 @@ fn an_unknown_profile_is_refused_with_the_known_ones() {
         "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'",
     );
 
-    let message = refused(&flags, &env);
+    let message = config_error(&flags, &env);
     assert!(
         message.contains("unknown profile `c` (from --profile) / use one of a, b from ~/"),
         "{message}"
@@ -157,15 +161,16 @@ fn an_unknown_profile_is_refused_with_the_known_ones() {
         "default_profile='x'\n[profile.a]\nurl='postgres://db'",
     );
     assert!(
-        refused(&SettingsFlags::default(), &env).contains("unknown profile `x` (from ~/.config")
+        config_error(&SettingsFlags::default(), &env)
+            .contains("unknown profile `x` (from ~/.config")
     );
 }
 
 #[test]
 fn a_file_that_is_named_must_exist_and_be_readable() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
-    let message = refused(
+    let env = env_with_home(home.path());
+    let message = config_error(
         &SettingsFlags::default(),
         &env.clone().with("WHIZBANG_CONFIG", "x.toml"),
     );
@@ -173,7 +178,7 @@ fn a_file_that_is_named_must_exist_and_be_readable() {
 
     std::fs::create_dir_all(home.path().join(".config/whizbang/config.toml")).unwrap();
     assert!(
-        refused(&SettingsFlags::default(), &env)
+        config_error(&SettingsFlags::default(), &env)
             .contains("cannot read ~/.config/whizbang/config.toml")
     );
 }
@@ -181,16 +186,13 @@ fn a_file_that_is_named_must_exist_and_be_readable() {
 #[test]
 fn a_broken_file_stops_only_a_run_that_needs_it() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
-    write(
-        &home.path().join(".config/whizbang/config.toml"),
-        "[redact]\nkeys = 5",
-    );
+    let env = env_with_home(home.path());
+    write_config(home.path(), "[redact]\nkeys = 5");
 
-    let ours = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
+    let with_own_variable = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
     for settings in [
         resolve(&with_url("postgres://db"), &env),
-        resolve(&SettingsFlags::default(), &ours),
+        resolve(&SettingsFlags::default(), &with_own_variable),
     ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/ann");
@@ -203,22 +205,18 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
     }
 
     // A default profile in the file would override these variables.
-    let others = env
+    let with_common_variables = env
         .clone()
         .with("DATABASE_URL", "postgres://db")
         .with("PGHOST", "db");
-    assert!(refused(&SettingsFlags::default(), &others).contains("redact.keys"));
-
-    let flags = SettingsFlags {
-        profile: Some("live".to_owned()),
-        ..SettingsFlags::default()
-    };
-    assert!(refused(&flags, &ours).contains("redact.keys"));
-
-    write(
-        &home.path().join(".config/whizbang/config.toml"),
-        "[redact]\nkeys = ['iban']",
+    assert!(
+        config_error(&SettingsFlags::default(), &with_common_variables).contains("redact.keys")
     );
+
+    let flags = with_profile("live");
+    assert!(config_error(&flags, &with_own_variable).contains("redact.keys"));
+
+    write_config(home.path(), "[redact]\nkeys = ['iban']");
     assert_eq!(
         resolve(&with_url("postgres://db"), &env).unwrap().left_out,
         None
@@ -226,14 +224,13 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
 }
 
 #[test]
-fn the_demo_s_configuration_comes_from_its_own_state() {
+fn the_demo_has_its_own_configuration_file() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
-    let flags = SettingsFlags {
-        profile: Some("demo".to_owned()),
-        ..SettingsFlags::default()
-    };
-    assert!(refused(&flags, &env).contains("the demo is not running / run `whizbang demo start`"));
+    let env = env_with_home(home.path());
+    let flags = with_profile("demo");
+    assert!(
+        config_error(&flags, &env).contains("the demo is not running / run `whizbang demo start`")
+    );
 
     let path = demo_config_path(&env).unwrap();
     assert_eq!(
@@ -267,7 +264,7 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
         &path,
         "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nport = 5",
     );
-    assert!(refused(&flags, &env).contains("line 3: unknown key `profile.demo.port`"));
+    assert!(config_error(&flags, &env).contains("line 3: unknown key `profile.demo.port`"));
 
     let elsewhere = env.clone().with("XDG_STATE_HOME", "/s");
     assert_eq!(
@@ -285,17 +282,14 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
 #[test]
 fn the_demo_works_whatever_is_set_for_other_databases() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     write(
         &demo_config_path(&env).unwrap(),
         "[profile.demo]\nurl = 'postgres://ann@db/shop'\nschema = 'shop'",
     );
-    write(
-        &home.path().join(".config/whizbang/config.toml"),
-        "[profile.demo]\nurl = 5\nnonsense",
-    );
+    write_config(home.path(), "[profile.demo]\nurl = 5\nnonsense");
 
-    let set = [
+    let variables = [
         ("WHIZBANG_SCHEMA", "other"),
         ("WHIZBANG_CONFIG", "/nowhere/config.toml"),
         ("DATABASE_URL", "nonsense"),
@@ -303,14 +297,10 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         ("PGSERVICE", "other"),
         ("PGPORT", "1"),
     ];
-
-    let env = set
+    let env = variables
         .into_iter()
         .fold(env, |env, (name, value)| env.with(name, value));
-    let flags = SettingsFlags {
-        profile: Some("demo".to_owned()),
-        ..SettingsFlags::default()
-    };
+    let flags = with_profile("demo");
 
     for settings in [
         resolve(&flags, &env),
@@ -326,33 +316,30 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
     }
 
     // An explicit flag still applies, and other profiles are unaffected.
-    let named = SettingsFlags {
+    let with_schema = SettingsFlags {
         schemas: vec!["own".to_owned()],
         ..flags
     };
     assert_eq!(
-        resolve(&named, &env).unwrap().schemas.value,
+        resolve(&with_schema, &env).unwrap().schemas.value,
         Scope::one("own".to_owned())
     );
 
-    let other = SettingsFlags {
-        profile: Some("other".to_owned()),
-        ..SettingsFlags::default()
-    };
-    assert!(refused(&other, &env).contains("does not exist"));
+    let other = with_profile("other");
+    assert!(config_error(&other, &env).contains("does not exist"));
 }
 
 #[test]
-fn a_command_s_output_is_parsed_like_any_url() {
+fn the_output_of_url_command_is_parsed_like_any_url() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path()).with("PATH", std::env::var_os("PATH").unwrap());
+    let env = env_with_home(home.path()).with("PATH", std::env::var_os("PATH").unwrap());
     let path = home.path().join(".config/whizbang/config.toml");
     write(
         &path,
         "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"",
     );
 
-    let message = refused(&SettingsFlags::default(), &env);
+    let message = config_error(&SettingsFlags::default(), &env);
     assert!(
         message.contains(
             "string from profile a in ~/.config/whizbang/config.toml is not a PostgreSQL URL"
@@ -365,5 +352,7 @@ fn a_command_s_output_is_parsed_like_any_url() {
         &path,
         "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"",
     );
-    assert!(refused(&SettingsFlags::default(), &env).contains("failed (exit status: 1): locked"));
+    assert!(
+        config_error(&SettingsFlags::default(), &env).contains("failed (exit status: 1): locked")
+    );
 }

@@ -14,21 +14,28 @@ use super::{Env, Settings, SettingsFlags, resolve};
 use crate::error::{Error, ExitStatus};
 
 /// A user `ann` with a home folder, and nothing else.
-fn surroundings(home: &Path) -> Env {
+fn env_with_home(home: &Path) -> Env {
     Env::empty()
         .with_home(home)
         .with_os_user("ann")
         .with_working_folder(home)
 }
 
-/// As [`surroundings`], with a home folder that does not exist.
-fn homeless() -> Env {
-    surroundings(Path::new("/nonexistent/home/ann"))
+/// As [`env_with_home`], with a home folder that does not exist.
+fn empty_env() -> Env {
+    env_with_home(Path::new("/nonexistent/home/ann"))
 }
 
 fn with_url(url: &str) -> SettingsFlags {
     SettingsFlags {
         database_url: Some(url.to_owned()),
+        ..SettingsFlags::default()
+    }
+}
+
+fn with_profile(name: &str) -> SettingsFlags {
+    SettingsFlags {
+        profile: Some(name.to_owned()),
         ..SettingsFlags::default()
     }
 }
@@ -49,7 +56,7 @@ fn error_text(error: &Error) -> String {
 
 /// The text of a refusal with exit code 78.
 #[track_caller]
-fn refused(flags: &SettingsFlags, env: &Env) -> String {
+fn config_error(flags: &SettingsFlags, env: &Env) -> String {
     match resolve(flags, env) {
         Ok(settings) => panic!("{flags:?} gives {}", settings.target),
         Err(error) => {
@@ -59,13 +66,24 @@ fn refused(flags: &SettingsFlags, env: &Env) -> String {
     }
 }
 
+/// The error for a configuration file with this text.
+fn file_error(text: &str) -> String {
+    let home = tempfile::tempdir().unwrap();
+    write_config(home.path(), text);
+    config_error(&SettingsFlags::default(), &env_with_home(home.path()))
+}
+
+fn write_config(home: &Path, text: &str) {
+    write(&home.join(".config/whizbang/config.toml"), text);
+}
+
 fn write(path: &Path, text: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(path, text).unwrap();
-    restrict(path, 0o600);
+    set_mode(path, 0o600);
 }
 
-fn restrict(path: &Path, mode: u32) {
+fn set_mode(path: &Path, mode: u32) {
     use std::os::unix::fs::PermissionsExt;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(mode)).unwrap();
 }

@@ -10,17 +10,14 @@ use crate::domain::saga::{Definition, Messages};
 fn sagas(text: &str, profile: Option<&str>) -> Vec<Definition> {
     let home = tempfile::tempdir().unwrap();
     let profiles = "[profile.a]\nurl = 'postgres://db'\n[profile.b]\nurl = 'postgres://db'\n";
-    write(
-        &home.path().join(".config/whizbang/config.toml"),
-        &format!("{profiles}{text}"),
-    );
+    write_config(home.path(), &format!("{profiles}{text}"));
 
     let flags = SettingsFlags {
         profile: profile.map(str::to_owned),
         ..SettingsFlags::default()
     };
 
-    resolve(&flags, &surroundings(home.path()))
+    resolve(&flags, &env_with_home(home.path()))
         .unwrap()
         .sagas
         .shown()
@@ -28,10 +25,12 @@ fn sagas(text: &str, profile: Option<&str>) -> Vec<Definition> {
         .clone()
 }
 
-fn refusal(text: &str) -> String {
-    let home = tempfile::tempdir().unwrap();
-    write(&home.path().join(".config/whizbang/config.toml"), text);
-    refused(&SettingsFlags::default(), &surroundings(home.path()))
+#[track_caller]
+fn assert_saga_errors(cases: &[(&str, &str)]) {
+    for (text, expected) in cases {
+        let message = file_error(text);
+        assert!(message.contains(expected), "{text}: {message}");
+    }
 }
 
 #[test]
@@ -60,45 +59,33 @@ fn every_saga_key_is_read() {
         sql = 'SELECT true AS durable FROM stock WHERE id = $1'
         timeout = "2s"
     "#;
-    let found = sagas(text, Some("a")).remove(0);
+
+    let saga = sagas(text, Some("a")).remove(0);
+    assert_eq!(saga.name, "checkout");
+    assert_eq!(saga.timeout, Some(Duration::from_secs(5)));
+    assert_eq!(saga.sla, Some(Duration::from_secs(1800)));
+    assert_eq!(saga.no_progress, Some(Duration::from_secs(600)));
+    assert_eq!(saga.repair, Some(RepairPolicy::ProbeAndComplete));
+    assert_eq!(saga.settle, Duration::from_secs(60));
     assert_eq!(
-        (found.name.as_str(), found.timeout),
-        ("checkout", Some(Duration::from_secs(5)))
-    );
-    assert_eq!(
-        (found.sla, found.no_progress),
-        (
-            Some(Duration::from_secs(1800)),
-            Some(Duration::from_secs(600))
-        )
-    );
-    assert_eq!(
-        (found.repair, found.settle),
-        (
-            Some(RepairPolicy::ProbeAndComplete),
-            Duration::from_secs(60)
-        )
-    );
-    assert_eq!(
-        found.messages,
+        saga.messages,
         Some(Messages::Metadata(vec!["sagaId".to_owned()]))
     );
-    assert_eq!(
-        found
-            .probes
-            .iter()
-            .map(|probe| probe.name.as_str())
-            .collect::<Vec<_>>(),
-        ["payment", "stock"]
-    );
-    assert_eq!(found.probes[0].call.timeout, Duration::from_secs(10));
-    assert!(matches!(&found.probes[1].call.what, Callee::Sql(sql) if sql.contains("durable")));
-    assert!(matches!(&found.compensate.unwrap().what, Callee::Sql(_)));
-    assert_eq!(found.complete.unwrap().timeout, Duration::from_secs(60));
+
+    let probe_names: Vec<&str> = saga
+        .probes
+        .iter()
+        .map(|probe| probe.name.as_str())
+        .collect();
+    assert_eq!(probe_names, ["payment", "stock"]);
+    assert_eq!(saga.probes[0].call.timeout, Duration::from_secs(10));
+    assert!(matches!(&saga.probes[1].call.what, Callee::Sql(sql) if sql.contains("durable")));
+    assert!(matches!(&saga.compensate.unwrap().what, Callee::Sql(_)));
+    assert_eq!(saga.complete.unwrap().timeout, Duration::from_secs(60));
 }
 
 #[test]
-fn a_saga_may_hold_for_some_profiles_only() {
+fn a_saga_can_be_limited_to_some_profiles() {
     let text = "[saga.x]\nquery = 'q'\nprofiles = ['a']\n[saga.y]\nquery = 'q'";
     let names = |profile| {
         sagas(text, profile)
@@ -112,7 +99,7 @@ fn a_saga_may_hold_for_some_profiles_only() {
 
 #[test]
 fn saga_errors_name_their_line() {
-    for (text, expected) in [
+    assert_saga_errors(&[
         (
             "[saga.a]\nterminal = ['DONE']",
             "line 1: saga.a has no query",
@@ -169,6 +156,12 @@ fn saga_errors_name_their_line() {
             "[saga.a]\nquery = 'q'\nprofiles = ['p']",
             "refers to the profile `p`, which does not exist",
         ),
+    ]);
+}
+
+#[test]
+fn invalid_probes_and_calls_are_refused() {
+    assert_saga_errors(&[
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ntimeout = '1s'",
             "line 3: saga.a.probes.p has neither sql nor command",
@@ -206,24 +199,18 @@ fn saga_errors_name_their_line() {
              command = ['a', '{saga_id}', '{repair_key}']",
             "not available to probes",
         ),
-    ] {
-        let message = refusal(text);
-        assert!(message.contains(expected), "{text}: {message}");
-    }
+    ]);
 }
 
 #[test]
-fn the_check_of_the_configuration_names_its_sagas() {
+fn config_check_lists_the_sagas() {
     let home = tempfile::tempdir().unwrap();
     let text = "[profile.a]\nurl = 'postgres://db'\n[saga.x]\nquery = 'q'\nprofiles = ['a']\n\
                 [saga.y]\nquery = 'q'";
-    write(&home.path().join(".config/whizbang/config.toml"), text);
+    write_config(home.path(), text);
 
-    let flags = SettingsFlags {
-        profile: Some("a".to_owned()),
-        ..SettingsFlags::default()
-    };
-    let findings = crate::settings::check(&flags, &surroundings(home.path()));
+    let flags = with_profile("a");
+    let findings = crate::settings::check(&flags, &env_with_home(home.path()));
     let message = findings
         .into_iter()
         .map(|finding| finding.message)

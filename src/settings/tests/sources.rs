@@ -22,112 +22,69 @@ keys = ["iban"]
 "#;
 
 fn configured(home: &Path) -> Env {
-    write(&home.join(".config/whizbang/config.toml"), CONFIGURATION);
-    surroundings(home)
+    write_config(home, CONFIGURATION);
+    env_with_home(home)
         .with("PATH", std::env::var_os("PATH").unwrap())
         .with("BILLING_USER", "bill")
 }
 
-fn with_profile(name: &str) -> SettingsFlags {
-    SettingsFlags {
-        profile: Some(name.to_owned()),
-        ..SettingsFlags::default()
-    }
+#[track_caller]
+fn assert_host(settings: &Settings, host: &str, origin: &str) {
+    assert_eq!(settings.target.server.host.value.to_string(), host);
+    assert_eq!(settings.target.server.host.origin.to_string(), origin);
+}
+
+/// Asserts that the host comes from `origin`, and that no profile is active.
+#[track_caller]
+fn assert_source(flags: &SettingsFlags, env: &Env, host: &str, origin: &str) {
+    let settings = resolve(flags, env).unwrap();
+    assert_host(&settings, host, origin);
+    assert_eq!(settings.profile, None);
+}
+
+/// Asserts that the host comes from the profile `name`, and that `selected_by` selected it.
+#[track_caller]
+fn assert_profile(flags: &SettingsFlags, env: &Env, name: &str, selected_by: &str) {
+    let settings = resolve(flags, env).unwrap();
+    let origin = format!("profile {name} in ~/.config/whizbang/config.toml");
+    assert_host(&settings, &format!("{name}-db"), &origin);
+    assert_eq!(settings.profile.unwrap().origin.to_string(), selected_by);
 }
 
 #[test]
 fn the_url_comes_from_the_first_source_that_has_one() {
     let home = tempfile::tempdir().unwrap();
+    let no_flags = SettingsFlags::default();
+    let url_flag = with_url("postgres://flag");
     let everything = configured(home.path())
         .with("DATABASE_URL", "postgres://du")
         .with("PGHOST", "pg");
-    let with_variable = everything
+
+    let env = everything
         .clone()
         .with("WHIZBANG_DATABASE_URL", "postgres://wdu");
-    let by_name = everything.clone().with("WHIZBANG_PROFILE", "billing");
-    let bare = surroundings(tempfile::tempdir().unwrap().path());
-    let only_url = bare
-        .clone()
-        .with("DATABASE_URL", "postgres://du")
-        .with("PGHOST", "pg");
-    let in_file = "in ~/.config/whizbang/config.toml";
+    assert_source(&url_flag, &env, "flag", "--database-url");
+    assert_profile(&with_profile("orders"), &env, "orders", "--profile");
+    assert_source(&no_flags, &env, "wdu", "WHIZBANG_DATABASE_URL");
 
-    for (flags, env, host, origin, profile) in [
-        (
-            with_url("postgres://flag"),
-            &with_variable,
-            "flag",
-            "--database-url".to_owned(),
-            None,
-        ),
-        (
-            with_profile("orders"),
-            &with_variable,
-            "orders-db",
-            format!("profile orders {in_file}"),
-            Some("--profile"),
-        ),
-        (
-            SettingsFlags::default(),
-            &with_variable,
-            "wdu",
-            "WHIZBANG_DATABASE_URL".to_owned(),
-            None,
-        ),
-        (
-            SettingsFlags::default(),
-            &by_name,
-            "billing-db",
-            format!("profile billing {in_file}"),
-            Some("WHIZBANG_PROFILE"),
-        ),
-        (
-            with_url("postgres://flag"),
-            &by_name,
-            "flag",
-            "--database-url".to_owned(),
-            None,
-        ),
-        (
-            SettingsFlags::default(),
-            &everything,
-            "orders-db",
-            format!("profile orders {in_file}"),
-            Some("~/.config/whizbang/config.toml"),
-        ),
-        (
-            SettingsFlags::default(),
-            &only_url,
-            "du",
-            "DATABASE_URL".to_owned(),
-            None,
-        ),
-        (
-            SettingsFlags::default(),
-            &bare.clone().with("PGHOST", "pg"),
-            "pg",
-            "PGHOST".to_owned(),
-            None,
-        ),
-        (
-            SettingsFlags::default(),
-            &bare,
-            "localhost",
-            "default".to_owned(),
-            None,
-        ),
-    ] {
-        let settings = resolve(&flags, env).unwrap();
-        assert_eq!(settings.target.server.host.value.to_string(), host);
-        assert_eq!(settings.target.server.host.origin.to_string(), origin);
-        assert_eq!(
-            settings
-                .profile
-                .map(|profile| profile.origin.to_string())
-                .as_deref(),
-            profile
-        );
-    }
+    let env = everything.clone().with("WHIZBANG_PROFILE", "billing");
+    assert_source(&url_flag, &env, "flag", "--database-url");
+    assert_profile(&no_flags, &env, "billing", "WHIZBANG_PROFILE");
+
+    assert_profile(
+        &no_flags,
+        &everything,
+        "orders",
+        "~/.config/whizbang/config.toml",
+    );
+
+    // Without a configuration file.
+    let env = env_with_home(tempfile::tempdir().unwrap().path());
+    assert_source(&no_flags, &env, "localhost", "default");
+    let env = env.with("PGHOST", "pg");
+    assert_source(&no_flags, &env, "pg", "PGHOST");
+    let env = env.with("DATABASE_URL", "postgres://du");
+    assert_source(&no_flags, &env, "du", "DATABASE_URL");
 }
 
 #[test]
@@ -146,7 +103,7 @@ fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
     let env = env
         .with("WHIZBANG_DATABASE_URL", "postgres://db")
         .with("WHIZBANG_PROFILE", "orders");
-    assert!(refused(&SettingsFlags::default(), &env).contains("both set"));
+    assert!(config_error(&SettingsFlags::default(), &env).contains("both set"));
 }
 
 #[test]
@@ -176,7 +133,7 @@ fn production_applies_only_to_the_database_of_the_profile() {
 }
 
 #[test]
-fn limits_come_from_flag_variable_profile_default() {
+fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
     let flags = SettingsFlags {
@@ -237,7 +194,7 @@ fn limits_come_from_flag_variable_profile_default() {
         ]
     );
 
-    let env = homeless();
+    let env = empty_env();
     assert_eq!(
         limits(&SettingsFlags::default(), &env),
         [
@@ -258,7 +215,7 @@ fn limits_come_from_flag_variable_profile_default() {
 }
 
 #[test]
-fn a_limit_that_the_server_would_take_as_none_is_refused() {
+fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
     for limit in [
         Duration::ZERO,
         Duration::from_micros(999),
@@ -269,32 +226,34 @@ fn a_limit_that_the_server_would_take_as_none_is_refused() {
             ..SettingsFlags::default()
         };
         assert_eq!(
-            resolve(&flags, &homeless()).unwrap_err().status(),
+            resolve(&flags, &empty_env()).unwrap_err().status(),
             ExitStatus::Usage,
             "{limit:?}"
         );
     }
 
     for text in ["0s", "30", "soon", "100us"] {
-        let env = homeless().with("WHIZBANG_STATEMENT_TIMEOUT", text);
-        assert!(refused(&SettingsFlags::default(), &env).contains("WHIZBANG_STATEMENT_TIMEOUT"));
+        let env = empty_env().with("WHIZBANG_STATEMENT_TIMEOUT", text);
+        assert!(
+            config_error(&SettingsFlags::default(), &env).contains("WHIZBANG_STATEMENT_TIMEOUT")
+        );
     }
 }
 
 #[test]
-fn schemas_come_from_flags_variable_profile() {
+fn schemas_come_from_flags_then_a_variable_then_the_profile() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
     let named = |names: &[&str]| SettingsFlags {
         schemas: names.iter().map(|name| (*name).to_owned()).collect(),
         ..SettingsFlags::default()
     };
-    let one = |name: &str| Scope::one(name.to_owned());
+    let single = |name: &str| Scope::one(name.to_owned());
     let with_variable = env.clone().with("WHIZBANG_SCHEMA", "v");
 
     for (flags, env, expected, origin) in [
-        (named(&["a"]), &with_variable, one("a"), "--schema"),
-        (named(&["a", "a"]), &with_variable, one("a"), "--schema"),
+        (named(&["a"]), &with_variable, single("a"), "--schema"),
+        (named(&["a", "a"]), &with_variable, single("a"), "--schema"),
         (
             named(&["a", "b"]),
             &env,
@@ -310,20 +269,18 @@ fn schemas_come_from_flags_variable_profile() {
             Scope::All,
             "--all-schemas",
         ),
-        (named(&[]), &with_variable, one("v"), "WHIZBANG_SCHEMA"),
+        (named(&[]), &with_variable, single("v"), "WHIZBANG_SCHEMA"),
         (
             named(&[]),
             &env,
-            one("orders"),
+            single("orders"),
             "profile orders in ~/.config/whizbang/config.toml",
         ),
-        (named(&[]), &homeless(), Scope::Only, "default"),
+        (named(&[]), &empty_env(), Scope::Only, "default"),
     ] {
-        let found = resolve(&flags, env).unwrap().schemas;
-        assert_eq!(
-            (found.value, found.origin.to_string().as_str()),
-            (expected, origin)
-        );
+        let schemas = resolve(&flags, env).unwrap().schemas;
+        assert_eq!(schemas.value, expected);
+        assert_eq!(schemas.origin.to_string(), origin);
     }
 
     let both = SettingsFlags {
@@ -342,7 +299,7 @@ fn schemas_come_from_flags_variable_profile() {
 
 #[test]
 fn actor_reason_and_ticket_are_texts_without_control_characters() {
-    let env = homeless()
+    let env = empty_env()
         .with("WHIZBANG_ACTOR", "bot")
         .with("WHIZBANG_REASON", " fix ")
         .with("WHIZBANG_TICKET", "  ");
@@ -355,27 +312,27 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
         actor: Some("carla".to_owned()),
         ..SettingsFlags::default()
     };
-    assert_eq!(
-        resolve(&flags, &env)
-            .unwrap()
-            .actor
-            .unwrap()
-            .origin
-            .to_string(),
-        "--actor"
-    );
+    let actor = resolve(&flags, &env).unwrap().actor.unwrap();
+    assert_eq!(actor.origin.to_string(), "--actor");
 
     for variable in ["WHIZBANG_ACTOR", "WHIZBANG_REASON", "WHIZBANG_TICKET"] {
         let env = env.clone().with(variable, "a\u{1b}[2Jb");
-        assert!(refused(&SettingsFlags::default(), &env).contains("control characters"));
+        assert!(config_error(&SettingsFlags::default(), &env).contains("control characters"));
     }
 }
 
 #[test]
 fn a_variable_that_is_not_utf_8_is_refused_and_not_taken_as_unset() {
     use std::os::unix::ffi::OsStringExt;
+
     let garbled = std::ffi::OsString::from_vec(vec![b'a', 0xff]);
-    let env = homeless().with("PGSSLMODE", garbled.clone());
-    assert!(refused(&SettingsFlags::default(), &env).contains("PGSSLMODE is not valid UTF-8"));
-    assert!(resolve(&SettingsFlags::default(), &homeless().with("HOME", garbled)).is_ok());
+    let env = empty_env().with("PGSSLMODE", garbled.clone());
+    assert!(config_error(&SettingsFlags::default(), &env).contains("PGSSLMODE is not valid UTF-8"));
+    assert!(
+        resolve(
+            &SettingsFlags::default(),
+            &empty_env().with("HOME", garbled)
+        )
+        .is_ok()
+    );
 }

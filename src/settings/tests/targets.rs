@@ -34,19 +34,27 @@ fn a_url_is_read_as_libpq_reads_it() {
         ),
     ] {
         assert_eq!(
-            resolved(url, &homeless()).target.to_string(),
+            resolved(url, &empty_env()).target.to_string(),
             expected,
             "{url}"
         );
     }
 }
 
+/// Each error must name the flag, and must not show the password.
+#[track_caller]
+fn assert_url_errors(cases: &[(&str, &str)]) {
+    for (url, expected) in cases {
+        let message = config_error(&with_url(url), &empty_env());
+        assert!(message.contains(expected), "{url}: {message}");
+        assert!(message.contains("--database-url"), "{url}: {message}");
+        assert!(!message.contains("s3cret"), "{url}: {message}");
+    }
+}
+
 #[test]
-fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
-    for (url, expected) in [
-        ("", "neither a URL nor"),
-        ("db.example", "neither a URL nor"),
-        ("mysql://ann:s3cret@db/x", "is not a PostgreSQL URL"),
+fn invalid_key_value_pairs_are_refused_without_showing_the_password() {
+    assert_url_errors(&[
         (
             "host=db password=my s3cret",
             "a part without `=` after `password`",
@@ -72,6 +80,15 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
             "Host=db;Password=s3cret;Check Certificate Revocation=true",
             "unsupported parameter `Check Certificate Revocation`",
         ),
+    ]);
+}
+
+#[test]
+fn an_invalid_url_is_refused_without_showing_the_password() {
+    assert_url_errors(&[
+        ("", "neither a URL nor"),
+        ("db.example", "neither a URL nor"),
+        ("mysql://ann:s3cret@db/x", "is not a PostgreSQL URL"),
         (
             "postgres://ann:s3cret@db:port/x",
             "not a number from 1 to 65535",
@@ -129,17 +146,12 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
             "postgres://db?connect_timeout=soon",
             "not a number of seconds",
         ),
-    ] {
-        let message = refused(&with_url(url), &homeless());
-        assert!(message.contains(expected), "{url}: {message}");
-        assert!(message.contains("--database-url"), "{url}: {message}");
-        assert!(!message.contains("s3cret"), "{url}: {message}");
-    }
+    ]);
 }
 
 #[test]
-fn the_variables_fill_what_the_url_leaves_open() {
-    let env = homeless()
+fn variables_fill_in_what_the_url_omits() {
+    let env = empty_env()
         .with("PGHOST", "pghost")
         .with("PGPORT", "6000")
         .with("PGUSER", "pguser")
@@ -155,13 +167,7 @@ fn the_variables_fill_what_the_url_leaves_open() {
         (
             "postgres://bob:pw@db:1/x",
             "bob@db:1/x",
-            [
-                "--database-url",
-                "--database-url",
-                "--database-url",
-                "--database-url",
-                "--database-url",
-            ],
+            ["--database-url"; 5],
         ),
         (
             "postgres://bob@db",
@@ -178,20 +184,20 @@ fn the_variables_fill_what_the_url_leaves_open() {
         let target = resolved(url, &env).target;
         assert_eq!(target.to_string(), expected);
 
-        let found = [
+        let actual = [
             target.server.host.origin,
             target.server.port.origin,
             target.user.origin,
             target.database.origin,
             target.server.password.unwrap().origin,
         ];
-        assert_eq!(found.map(|origin| origin.to_string()), origins, "{url}");
+        assert_eq!(actual.map(|origin| origin.to_string()), origins, "{url}");
     }
 }
 
 #[test]
 fn the_user_is_never_guessed() {
-    let target = resolve(&SettingsFlags::default(), &homeless())
+    let target = resolve(&SettingsFlags::default(), &empty_env())
         .unwrap()
         .target;
     assert_eq!(target.user.value, "ann");
@@ -202,13 +208,13 @@ fn the_user_is_never_guessed() {
     );
 
     let nobody = Env::empty();
-    assert!(refused(&SettingsFlags::default(), &nobody).contains("no user specified"));
+    assert!(config_error(&SettingsFlags::default(), &nobody).contains("no user specified"));
 }
 
 #[test]
-fn without_a_host_a_server_s_socket_goes_before_localhost() {
+fn the_default_host_is_an_existing_socket_or_else_localhost() {
     let folder = tempfile::tempdir().unwrap();
-    let env = homeless()
+    let env = empty_env()
         .with_socket_folder("/nonexistent")
         .with_socket_folder(folder.path());
     let host = |env: &Env| {
@@ -239,8 +245,8 @@ fn without_a_host_a_server_s_socket_goes_before_localhost() {
 }
 
 #[test]
-fn an_address_is_where_the_host_is_reached_and_is_shown() {
-    let env = homeless().with("PGHOSTADDR", "10.0.0.1");
+fn hostaddr_sets_the_address_of_the_host_and_is_shown() {
+    let env = empty_env().with("PGHOSTADDR", "10.0.0.1");
     let target = resolved("postgres://db/x", &env).target;
     assert_eq!(target.to_string(), "ann@db:5432/x at 10.0.0.1");
     assert_eq!(
@@ -251,13 +257,11 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
     let alone = resolved("postgres://", &env).target;
     assert_eq!(alone.server.host.value, Host::Tcp("10.0.0.1".to_owned()));
 
-    let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &homeless()).target;
-    assert_eq!(
-        (tunnel.to_string().as_str(), tunnel.notes.len()),
-        ("ann@db:6543/x at ::1", 0)
-    );
+    let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &empty_env()).target;
+    assert_eq!(tunnel.to_string(), "ann@db:6543/x at ::1");
+    assert!(tunnel.notes.is_empty());
 
-    let message = refused(&with_url("postgres://db?hostaddr=other"), &homeless());
+    let message = config_error(&with_url("postgres://db?hostaddr=other"), &empty_env());
     assert!(
         message.contains("hostaddr from --database-url is not an IP address"),
         "{message}"
@@ -268,7 +272,7 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
 fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join(".pgpass"), "a:*:*:*:of-a\nb:*:*:*:of-b\n");
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     for (url, expected) in [
         ("postgres://a,b/x", "ann@a:5432,b:5432/x"),
         ("postgres://a:1,b:2/x", "ann@a:1,b:2/x"),
@@ -289,12 +293,7 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
     let target = resolved("postgres://a,b,c/x?target_session_attrs=read-write", &env).target;
     let passwords: Vec<_> = target
         .servers()
-        .map(|server| {
-            server
-                .password
-                .as_ref()
-                .map(|password| password.value.reveal())
-        })
+        .map(|server| Some(server.password.as_ref()?.value.reveal()))
         .collect();
     assert_eq!(passwords, [Some("of-a"), Some("of-b"), None]);
 
@@ -313,26 +312,27 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
             "has an invalid value",
         ),
     ] {
-        let message = refused(&with_url(url), &env);
+        let message = config_error(&with_url(url), &env);
         assert!(message.contains(expected), "{url}: {message}");
     }
 }
 
 #[test]
-fn a_string_is_read_in_the_form_in_which_it_was_copied() {
+fn pasted_connection_strings_are_read_in_any_syntax() {
     for string in [
         "\"postgres://bob:p@s#s@db/x\"\n",
         "psql 'postgresql://bob:p%40s%23s@db/x'",
         "“postgresql://bob:p@s#s@db/x”",
-        "jdbc:postgresql://db:5432/x?user=bob&password=p%40s%23s&ApplicationName=a+b&reWriteBatchedInserts=true",
-        "Host=db;Port=5432;Username=bob;Password=p@s#s;Database=x;SSL Mode=Prefer;Maximum Pool \
-         Size=100;",
-        "Server = db; User Id = bob; Pwd = \"p@s#s\"; Database = x; Timeout = 5; Search Path = \
-         orders",
+        "jdbc:postgresql://db:5432/x?user=bob&password=p%40s%23s\
+         &ApplicationName=a+b&reWriteBatchedInserts=true",
+        "Host=db;Port=5432;Username=bob;Password=p@s#s;Database=x;SSL Mode=Prefer;\
+         Maximum Pool Size=100;",
+        "Server = db; User Id = bob; Pwd = \"p@s#s\"; Database = x; Timeout = 5; \
+         Search Path = orders",
         "host=db user=bob password='p@s#s' dbname=x",
         "host = db user = bob password = p@s#s dbname = x sslmode=prefer",
     ] {
-        let target = resolved(string, &homeless()).target;
+        let target = resolved(string, &empty_env()).target;
         assert_eq!(target.to_string(), "bob@db:5432/x", "{string}");
         assert_eq!(
             target.server.password.unwrap().value.reveal(),
@@ -347,15 +347,15 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
         (r"host=db password='a b\'c'", "a b'c"),
         ("host=db password=a;b", "a;b"),
     ] {
-        let found = resolved(string, &homeless())
+        let actual = resolved(string, &empty_env())
             .target
             .server
             .password
             .unwrap();
-        assert_eq!(found.value.reveal(), password, "{string}");
+        assert_eq!(actual.value.reveal(), password, "{string}");
     }
 
-    let mode = |string: &str| resolved(string, &homeless()).target.sslmode.value.name();
+    let mode = |string: &str| resolved(string, &empty_env()).target.sslmode.value.name();
     assert_eq!(
         mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"),
         "require"
@@ -367,36 +367,36 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
 }
 
 #[test]
-fn a_service_goes_between_the_string_and_the_variables() {
+fn the_service_file_ranks_between_the_string_and_the_variables() {
     let home = tempfile::tempdir().unwrap();
-    let of_all = home.path().join("etc");
+    let system_folder = home.path().join("etc");
     write(
         &home.path().join(".pg_service.conf"),
         "[other]\nhost=no\n\n# ours\n[orders]\nhost=db\nport=6000\nuser=bob\npassword=s3cret\n\
          [last]\nhost=no\n",
     );
     write(
-        &of_all.join("pg_service.conf"),
+        &system_folder.join("pg_service.conf"),
         "[billing]\nhost=billing\n[orders]\nhost=no\n",
     );
 
-    let env = surroundings(home.path())
-        .with("PGSYSCONFDIR", of_all.as_os_str())
+    let env = env_with_home(home.path())
+        .with("PGSYSCONFDIR", system_folder.as_os_str())
         .with("PGPORT", "1");
-    let of_variable = |name: &str| {
+    let with_service = |name: &str| {
         resolve(
             &SettingsFlags::default(),
             &env.clone().with("PGSERVICE", name),
         )
     };
-    let target = of_variable("orders").unwrap().target;
+    let target = with_service("orders").unwrap().target;
     assert_eq!(target.to_string(), "bob@db:6000/bob");
     assert_eq!(
         target.server.host.origin.to_string(),
         "service orders in ~/.pg_service.conf"
     );
     assert_eq!(
-        of_variable("billing").unwrap().target.to_string(),
+        with_service("billing").unwrap().target.to_string(),
         "ann@billing:1/ann"
     );
 
@@ -416,7 +416,7 @@ fn a_service_goes_between_the_string_and_the_variables() {
         "ann@no:1/x"
     );
 
-    let message = refused(
+    let message = config_error(
         &SettingsFlags::default(),
         &env.clone().with("PGSERVICE", "gone"),
     );
@@ -434,7 +434,7 @@ fn a_service_goes_between_the_string_and_the_variables() {
         ),
     ] {
         write(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
-        let message = refused(&with_url("service=bad servicefile=bad"), &env);
+        let message = config_error(&with_url("service=bad servicefile=bad"), &env);
         assert!(
             message.contains(expected) && !message.contains("s3cret"),
             "{message}"
@@ -443,22 +443,20 @@ fn a_service_goes_between_the_string_and_the_variables() {
 }
 
 #[test]
-fn the_password_file_is_asked_last() {
+fn the_password_file_has_the_lowest_precedence() {
     let home = tempfile::tempdir().unwrap();
     write(
         &home.path().join(".pgpass"),
         "db:*:*:ann:from-file\nlocalhost:*:*:*:local\n",
     );
 
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     let password = |url: &str, env: &Env| {
-        let password = resolved(url, env).target.server.password;
-        password.map(|password| {
-            (
-                password.value.reveal().to_owned(),
-                password.origin.to_string(),
-            )
-        })
+        let password = resolved(url, env).target.server.password?;
+        Some((
+            password.value.reveal().to_owned(),
+            password.origin.to_string(),
+        ))
     };
     let pair = |password: &str, origin: &str| Some((password.to_owned(), origin.to_owned()));
     assert_eq!(
@@ -514,22 +512,22 @@ fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
     write(&path, "*:*:*:*:pw");
 
     for mode in [0o640, 0o604, 0o620] {
-        restrict(&path, mode);
-        let target = resolved("postgres://db", &surroundings(home.path())).target;
+        set_mode(&path, mode);
+        let target = resolved("postgres://db", &env_with_home(home.path())).target;
         assert_eq!(target.server.password, None, "{mode:o}");
         assert_eq!(
             target.notes,
             [
-                "the password file ~/.pgpass is ignored because other users can read it; run \
-                 `chmod 600 ~/.pgpass`"
+                "the password file ~/.pgpass is ignored because other users can read it; \
+                 run `chmod 600 ~/.pgpass`"
             ]
         );
     }
 }
 
 #[test]
-fn no_text_of_the_settings_holds_the_password() {
-    let settings = resolved("postgres://ann:s3cret@db/x", &homeless());
+fn printed_settings_never_contain_the_password() {
+    let settings = resolved("postgres://ann:s3cret@db/x", &empty_env());
     assert!(
         !format!("{settings:?} {} {:?}", settings.target, settings.describe()).contains("s3cret")
     );
@@ -571,7 +569,7 @@ fn strings_that_the_drivers_accept_are_accepted() {
             "ann@db:5432/x any verify-full system",
         ),
     ] {
-        let target = resolved(string, &homeless()).target;
+        let target = resolved(string, &empty_env()).target;
         let roots = target
             .root_certificates
             .as_ref()
@@ -588,16 +586,16 @@ fn strings_that_the_drivers_accept_are_accepted() {
 
     let target = resolved(
         "Host=db;Username=ann;Search Path=Orders, public,\"My Shop\"",
-        &homeless(),
+        &empty_env(),
     )
     .target;
     assert_eq!(target.search_path, ["orders", "public", "My Shop"]);
 
     // libpq still needs a root certificate.
     assert!(
-        refused(
+        config_error(
             &with_url("host=db user=ann sslmode=verify-full"),
-            &homeless()
+            &empty_env()
         )
         .contains("needs a root certificate")
     );

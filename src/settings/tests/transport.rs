@@ -18,52 +18,46 @@ fn sslmode_is_one_of_six_words() {
         SslMode::Prefer,
         SslMode::Require,
     ] {
-        let found = target(&format!("postgres://db?sslmode={mode}"), &homeless()).sslmode;
-        assert_eq!(
-            (found.value, found.origin.to_string().as_str()),
-            (mode, "--database-url")
-        );
+        let sslmode = target(&format!("postgres://db?sslmode={mode}"), &empty_env()).sslmode;
+        assert_eq!(sslmode.value, mode);
+        assert_eq!(sslmode.origin.to_string(), "--database-url");
 
-        let found = target("postgres://db", &homeless().with("PGSSLMODE", mode.name())).sslmode;
-        assert_eq!(
-            (found.value, found.origin.to_string().as_str()),
-            (mode, "PGSSLMODE")
-        );
+        let sslmode = target("postgres://db", &empty_env().with("PGSSLMODE", mode.name())).sslmode;
+        assert_eq!(sslmode.value, mode);
+        assert_eq!(sslmode.origin.to_string(), "PGSSLMODE");
     }
 
     for mistyped in ["requires", "Require", "verify_full", "true"] {
-        let message = refused(
+        let message = config_error(
             &with_url(&format!("postgres://db?sslmode={mistyped}")),
-            &homeless(),
+            &empty_env(),
         );
         assert!(
             message.contains("has an invalid value") && message.contains("verify-full"),
             "{message}"
         );
 
-        let message = refused(
+        let message = config_error(
             &with_url("postgres://db"),
-            &homeless().with("PGSSLMODE", mistyped),
+            &empty_env().with("PGSSLMODE", mistyped),
         );
         assert!(message.contains("from PGSSLMODE"), "{message}");
     }
 
-    let default = target("postgres://db", &homeless()).sslmode;
+    let default = target("postgres://db", &empty_env()).sslmode;
+    assert_eq!(default.value, SslMode::Prefer);
+    assert_eq!(default.origin.to_string(), "default");
     assert_eq!(
-        (default.value, default.origin.to_string().as_str()),
-        (SslMode::Prefer, "default")
-    );
-    assert_eq!(
-        target("postgres://db?ssl=true", &homeless()).sslmode.value,
+        target("postgres://db?ssl=true", &empty_env()).sslmode.value,
         SslMode::Require
     );
 }
 
 #[test]
-fn the_effective_mode_is_never_weaker_than_libpq_s() {
+fn the_effective_mode_is_never_weaker_than_in_libpq() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join("ca.pem"), CERTIFICATE);
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     for (url, expected) in [
         ("postgres://db?sslmode=disable", SslMode::Disable),
         ("postgres://db?sslmode=allow", SslMode::Prefer),
@@ -92,10 +86,14 @@ fn the_effective_mode_is_never_weaker_than_libpq_s() {
 
     // libpq's default file counts as given.
     write(&home.path().join(".postgresql/root.crt"), CERTIFICATE);
-    let found = target("postgres://db?sslmode=require", &env);
-    assert_eq!(found.effective_sslmode(), SslMode::VerifyFull);
+    let with_default_file = target("postgres://db?sslmode=require", &env);
+    assert_eq!(with_default_file.effective_sslmode(), SslMode::VerifyFull);
     assert_eq!(
-        found.root_certificates.unwrap().origin.to_string(),
+        with_default_file
+            .root_certificates
+            .unwrap()
+            .origin
+            .to_string(),
         "~/.postgresql/root.crt"
     );
 }
@@ -103,9 +101,9 @@ fn the_effective_mode_is_never_weaker_than_libpq_s() {
 #[test]
 fn verification_without_an_authority_is_refused() {
     for mode in ["verify-ca", "verify-full"] {
-        let message = refused(
+        let message = config_error(
             &with_url(&format!("postgres://db?sslmode={mode}")),
-            &homeless(),
+            &empty_env(),
         );
         assert!(
             message.contains("needs a root certificate") && message.contains("sslrootcert=system"),
@@ -114,27 +112,27 @@ fn verification_without_an_authority_is_refused() {
     }
 
     for mode in ["disable", "prefer", "require", "verify-ca"] {
-        let message = refused(
+        let message = config_error(
             &with_url(&format!("postgres://db?sslrootcert=system&sslmode={mode}")),
-            &homeless(),
+            &empty_env(),
         );
         assert!(message.contains("too weak"), "{message}");
     }
 
-    let found = target(
+    let with_system_roots = target(
         "postgres://db?sslrootcert=system&sslmode=verify-full",
-        &homeless(),
+        &empty_env(),
     );
     assert_eq!(
-        found.root_certificates.unwrap().value,
+        with_system_roots.root_certificates.unwrap().value,
         RootCertificates::System
     );
 }
 
 #[test]
-fn files_that_are_named_must_hold_what_they_should() {
+fn certificate_and_key_files_must_be_readable_and_valid() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     write(&home.path().join("c.pem"), CERTIFICATE);
     write(&home.path().join("junk.pem"), "x");
     write(
@@ -163,32 +161,23 @@ fn files_that_are_named_must_hold_what_they_should() {
             "contains no private key without a passphrase",
         ),
     ] {
-        let message = refused(&with_url(&format!("postgres://db?{parameters}")), &env);
+        let message = config_error(&with_url(&format!("postgres://db?{parameters}")), &env);
         assert!(message.contains(expected), "{parameters}: {message}");
     }
 
-    // Without TLS no file is looked at.
-    assert!(
-        target(
-            "postgres://db?sslmode=disable&sslrootcert=missing.pem",
-            &env
-        )
-        .root_certificates
-        .is_none()
-    );
+    // Without TLS, no file is read.
+    let url = "postgres://db?sslmode=disable&sslrootcert=missing.pem";
+    assert!(target(url, &env).root_certificates.is_none());
 }
 
 #[test]
 fn a_note_says_that_system_roots_are_also_trusted() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join("ca.pem"), CERTIFICATE);
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     let notes = |mode: &str| {
-        target(
-            &format!("postgres://db?sslrootcert=ca.pem&sslmode={mode}"),
-            &env,
-        )
-        .notes
+        let url = format!("postgres://db?sslrootcert=ca.pem&sslmode={mode}");
+        target(&url, &env).notes
     };
     assert!(notes("prefer").is_empty());
     assert!(notes("verify-ca")[0].contains("checked as with verify-full"));
@@ -199,11 +188,15 @@ fn a_note_says_that_system_roots_are_also_trusted() {
 #[test]
 fn a_client_certificate_comes_with_its_private_key() {
     let home = tempfile::tempdir().unwrap();
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     write(&home.path().join("c.pem"), CERTIFICATE);
     write(&home.path().join("k.pem"), "-----BEGIN PRIVATE KEY-----");
-    assert!(refused(&with_url("postgres://db?sslcert=c.pem"), &env).contains("without sslkey"));
-    assert!(refused(&with_url("postgres://db?sslkey=k.pem"), &env).contains("without sslcert"));
+    assert!(
+        config_error(&with_url("postgres://db?sslcert=c.pem"), &env).contains("without sslkey")
+    );
+    assert!(
+        config_error(&with_url("postgres://db?sslkey=k.pem"), &env).contains("without sslcert")
+    );
 
     let url = "postgres://db?sslcert=c.pem&sslkey=k.pem";
     assert_eq!(
@@ -211,12 +204,12 @@ fn a_client_certificate_comes_with_its_private_key() {
         home.path().join("k.pem")
     );
 
-    restrict(&home.path().join("k.pem"), 0o644);
-    assert!(refused(&with_url(url), &env).contains("accessible to other users"));
+    set_mode(&home.path().join("k.pem"), 0o644);
+    assert!(config_error(&with_url(url), &env).contains("accessible to other users"));
 }
 
 #[test]
-fn what_cannot_be_enforced_is_refused() {
+fn settings_that_cannot_be_enforced_are_refused() {
     for (parameter, variable, value) in [
         ("gssencmode", "PGGSSENCMODE", "require"),
         ("requirepeer", "PGREQUIREPEER", "postgres"),
@@ -231,9 +224,9 @@ fn what_cannot_be_enforced_is_refused() {
         ),
         ("requiressl", "PGREQUIRESSL", "1"),
     ] {
-        let message = refused(
+        let message = config_error(
             &with_url(&format!("postgres://db?{parameter}={value}")),
-            &homeless(),
+            &empty_env(),
         );
         assert!(
             message.starts_with(&format!("{parameter} from --database-url "))
@@ -241,7 +234,10 @@ fn what_cannot_be_enforced_is_refused() {
             "{message}"
         );
 
-        let message = refused(&SettingsFlags::default(), &homeless().with(variable, value));
+        let message = config_error(
+            &SettingsFlags::default(),
+            &empty_env().with(variable, value),
+        );
         assert!(
             message.starts_with(&format!("{parameter} from {variable} "))
                 && message.contains("supported"),
@@ -250,9 +246,9 @@ fn what_cannot_be_enforced_is_refused() {
         assert!(message.contains(" / "), "no hint: {message}");
     }
 
-    let message = refused(
+    let message = config_error(
         &SettingsFlags::default(),
-        &homeless().with("PGDATABASE", "postgres://ann:s3cret@db"),
+        &empty_env().with("PGDATABASE", "postgres://ann:s3cret@db"),
     );
     assert!(
         message.contains("is a connection string") && !message.contains("s3cret"),
@@ -264,7 +260,7 @@ fn what_cannot_be_enforced_is_refused() {
 fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join("ca.pem"), CERTIFICATE);
-    let env = surroundings(home.path());
+    let env = env_with_home(home.path());
     let bound = env.clone().with("PGCHANNELBINDING", "require");
     for (string, env, hint) in [
         (
@@ -291,17 +287,17 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         (
             "postgres://db/x",
             &bound,
-            "run `unset PGCHANNELBINDING` / run `export PGSSLMODE=verify-full \
-             PGSSLROOTCERT=system`",
+            "run `unset PGCHANNELBINDING` / \
+             run `export PGSSLMODE=verify-full PGSSLROOTCERT=system`",
         ),
         (
             "postgres://db/x?sslmode=require",
             &bound,
-            "run `unset PGCHANNELBINDING` / use `sslmode=verify-full&sslrootcert=system` in place \
-             of `sslmode=require`",
+            "run `unset PGCHANNELBINDING` / \
+             use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require`",
         ),
     ] {
-        let message = refused(&with_url(string), env);
+        let message = config_error(&with_url(string), env);
         assert!(
             message.starts_with("channel_binding from ") && message.contains(hint),
             "{string}: {message}"
@@ -310,8 +306,8 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
 }
 
 #[test]
-fn a_parameter_of_the_url_hides_its_variable() {
-    let env = homeless().with("PGCHANNELBINDING", "require");
+fn a_url_parameter_overrides_its_variable() {
+    let env = empty_env().with("PGCHANNELBINDING", "require");
     assert_eq!(
         target("postgres://db?channel_binding=prefer", &env).to_string(),
         "ann@db:5432/ann"
@@ -320,24 +316,27 @@ fn a_parameter_of_the_url_hides_its_variable() {
 
 #[test]
 fn server_options_pass_through_unless_two_sources_differ() {
-    let pgoptions = homeless().with("PGOPTIONS", r"-c search_path=a,\ b");
-    let found = target("postgres://db", &pgoptions).server_options.unwrap();
-    assert_eq!(found.value, [("search_path".to_owned(), "a, b".to_owned())]);
-    assert_eq!(found.origin.to_string(), "PGOPTIONS");
+    let pgoptions = empty_env().with("PGOPTIONS", r"-c search_path=a,\ b");
+    let options = target("postgres://db", &pgoptions).server_options.unwrap();
+    assert_eq!(
+        options.value,
+        [("search_path".to_owned(), "a, b".to_owned())]
+    );
+    assert_eq!(options.origin.to_string(), "PGOPTIONS");
 
     let url = "postgres://db?options=-c%20geqo%3Doff";
     assert_eq!(
-        target(url, &homeless()).server_options.unwrap().value,
+        target(url, &empty_env()).server_options.unwrap().value,
         [("geqo".to_owned(), "off".to_owned())]
     );
     assert!(
-        refused(&with_url(url), &pgoptions)
+        config_error(&with_url(url), &pgoptions)
             .contains("options from --database-url and PGOPTIONS differ")
     );
     assert!(
-        refused(
+        config_error(
             &SettingsFlags::default(),
-            &homeless().with("PGOPTIONS", "-d 5")
+            &empty_env().with("PGOPTIONS", "-d 5")
         )
         .contains("-c name=value")
     );
