@@ -27,61 +27,25 @@ impl Verb for Erasing {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<()>>> {
         tx.capabilities().require_erasure()?;
         let purged = erasure::leftovers(tx, Some(ids)).await?;
+
         let mut warnings = vec![
             "this can't be undone and no copy is kept; ids, reasons and command lines remain in \
              the audit log"
                 .to_owned(),
         ];
-
         if tx.capabilities().dead_letters_left_in_public {
             warnings.push(
                 "old copies of dead letters in public.wh_dead_letters are not deleted".to_owned(),
             );
         }
 
-        let plan = |&stream: &Uuid| {
-            let left = purged.iter().find(|left| left.stream_id == stream);
-            let objection = match left {
-                None => Some(Objection::new(
-                    "not-purged",
-                    "the stream has not been purged; run `streams purge` in the library's .NET \
-                     tool first",
-                )),
-                Some(Leftovers {
-                    dead_letters: 0,
-                    saved_rows: 0,
-                    ..
-                }) => Some(Objection::new(
-                    "erased",
-                    "the stream has nothing left to erase",
-                )),
-                Some(_) => None,
-            };
-
-            let target = Target {
-                source_table: "stream".to_owned(),
-                message_id: stream,
-                dead_letter_id: None,
-                stream_id: Some(stream),
-            };
-
-            Planned {
-                named: stream,
-                target: Some(target),
-                warnings: if objection.is_none() {
-                    warnings.clone()
-                } else {
-                    Vec::new()
-                },
-                objections: objection.into_iter().collect(),
-                effect: left
-                    .map(|left| effect(left.dead_letters, left.saved_rows))
-                    .unwrap_or_default(),
-                facts: Some(()),
-            }
-        };
-
-        Ok(ids.iter().map(plan).collect())
+        let planned = ids.iter().map(|&stream| {
+            let leftovers = purged
+                .iter()
+                .find(|leftovers| leftovers.stream_id == stream);
+            plan_stream(stream, leftovers, &warnings)
+        });
+        Ok(planned.collect())
     }
 
     /// A stream has no row to lock. The delete waits for its dead letters.
@@ -99,18 +63,50 @@ impl Verb for Erasing {
         // can proceed.
         let letters = purges::erase(tx, &streams).await?;
         let rows = erasure::erase_saved_rows(tx, &streams).await?;
+
         let outcome = |(_, item): &(i32, &Planned<()>)| {
-            let [letters, rows] = [&letters, &rows]
-                .map(|counts| counts.get(&item.named).copied().unwrap_or_default());
-            done(
-                item,
-                effect(letters, rows),
-                json!({"dead_letters": letters, "saved_rows": rows}),
-            )
+            let letters = letters.get(&item.named).copied().unwrap_or_default();
+            let rows = rows.get(&item.named).copied().unwrap_or_default();
+            let after = json!({"dead_letters": letters, "saved_rows": rows});
+            done(item, effect(letters, rows), after)
         };
 
         Ok(items.iter().map(outcome).collect())
     }
+}
+
+/// `leftovers` is `None` if the stream has not been purged.
+fn plan_stream(stream: Uuid, leftovers: Option<&Leftovers>, warnings: &[String]) -> Planned<()> {
+    let mut item = Planned {
+        named: stream,
+        target: Some(Target {
+            source_table: "stream".to_owned(),
+            message_id: stream,
+            dead_letter_id: None,
+            stream_id: Some(stream),
+        }),
+        warnings: Vec::new(),
+        objections: Vec::new(),
+        effect: String::new(),
+        facts: Some(()),
+    };
+
+    let Some(leftovers) = leftovers else {
+        item.objections.push(Objection::new(
+            "not-purged",
+            "the stream has not been purged; run `streams purge` in the library's .NET tool first",
+        ));
+        return item;
+    };
+
+    item.effect = effect(leftovers.dead_letters, leftovers.saved_rows);
+    if leftovers.dead_letters == 0 && leftovers.saved_rows == 0 {
+        let message = "the stream has nothing left to erase";
+        item.objections.push(Objection::new("erased", message));
+    } else {
+        item.warnings = warnings.to_vec();
+    }
+    item
 }
 
 fn effect(dead_letters: i64, saved_rows: i64) -> String {

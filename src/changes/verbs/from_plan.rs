@@ -1,5 +1,7 @@
 //! Rebuilds the verb of a stored plan.
 
+use serde_json::Value;
+
 use super::dead_letters::give_up::giving_up;
 use super::dead_letters::hold::Holding;
 use super::dead_letters::note::{NoteOptions, Noting};
@@ -11,15 +13,13 @@ use super::dead_letters::{Author, DispositionGuard, release_cohort, retry_by_ser
 use super::erase_stream::Erasing;
 use super::guards::handover::Handover;
 use super::guards::rerun::RerunGuard;
-use super::import::importing;
-use super::replay::replaying;
 use super::resolve_finding::Resolving;
-use super::undo::undoing;
 use super::work_rows::park::{ParkOptions, Parking, ResetFlag};
 use super::work_rows::promote::Promoting;
 use super::work_rows::release_lease;
 use super::work_rows::retry::{RetryOptions, Retrying};
 use super::work_rows::unpark::Unparking;
+use super::{import, replay, undo};
 use crate::changes::engine::any_verb::AnyVerb;
 use crate::changes::verbs::work_rows::Guards;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
@@ -39,12 +39,25 @@ pub async fn from_plan(
     let plan = &request.parameters;
     // The notes on the dead letters name the current actor and reason, not the planner's.
     let author = Author::of(context, request.action, flags)?;
-    let guard = DispositionGuard::recorded(plan);
-    let handover = Handover::recorded(plan, &context.settings);
+
+    Ok(match request.action {
+        Action::Replay => Box::new(replay::replaying(plan, &context.settings)?),
+        Action::Erase => Box::new(Erasing),
+        Action::Import => Box::new(import::importing(plan, author, context).await?),
+        Action::Resolve => Box::new(options::<Resolving>(plan)?),
+        Action::Undo => Box::new(undo::undoing(plan)?),
+        Action::Promote | Action::Park | Action::Unpark | Action::Retry | Action::Release => {
+            work_row_verb(request.action, plan, author)?
+        }
+        action => dead_letter_verb(context, action, plan, author)?,
+    })
+}
+
+fn work_row_verb(action: Action, plan: &Value, author: Author) -> Result<Box<dyn AnyVerb>> {
     let retention = RetentionFlag::recorded(plan);
     let rerun = RerunGuard::recorded(plan);
 
-    Ok(match request.action {
+    Ok(match action {
         Action::Promote => Box::new(Promoting::new(
             author,
             options(plan)?,
@@ -52,34 +65,39 @@ pub async fn from_plan(
         )),
         Action::Park => {
             let until = options::<ParkOptions>(plan)?.moment()?;
-            Box::new(Parking::new(
-                until,
-                retention,
-                ResetFlag::recorded(plan),
-                Guards::recorded(plan)?,
-            ))
+            let reset = ResetFlag::recorded(plan);
+            let guards = Guards::recorded(plan)?;
+            Box::new(Parking::new(until, retention, reset, guards))
         }
-        Action::Unpark => Box::new(Unparking::new(
-            options(plan)?,
-            retention,
-            Guards::recorded(plan)?,
-            rerun,
-        )),
+        Action::Unpark => {
+            let cap = options(plan)?;
+            let guards = Guards::recorded(plan)?;
+            Box::new(Unparking::new(cap, retention, guards, rerun))
+        }
         Action::Retry => {
             let at = options::<RetryOptions>(plan)?.moment()?;
-            Box::new(Retrying::new(
-                at,
-                options(plan)?,
-                retention,
-                Guards::recorded(plan)?,
-                rerun,
-            ))
+            let cap = options(plan)?;
+            let guards = Guards::recorded(plan)?;
+            Box::new(Retrying::new(at, cap, retention, guards, rerun))
         }
-        Action::Release => Box::new(release_lease::Releasing::new(
-            retention,
-            Guards::recorded(plan)?,
-        )),
-        Action::Replay => Box::new(replaying(plan, &context.settings)?),
+        Action::Release => {
+            let guards = Guards::recorded(plan)?;
+            Box::new(release_lease::Releasing::new(retention, guards))
+        }
+        action => return Err(never_planned(action)),
+    })
+}
+
+fn dead_letter_verb(
+    context: &Context<'_>,
+    action: Action,
+    plan: &Value,
+    author: Author,
+) -> Result<Box<dyn AnyVerb>> {
+    let guard = DispositionGuard::recorded(plan);
+    let handover = Handover::recorded(plan, &context.settings);
+
+    Ok(match action {
         Action::Hold => Box::new(Holding {
             options: options(plan)?,
             guard,
@@ -92,15 +110,12 @@ pub async fn from_plan(
             author,
         }),
         Action::GiveUp => Box::new(giving_up(author)),
-        Action::RetryByService => {
-            let at = options::<RetryOptions>(plan)?.moment()?;
-            Box::new(retry_by_service::Retrying {
-                at,
-                guard,
-                handover,
-                author,
-            })
-        }
+        Action::RetryByService => Box::new(retry_by_service::Retrying {
+            at: options::<RetryOptions>(plan)?.moment()?,
+            guard,
+            handover,
+            author,
+        }),
         Action::Note => {
             let options: NoteOptions = options(plan)?;
             Box::new(Noting {
@@ -122,11 +137,11 @@ pub async fn from_plan(
             options: options(plan)?,
             guard: OwnerGuard::recorded(plan),
         }),
-        Action::Erase => Box::new(Erasing),
         Action::Restore => Box::new(options::<Restoring>(plan)?),
-        Action::Import => Box::new(importing(plan, author, context).await?),
-        Action::Resolve => Box::new(options::<Resolving>(plan)?),
-        Action::Undo => Box::new(undoing(plan)?),
-        action => return Err(Error::bug(format!("nothing plans '{}'", action.name()))),
+        action => return Err(never_planned(action)),
     })
+}
+
+fn never_planned(action: Action) -> Error {
+    Error::bug(format!("nothing plans '{}'", action.name()))
 }

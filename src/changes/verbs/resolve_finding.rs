@@ -21,25 +21,7 @@ pub struct Resolving {
 impl Resolving {
     /// Picks the finding with this id, or else the only open finding about it.
     fn choose(id: Uuid, found: &[Finding]) -> Planned<Finding> {
-        let named: Vec<&Finding> = match found.iter().find(|finding| finding.finding_id == id) {
-            Some(finding) => vec![finding],
-            None => {
-                let about = |finding: &&Finding| {
-                    let id = id.to_string();
-                    finding.key == id || finding.saga_id.as_ref() == Some(&id)
-                };
-                let about: Vec<&Finding> = found.iter().filter(about).collect();
-                let open: Vec<&Finding> = about
-                    .iter()
-                    .copied()
-                    .filter(|finding| finding.is_open())
-                    .collect();
-
-                if open.is_empty() { about } else { open }
-            }
-        };
-
-        match named.as_slice() {
+        match Self::candidates(id, found).as_slice() {
             [] => Planned::unknown(id, "no finding matches this id"),
             [finding] => Self::judge(id, finding),
             several => {
@@ -52,7 +34,6 @@ impl Resolving {
                         )
                     })
                     .collect();
-
                 let message = format!(
                     "several findings match this id; specify one of: {}",
                     candidates.join(", ")
@@ -60,6 +41,23 @@ impl Resolving {
                 Planned::ambiguous(id, message)
             }
         }
+    }
+
+    /// The finding with this id, or else the open findings about it, or else all findings about it.
+    fn candidates(id: Uuid, found: &[Finding]) -> Vec<&Finding> {
+        if let Some(finding) = found.iter().find(|finding| finding.finding_id == id) {
+            return vec![finding];
+        }
+
+        let key = id.to_string();
+        let mut related: Vec<&Finding> = found
+            .iter()
+            .filter(|finding| finding.key == key || finding.saga_id.as_ref() == Some(&key))
+            .collect();
+        if related.iter().any(|finding| finding.is_open()) {
+            related.retain(|finding| finding.is_open());
+        }
+        related
     }
 
     fn judge(id: Uuid, finding: &Finding) -> Planned<Finding> {
@@ -98,7 +96,7 @@ impl Resolving {
 }
 
 /// Reads the findings that have one of these ids, or are about one.
-async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Finding>> {
+async fn read_findings(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Finding>> {
     let service = tx.capabilities().service.clone();
     let keys: Vec<String> = ids.iter().map(Uuid::to_string).collect();
     findings::named(tx, &[service], ids, &keys).await
@@ -120,22 +118,21 @@ impl Verb for Resolving {
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Finding>>> {
-        let found = named(tx, ids).await?;
-        let mut seen: BTreeMap<Uuid, Uuid> = BTreeMap::new();
-        let choose = |id: &Uuid| {
-            let mut item = Self::choose(*id, &found);
-            if let Some(finding) = &item.facts
-                && let Some(first) = seen.insert(finding.finding_id, *id)
-            {
-                item.objections.push(Objection::new(
-                    "duplicate",
-                    format!("{first} refers to the same finding"),
-                ));
-            }
-            item
-        };
+        let found = read_findings(tx, ids).await?;
 
-        Ok(ids.iter().map(choose).collect())
+        let mut id_by_finding: BTreeMap<Uuid, Uuid> = BTreeMap::new();
+        let mut planned = Vec::with_capacity(ids.len());
+        for &id in ids {
+            let mut item = Self::choose(id, &found);
+            if let Some(finding) = &item.facts
+                && let Some(earlier) = id_by_finding.insert(finding.finding_id, id)
+            {
+                let message = format!("{earlier} refers to the same finding");
+                item.objections.push(Objection::new("duplicate", message));
+            }
+            planned.push(item);
+        }
+        Ok(planned)
     }
 
     fn rows(&self, item: &Planned<Finding>) -> Vec<Uuid> {
@@ -146,10 +143,11 @@ impl Verb for Resolving {
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
-        let named = named(tx, ids).await?;
-        let found: Vec<Planned<Finding>> = ids.iter().map(|&id| Self::choose(id, &named)).collect();
-        let rows: Vec<Uuid> = found.iter().flat_map(|item| self.rows(item)).collect();
-        Ok(Locks::new(findings::lock(tx, &rows).await?, found))
+        let found = read_findings(tx, ids).await?;
+        let planned: Vec<Planned<Finding>> =
+            ids.iter().map(|&id| Self::choose(id, &found)).collect();
+        let rows: Vec<Uuid> = planned.iter().flat_map(|item| self.rows(item)).collect();
+        Ok(Locks::new(findings::lock(tx, &rows).await?, planned))
     }
 
     async fn apply(
@@ -157,26 +155,23 @@ impl Verb for Resolving {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<Finding>)],
     ) -> Result<Vec<Outcome>> {
-        let known: Vec<(i32, &Finding)> = items
+        let to_resolve: Vec<(i32, &Finding)> = items
             .iter()
             .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
             .collect();
-        let resolved = findings::resolve(tx, &known, &self.evidence).await?;
-        let outcome = |item: &Planned<Finding>| {
-            let finding = item
-                .facts
-                .as_ref()
-                .filter(|finding| resolved.contains(&finding.finding_id));
+        let resolved = findings::resolve(tx, &to_resolve, &self.evidence).await?;
 
-            match finding {
-                Some(finding) => {
-                    let after = json!({"state": "resolved", "digest": finding.digest, "evidence": self.evidence});
-                    done(item, item.effect.clone(), after)
-                }
-                None => moved(item),
+        let outcomes = items.iter().map(|(_, item)| match &item.facts {
+            Some(finding) if resolved.contains(&finding.finding_id) => {
+                let after = json!({
+                    "state": "resolved",
+                    "digest": finding.digest,
+                    "evidence": self.evidence,
+                });
+                done(item, item.effect.clone(), after)
             }
-        };
-
-        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+            _ => moved(item),
+        });
+        Ok(outcomes.collect())
     }
 }

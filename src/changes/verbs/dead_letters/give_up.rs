@@ -43,7 +43,7 @@ impl Verb for GivingUp {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
-        let mut planned = dead_letters::find(tx, ids, false).await?;
+        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         handover::warn(tx, &mut planned).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
@@ -75,15 +75,8 @@ impl Verb for GivingUp {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
+        let decision = Decision::GiveUp;
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        dead_letters::decide(
-            tx,
-            items,
-            Decision::GiveUp,
-            disposition,
-            &self.author,
-            |_| None,
-        )
-        .await
+        dead_letters::decide(tx, items, decision, disposition, &self.author, |_| None).await
     }
 }

@@ -41,6 +41,11 @@ impl Holding {
             Disposition::HOLD_INDEFINITELY
         }
     }
+
+    /// Whether the dead letter is already held in the requested way.
+    fn is_held(&self, letter: &DeadLetter) -> bool {
+        letter.recovery_status == RecoveryStatus::HELD && letter.disposition == self.disposition()
+    }
 }
 
 impl Verb for Holding {
@@ -51,7 +56,7 @@ impl Verb for Holding {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guard.given(), self.handover.given()].concat()
+        [self.guard.override_flags(), self.handover.given()].concat()
     }
 
     fn parameters(&self) -> Value {
@@ -76,41 +81,35 @@ impl Verb for Holding {
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery().sweep_keeps_held;
-        let mut planned = dead_letters::find(tx, ids, false).await?;
+        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
-        let held = |letter: &DeadLetter| {
-            letter.recovery_status == RecoveryStatus::HELD
-                && letter.disposition == self.disposition()
-        };
-        let letters = planned
+        let already_held: Vec<Uuid> = planned
             .iter()
-            .filter_map(|item| Some(&item.facts.as_ref()?.letter));
-        let all_held: Vec<Uuid> = letters
-            .filter(|letter| held(letter))
+            .filter_map(|item| Some(&item.facts.as_ref()?.letter))
+            .filter(|letter| self.is_held(letter))
             .map(|letter| letter.dead_letter_id)
             .collect();
-        let reserved = reserved(tx, &all_held).await?;
+        let reserved = reserved(tx, &already_held).await?;
+
+        let effect = if !self.options.until_deploy {
+            "held until an operator decides, even after a deploy"
+        } else if stays_held {
+            "held; the service will not recover it, even after a deploy"
+        } else {
+            "held until the next deploy, when the service recovers it automatically"
+        };
 
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
             item.objections.extend(dead_letters::given_up(letter));
-
-            if held(letter) && !reserved.contains(&letter.dead_letter_id) {
+            if self.is_held(letter) && !reserved.contains(&letter.dead_letter_id) {
                 item.objections
                     .push(Objection::new("held", "it is already held"));
             }
 
-            item.effect = match (self.options.until_deploy, stays_held) {
-                (false, _) => "held until an operator decides, even after a deploy",
-                (true, false) => {
-                    "held until the next deploy, when the service recovers it automatically"
-                }
-                (true, true) => "held; the service will not recover it, even after a deploy",
-            }
-            .to_owned();
-
+            item.effect = effect.to_owned();
             if self.options.until_deploy && stays_held {
                 item.warnings.push(
                     "this service doesn't release held dead letters on deploy, so it stays held \
@@ -149,14 +148,8 @@ impl Verb for Holding {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
-        dead_letters::decide(
-            tx,
-            items,
-            Decision::Hold,
-            self.disposition(),
-            &self.author,
-            |_| None,
-        )
-        .await
+        let disposition = self.disposition();
+        let decision = Decision::Hold;
+        dead_letters::decide(tx, items, decision, disposition, &self.author, |_| None).await
     }
 }

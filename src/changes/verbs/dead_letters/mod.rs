@@ -63,11 +63,8 @@ impl Author {
             .ticket
             .map(|ticket| format!(" [{ticket}]"))
             .unwrap_or_default();
-
-        Self::with_text(
-            context,
-            format!("{}: {}{ticket}", action.name(), reason.reason),
-        )
+        let text = format!("{}: {}{ticket}", action.name(), reason.reason);
+        Self::with_text(context, text)
     }
 
     /// Uses `text` as the line.
@@ -88,14 +85,7 @@ impl Author {
 
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
-///
-/// Unless `recovered` is set, a dead letter gets an objection if it was recovered or its message is
-/// back in a work table.
-pub async fn find(
-    tx: &mut ReadTx<'_>,
-    ids: &[Uuid],
-    recovered: bool,
-) -> Result<Vec<Planned<ResolvedLetter>>> {
+pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
     let mut found = dead_letters::named(tx, ids).await?;
     let missing: Vec<Uuid> = ids
         .iter()
@@ -103,33 +93,45 @@ pub async fn find(
         .filter(|id| !found.contains_key(id))
         .collect();
     let others = other_ids::find(tx, &missing).await?;
+
     let mut seen = BTreeSet::new();
     let mut planned = Vec::with_capacity(ids.len());
-
     for &id in ids {
         let mut item = match found.remove(&id) {
             Some(named) => choose(id, named, tx.capabilities().recovery()),
             None => Planned::unknown(id, not_found(id, others.get(&id))),
         };
 
-        if let Some(letter) = item.facts.as_ref().map(|found| &found.letter) {
-            if !seen.insert(letter.dead_letter_id) {
-                let message = format!("dead letter {} is specified twice", letter.dead_letter_id);
-                item.objections.push(Objection::new("duplicate", message));
-            }
-
-            if is_recovered(letter) && !recovered {
-                item.objections
-                    .push(Objection::new("recovered", "it has already been recovered"));
-            }
+        if let Some(found) = &item.facts
+            && !seen.insert(found.letter.dead_letter_id)
+        {
+            let message = format!(
+                "dead letter {} is specified twice",
+                found.letter.dead_letter_id
+            );
+            item.objections.push(Objection::new("duplicate", message));
         }
         planned.push(item);
     }
+    Ok(planned)
+}
 
-    if !recovered {
-        object_to_linked(tx, &mut planned).await?;
+/// Like [`find`], but objects to a dead letter that was recovered or whose message is back in a
+/// work table.
+pub async fn find_unrecovered(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<Vec<Planned<ResolvedLetter>>> {
+    let mut planned = find(tx, ids).await?;
+    for item in &mut planned {
+        if let Some(found) = &item.facts
+            && is_recovered(&found.letter)
+        {
+            item.objections
+                .push(Objection::new("recovered", "it has already been recovered"));
+        }
     }
-
+    object_to_linked(tx, &mut planned).await?;
     Ok(planned)
 }
 
@@ -141,13 +143,13 @@ async fn object_to_linked(
     planned: &mut [Planned<ResolvedLetter>],
 ) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
-    let back = dead_letters::requeued_before(tx, &ids).await?;
+    let still_queued = dead_letters::requeued_before(tx, &ids).await?;
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
             continue;
         };
 
-        if back.get(&letter.dead_letter_id) == Some(&true) {
+        if still_queued.get(&letter.dead_letter_id) == Some(&true) {
             let table = replay_table(letter).map_or("work table", WorkTable::name);
             let message = format!(
                 "its message is back in the {table} and will run from there; use {} to dead-letter \
@@ -175,11 +177,11 @@ fn is_recovered(letter: &DeadLetter) -> bool {
 /// Drops dead letters that the service holds only because a newer one arrived (facts §6.32).
 ///
 /// A message id never refers to those. `found` must be sorted newest first.
-fn leave_out_settled(found: &mut Vec<ResolvedLetter>) {
-    let mut newer = BTreeSet::new();
+fn drop_superseded(found: &mut Vec<ResolvedLetter>) {
+    let mut seen_tables = BTreeSet::new();
     found.retain(|found| {
         let letter = &found.letter;
-        let is_newest = newer.insert(letter.source_table.clone());
+        let is_newest = seen_tables.insert(letter.source_table.clone());
         let held = letter.recovery_status == RecoveryStatus::HELD;
         is_newest || !held || letter.disposition != Disposition::HOLD_INDEFINITELY
     });
@@ -188,14 +190,14 @@ fn leave_out_settled(found: &mut Vec<ResolvedLetter>) {
 /// Picks the dead letter with this id, or else the message's only unrecovered one. If all are
 /// recovered, it picks the newest.
 fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<ResolvedLetter> {
-    if let Some(odd) = named.unreadable.first() {
+    if let Some(letter) = named.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
-        return unreadable(id, odd);
+        return unreadable(id, letter);
     }
 
     let mut found = named.found;
     if recovery.follows_message {
-        leave_out_settled(&mut found);
+        drop_superseded(&mut found);
     }
 
     let open: Vec<&DeadLetter> = found
@@ -203,27 +205,13 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
         .map(|found| &found.letter)
         .filter(|letter| !is_recovered(letter))
         .collect();
-    let candidates: Vec<String> = open
-        .iter()
-        .map(|letter| {
-            let table = table_name(&letter.source_table);
-            let status = letter.recovery_status;
-            format!("{} ({table}, {status})", letter.dead_letter_id)
-        })
-        .collect();
-
-    let open = open.first().map(|letter| letter.dead_letter_id);
-    if candidates.len() > 1 {
-        let candidates = candidates.join(", ");
-        return Planned::ambiguous(
-            id,
-            format!("the message has several dead letters; specify one of: {candidates}"),
-        );
+    if open.len() > 1 {
+        return ambiguous(id, &open);
     }
 
     let position = found
         .iter()
-        .position(|found| Some(found.letter.dead_letter_id) == open)
+        .position(|found| !is_recovered(&found.letter))
         .unwrap_or(0);
     let chosen = found.swap_remove(position);
     let letter = &chosen.letter;
@@ -243,15 +231,29 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
     }
 }
 
+fn ambiguous(id: Uuid, letters: &[&DeadLetter]) -> Planned<ResolvedLetter> {
+    let candidates: Vec<String> = letters
+        .iter()
+        .map(|letter| {
+            let table = table_name(&letter.source_table);
+            let status = letter.recovery_status;
+            format!("{} ({table}, {status})", letter.dead_letter_id)
+        })
+        .collect();
+    let candidates = candidates.join(", ");
+    let message = format!("the message has several dead letters; specify one of: {candidates}");
+    Planned::ambiguous(id, message)
+}
+
 /// Refuses an id that matches an unreadable dead letter.
-pub fn unreadable<F>(named: Uuid, odd: &UnreadableLetter) -> Planned<F> {
+pub fn unreadable<F>(named: Uuid, letter: &UnreadableLetter) -> Planned<F> {
     let target = Target {
-        source_table: table_name(&odd.source_table),
-        message_id: odd.source_id,
-        dead_letter_id: Some(odd.dead_letter_id),
+        source_table: table_name(&letter.source_table),
+        message_id: letter.source_id,
+        dead_letter_id: Some(letter.dead_letter_id),
         stream_id: None,
     };
-    Planned::unreadable(named, target, &odd.why)
+    Planned::unreadable(named, target, &letter.why)
 }
 
 /// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips busy rows
@@ -259,22 +261,22 @@ pub fn unreadable<F>(named: Uuid, odd: &UnreadableLetter) -> Planned<F> {
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let mut named = dead_letters::named(tx, ids).await?;
     let recovery = tx.capabilities().recovery();
-    let locate = |&id: &Uuid| match named.remove(&id) {
-        Some(named) => choose(id, named, recovery),
-        None => Planned::unknown(id, nowhere(id)),
-    };
-    let found: Vec<Planned<ResolvedLetter>> = ids.iter().map(locate).collect();
-    let letters: Vec<Uuid> = found.iter().filter_map(dead_letter_id).collect();
-    let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
-    let is_locked = |item: &&Planned<ResolvedLetter>| {
-        dead_letter_id(item).is_some_and(|id| locked.contains(&id))
-    };
-    let rows = found
+    let found: Vec<Planned<ResolvedLetter>> = ids
         .iter()
-        .filter(is_locked)
-        .map(|item| item.named)
+        .map(|&id| match named.remove(&id) {
+            Some(matches) => choose(id, matches, recovery),
+            None => Planned::unknown(id, nowhere(id)),
+        })
         .collect();
 
+    let letters: Vec<Uuid> = found.iter().filter_map(dead_letter_id).collect();
+    let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
+
+    let rows = found
+        .iter()
+        .filter(|item| dead_letter_id(item).is_some_and(|id| locked.contains(&id)))
+        .map(|item| item.named)
+        .collect();
     Ok(Locks::new(rows, found))
 }
 
@@ -284,17 +286,23 @@ pub(super) fn dead_letter_id<F>(item: &Planned<F>) -> Option<Uuid> {
         .and_then(|target| target.dead_letter_id)
 }
 
+fn dead_letter_ids<F>(items: &[(i32, &Planned<F>)]) -> Vec<Uuid> {
+    items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect()
+}
+
 /// Objects if an operator or the service has given the dead letter up.
 pub fn given_up(letter: &DeadLetter) -> Option<Objection> {
-    let operator = letter.disposition == Disposition::MARK_PERMANENTLY_FAILED;
-    (operator || letter.recovery_status == RecoveryStatus::GIVEN_UP).then(|| {
-        let who = if operator {
-            "it was given up by an operator"
-        } else {
-            "it was given up by the service"
-        };
-        Objection::unless(OVERRIDE_DISPOSITION, "given-up", who)
-    })
+    let message = if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
+        "it was given up by an operator"
+    } else if letter.recovery_status == RecoveryStatus::GIVEN_UP {
+        "it was given up by the service"
+    } else {
+        return None;
+    };
+    Some(Objection::unless(OVERRIDE_DISPOSITION, "given-up", message))
 }
 
 /// Records the before-images, applies a decision, and returns the outcomes.
@@ -315,13 +323,13 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
         .map(|facts| (&facts.as_ref().letter, next_at(facts)))
         .collect();
     let changed = dispositions::decide(tx, decision, &letters, disposition, author.entry()).await?;
+    verify_result(tx, items, &changed).await?;
+
     let status = match decision {
         Decision::Hold => RecoveryStatus::HELD,
         Decision::GiveUp => RecoveryStatus::GIVEN_UP,
         Decision::Recover => RecoveryStatus::PENDING,
     };
-    check(tx, items, &changed).await?;
-
     Ok(outcomes(items, &changed, |_| (status, disposition)))
 }
 
@@ -333,12 +341,9 @@ pub(super) async fn sweep(
     author: &Author,
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
-    let ids: Vec<Uuid> = items
-        .iter()
-        .filter_map(|(_, item)| dead_letter_id(item))
-        .collect();
+    let ids = dead_letter_ids(items);
     let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
-    check(tx, items, &changed).await?;
+    verify_result(tx, items, &changed).await?;
 
     Ok(outcomes(items, &changed, |letter| {
         (RecoveryStatus::PENDING, letter.disposition)
@@ -356,12 +361,9 @@ pub(super) async fn release_cohort(
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
     campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
-    let ids: Vec<Uuid> = items
-        .iter()
-        .filter_map(|(_, item)| dead_letter_id(item))
-        .collect();
+    let ids = dead_letter_ids(items);
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
-    check(tx, items, &changed).await?;
+    verify_result(tx, items, &changed).await?;
 
     Ok(outcomes(items, &changed, |letter| {
         (RecoveryStatus::PENDING, letter.disposition)
@@ -375,12 +377,9 @@ pub async fn note(
     author: &Author,
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
-    let ids: Vec<Uuid> = items
-        .iter()
-        .filter_map(|(_, item)| dead_letter_id(item))
-        .collect();
+    let ids = dead_letter_ids(items);
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
-    check(tx, items, &changed).await?;
+    verify_result(tx, items, &changed).await?;
 
     Ok(outcomes(items, &changed, |letter| {
         (letter.recovery_status, letter.disposition)
@@ -389,53 +388,58 @@ pub async fn note(
 
 /// Records the before-images of the dead letters.
 pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>)]) -> Result<()> {
-    let targets = items
+    let rows: Vec<(i32, Uuid, String)> = items
         .iter()
-        .filter_map(|(ordinal, item)| Some((*ordinal, item.target.as_ref()?)));
-    let rows: Vec<(i32, Uuid, String)> = targets
-        .filter_map(|(ordinal, target)| {
-            Some((ordinal, target.dead_letter_id?, target.source_table.clone()))
+        .filter_map(|(ordinal, item)| {
+            let target = item.target.as_ref()?;
+            Some((
+                *ordinal,
+                target.dead_letter_id?,
+                target.source_table.clone(),
+            ))
         })
         .collect();
-
     images::of_dead_letters(tx, &rows).await
 }
 
 /// Verifies that only the intended columns of the dead letters changed.
-async fn check<F>(
+async fn verify_result<F>(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Planned<F>)],
     changed: &BTreeMap<Uuid, LetterState>,
 ) -> Result<()> {
-    let left = |(ordinal, item): &(i32, &Planned<F>)| {
-        Some((*ordinal, changed.get(&dead_letter_id(item)?)?.state.clone()))
-    };
+    let expected = items
+        .iter()
+        .filter_map(|(ordinal, item)| {
+            let letter = changed.get(&dead_letter_id(item)?)?;
+            Some((*ordinal, letter.state.clone()))
+        })
+        .collect();
     let operation = tx.operation_id();
-    result_check::check_dead_letters(tx, operation, items.iter().filter_map(left).collect()).await
+    result_check::check_dead_letters(tx, operation, expected).await
 }
 
 fn outcomes<F: AsRef<ResolvedLetter>>(
     items: &[(i32, &Planned<F>)],
     changed: &BTreeMap<Uuid, LetterState>,
-    now: impl Fn(&DeadLetter) -> (RecoveryStatus, Disposition),
+    new_state: impl Fn(&DeadLetter) -> (RecoveryStatus, Disposition),
 ) -> Vec<Outcome> {
     let outcome = |item: &Planned<F>| {
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
             return moved(item);
         };
-
         let letter = &found.letter;
-        let Some(left) = changed.get(&letter.dead_letter_id) else {
+        let Some(written) = changed.get(&letter.dead_letter_id) else {
             return moved(item);
         };
 
-        let (status, disposition) = now(letter);
+        let (status, disposition) = new_state(letter);
         let after = json!({
             "status": status.to_string(),
             "disposition": disposition.to_string(),
-            "next_recovery_at": left.next_recovery_at,
+            "next_recovery_at": written.next_recovery_at,
             "at_most_once": found.at_most_once.is_some(),
-            "left": left.state,
+            "left": written.state,
             "before": {
                 "status": letter.recovery_status.to_string(),
                 "disposition": letter.disposition.to_string(),

@@ -44,14 +44,13 @@ impl Verb for Noting {
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
         // Recovered dead letters accept notes too, because the outcome is worth recording.
-        let mut planned = dead_letters::find(tx, ids, true).await?;
+        let mut planned = dead_letters::find(tx, ids).await?;
         handover::warn(tx, &mut planned).await?;
+
         for item in &mut planned {
             item.effect = "note added".to_owned();
-            if item
-                .facts
-                .as_ref()
-                .is_some_and(|found| found.letter.recovered_at.is_some())
+            if let Some(found) = &item.facts
+                && found.letter.recovered_at.is_some()
             {
                 item.warnings.push(
                     "it has been recovered, so the service will eventually delete it along with \

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::dead_letter_id;
+use super::dead_letter_ids;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
@@ -30,7 +30,7 @@ overrides! {
 
 #[derive(Deserialize, Serialize)]
 pub struct PurgeOptions {
-    /// The minimum time, in seconds, that the record keeps the deleted rows.
+    /// The minimum time, in seconds, that the audit log keeps the deleted rows.
     pub keep_seconds: u64,
 }
 
@@ -47,7 +47,7 @@ impl Verb for Purging {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.guard.given()
+        self.guard.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -59,9 +59,10 @@ impl Verb for Purging {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
-        let mut planned = dead_letters::find(tx, ids, true).await?;
+        let mut planned = dead_letters::find(tx, ids).await?;
         handover::check_deletion(tx, &mut planned).await?;
         let (events, progress) = collective_progress(tx, planned.iter()).await?;
+
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
@@ -69,10 +70,11 @@ impl Verb for Purging {
                 .get(&letter.dead_letter_id)
                 .is_some_and(|event| progress.is_partial(*event))
             {
-                let lost = "its collective event was partially applied, and the service will also \
-                            delete that progress";
-                item.warnings
-                    .push(format!("{lost}; `dlq restore` restores both"));
+                item.warnings.push(
+                    "its collective event was partially applied, and the service will also delete \
+                     that progress; `dlq restore` restores both"
+                        .to_owned(),
+                );
             }
 
             if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
@@ -99,38 +101,31 @@ impl Verb for Purging {
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
         dead_letters::record_before(tx, items).await?;
-        let ids: Vec<Uuid> = items
-            .iter()
-            .filter_map(|(_, item)| dead_letter_id(item))
-            .collect();
+        let ids = dead_letter_ids(items);
         let (events, progress) =
             collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
         let purged = purges::purge(tx, &ids).await?;
+
         let outcome = |item: &Planned<ResolvedLetter>| {
             let Some(found) = &item.facts else {
                 return moved(item);
             };
 
-            if purged.contains(&found.letter.dead_letter_id) {
+            let letter = &found.letter;
+            if purged.contains(&letter.dead_letter_id) {
                 let mut after =
-                    json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
-                progress.record(
-                    events.get(&found.letter.dead_letter_id).copied(),
-                    &mut after,
-                );
+                    json!({"status": "purged", "was": letter.recovery_status.to_string()});
+                progress.record(events.get(&letter.dead_letter_id).copied(), &mut after);
                 return done(item, item.effect.clone(), after);
             }
 
             // The row is locked and finished, so this is the only remaining reason why it was not
             // deleted.
+            let message = "its envelope is a JSON null, which `dlq restore` can't restore";
             Outcome {
                 result: ItemResult::Skipped,
                 code: Some("odd-body".to_owned()),
-                ..done(
-                    item,
-                    "its envelope is a JSON null, which `dlq restore` can't restore",
-                    Value::Null,
-                )
+                ..done(item, message, Value::Null)
             }
         };
 
@@ -143,13 +138,13 @@ async fn collective_progress(
     tx: &mut ReadTx<'_>,
     planned: impl Iterator<Item = &Planned<ResolvedLetter>>,
 ) -> Result<(BTreeMap<Uuid, Uuid>, Progress)> {
-    let letters = planned
-        .filter_map(|item| item.facts.as_ref())
-        .map(|found| &found.letter);
-    let items = letters
+    let ids = planned
+        .filter_map(|item| Some(&item.facts.as_ref()?.letter))
         .filter(|letter| letter.perspective_name.is_some())
-        .map(|letter| letter.dead_letter_id);
-    let events = progress::events_of_letters(tx, items.collect()).await?;
+        .map(|letter| letter.dead_letter_id)
+        .collect();
+    let events = progress::events_of_letters(tx, ids).await?;
+
     let mut progress = Progress::default();
     progress.read(tx, events.values().copied()).await?;
     Ok((events, progress))

@@ -58,17 +58,16 @@ impl Verb for Releasing {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
-        let mut planned = dead_letters::find(tx, ids, false).await?;
-        let over = exact(Duration::from_secs(
-            u64::try_from(self.options.stagger_seconds).unwrap_or_default(),
-        ));
+        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
+        let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
+        let period = exact(Duration::from_secs(seconds));
 
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            let of_cohort =
+            let in_cohort =
                 letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
-            if letter.recovery_status != RecoveryStatus::HELD || !of_cohort {
+            if letter.recovery_status != RecoveryStatus::HELD || !in_cohort {
                 item.objections.push(Objection::new(
                     "not-held",
                     "the service no longer holds it for this error",
@@ -76,7 +75,7 @@ impl Verb for Releasing {
             }
 
             item.effect = format!(
-                "released; the service will requeue it within {over} and reset its retry count"
+                "released; the service will requeue it within {period} and reset its retry count"
             );
         }
 
@@ -100,10 +99,11 @@ impl Verb for Releasing {
             return;
         }
 
-        let whole = "the service releases all dead letters held for an error together, and some of \
-                     these can't be released";
+        let message = "the service releases all dead letters held for an error together, and some \
+                       of these can't be released";
         for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
-            item.objections.push(Objection::new("whole-cohort", whole));
+            item.objections
+                .push(Objection::new("whole-cohort", message));
         }
     }
 

@@ -36,19 +36,19 @@ impl Verb for Restoring {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Purged>>> {
         let mut purged = purges::purged(tx, self.purge, ids).await?;
         let pruned = retention::pruned(tx, self.purge).await?;
-        let unknown = |id| {
-            Planned::unknown(
-                id,
-                format!("operation {} did not delete this dead letter", self.purge),
-            )
-        };
 
-        let plan = |&id: &Uuid| {
-            purged
-                .remove(&id)
-                .map_or_else(|| unknown(id), |purged| plan(purged, pruned))
-        };
-        let mut planned: Vec<Planned<Purged>> = ids.iter().map(plan).collect();
+        let mut planned = Vec::with_capacity(ids.len());
+        for &id in ids {
+            planned.push(match purged.remove(&id) {
+                Some(letter) => plan_item(letter, pruned),
+                None => {
+                    let message =
+                        format!("operation {} did not delete this dead letter", self.purge);
+                    Planned::unknown(id, message)
+                }
+            });
+        }
+
         rerun::refuse_purged(tx, &mut planned).await?;
         Ok(planned)
     }
@@ -68,13 +68,11 @@ impl Verb for Restoring {
             .filter_map(|(_, item)| item.facts.as_ref())
             .collect();
         let restored = purges::restore(tx, self.purge, &purged).await?;
+
         let outcome = |item: &Planned<Purged>| {
             if restored.contains(&item.named) {
-                done(
-                    item,
-                    item.effect.clone(),
-                    json!({"status": "restored", "purge": self.purge}),
-                )
+                let after = json!({"status": "restored", "purge": self.purge});
+                done(item, item.effect.clone(), after)
             } else {
                 moved(item)
             }
@@ -84,16 +82,14 @@ impl Verb for Restoring {
     }
 }
 
-fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
+fn plan_item(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
     let mut objections = Vec::new();
-    let mut warnings = Vec::new();
     if purged.there {
         objections.push(Objection::new(
             "present",
             "the service already has a dead letter with this id",
         ));
     }
-
     if !purged.kept {
         let when = pruned
             .map(|pruned| format!(": it was {pruned}"))
@@ -103,20 +99,16 @@ fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
             format!("its saved row is no longer in the audit log{when}"),
         ));
     }
-
     if !purged.fields.is_empty() {
         let fields = purged.fields.join(", ");
         let message = format!("the saved row has columns that the table no longer has: {fields}");
         objections.push(Objection::new("columns", message));
     }
 
-    warnings.extend(
-        purged
-            .side_effects
-            .as_ref()
-            .and_then(side_effects::not_undone),
-    );
-
+    let mut warnings = Vec::new();
+    if let Some(recorded) = &purged.side_effects {
+        warnings.extend(side_effects::not_undone(recorded));
+    }
     if purged.recovered {
         warnings.push(
             "it has been recovered, so the service will eventually delete it again".to_owned(),

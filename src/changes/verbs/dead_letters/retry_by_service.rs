@@ -37,7 +37,7 @@ impl Verb for Retrying {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guard.given(), self.handover.given()].concat()
+        [self.guard.override_flags(), self.handover.given()].concat()
     }
 
     fn parameters(&self) -> Value {
@@ -59,8 +59,9 @@ impl Verb for Retrying {
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let at = self.at.fix(tx.now())?;
-        let mut planned = dead_letters::find(tx, ids, false).await?;
-        let live = instances::live(tx).await?.len();
+        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
+        let live_instances = instances::live(tx).await?.len();
+
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
@@ -80,11 +81,11 @@ impl Verb for Retrying {
                     "the service will recover it at its first scan after {}",
                     at.rfc3339()
                 ),
-                None if live == 0 => {
+                None if live_instances == 0 => {
                     "due now, but it will wait until an instance of the service is running"
                         .to_owned()
                 }
-                None => format!("due now; {}", Notified::Everyone(live).phrase()),
+                None => format!("due now; {}", Notified::Everyone(live_instances).phrase()),
             };
 
             if letter.recovery_status == RecoveryStatus::RECOVERING {
@@ -119,14 +120,13 @@ impl Verb for Retrying {
     ) -> Result<Vec<Outcome>> {
         let decision = Decision::Recover;
         let disposition = Disposition::RETRY_NOW;
-        let outcomes = dead_letters::decide(tx, items, decision, disposition, &self.author, |_| {
-            self.at.at()
-        })
-        .await?;
+        let at = self.at.at();
+        let outcomes =
+            dead_letters::decide(tx, items, decision, disposition, &self.author, |_| at).await?;
 
         // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is
         // due yet.
-        if self.at.at().is_none() {
+        if at.is_none() {
             wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
         }
         Ok(outcomes)

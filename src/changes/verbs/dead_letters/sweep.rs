@@ -48,14 +48,15 @@ impl Verb for Sweeping {
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
     ) -> Result<Vec<Planned<ResolvedLetter>>> {
-        let mut planned = dead_letters::find(tx, ids, false).await?;
+        let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
-        let swept = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
+        let sweepable = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
+
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            if item.objections.is_empty() && !swept.contains(&letter.dead_letter_id) {
-                item.objections.push(self.left_alone(letter));
+            if item.objections.is_empty() && !sweepable.contains(&letter.dead_letter_id) {
+                item.objections.push(self.why_not_swept(letter));
             } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
                 // The sweep would make it pending, but the service would still skip it
                 // (facts §6.8).
@@ -97,7 +98,7 @@ impl Verb for Sweeping {
 
 impl Sweeping {
     /// Why the service's sweep would not take a dead letter.
-    fn left_alone(&self, letter: &DeadLetter) -> Objection {
+    fn why_not_swept(&self, letter: &DeadLetter) -> Objection {
         if letter.recovery_status == RecoveryStatus::GIVEN_UP {
             return Objection::new("given-up", "a sweep skips dead letters that were given up");
         }
@@ -108,12 +109,8 @@ impl Sweeping {
             return Objection::new("held", "a sweep skips held dead letters");
         }
 
-        Objection::new(
-            "swept",
-            format!(
-                "it was already swept for generation {}",
-                self.options.generation
-            ),
-        )
+        let generation = &self.options.generation;
+        let message = format!("it was already swept for generation {generation}");
+        Objection::new("swept", message)
     }
 }

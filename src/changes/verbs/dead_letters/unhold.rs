@@ -8,7 +8,7 @@ use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
-use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::dead_letter::{Next, RecoveryRules};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::replay::earlier::Requeue;
@@ -39,7 +39,7 @@ impl Verb for Unholding {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guard.given(), self.handover.given()].concat()
+        [self.guard.override_flags(), self.handover.given()].concat()
     }
 
     fn members(&self, selected: Members) -> Members {
@@ -51,66 +51,29 @@ impl Verb for Unholding {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<HeldLetter>>> {
         let now = tx.now();
         let recovery = tx.capabilities().recovery();
-        let planned = dead_letters::find(tx, ids, false).await?;
-        let letters: Vec<Uuid> = planned
+        let found = dead_letters::find_unrecovered(tx, ids).await?;
+        let letters: Vec<Uuid> = found
             .iter()
             .filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id))
             .collect();
-        let before = dispositions::due_before_hold(tx, &letters).await?;
-        let plan = |item: Planned<ResolvedLetter>| {
-            let next_at = |letter: &DeadLetter| {
-                before
-                    .get(&letter.dead_letter_id)
-                    .copied()
-                    .flatten()
-                    .filter(|time| *time > now)
-            };
+        let due_before_hold = dispositions::due_before_hold(tx, &letters).await?;
 
-            let mut item = item.map_facts(|found| HeldLetter {
-                next_at: next_at(&found.letter),
-                found,
+        let mut planned = Vec::with_capacity(found.len());
+        for item in found {
+            let mut item = item.map_facts(|found| {
+                let due = due_before_hold.get(&found.letter.dead_letter_id);
+                let next_at = due.copied().flatten().filter(|time| *time > now);
+                HeldLetter { found, next_at }
             });
-            let Some(HeldLetter { found, next_at }) = &item.facts else {
-                return item;
-            };
+            if let Some(held) = &item.facts {
+                item.objections
+                    .extend(dead_letters::given_up(&held.found.letter));
+                item.objections.extend(held.object_if_not_held(recovery));
+                item.effect = held.effect();
+            }
+            planned.push(item);
+        }
 
-            let letter = &found.letter;
-            item.objections.extend(dead_letters::given_up(letter));
-            let not_held = match letter.next(recovery) {
-                Next::Service(_) => {
-                    Some("it is not held; the service will recover it automatically")
-                }
-                Next::Interrupted => {
-                    Some("it is not held; the service started to recover it but did not finish")
-                }
-                _ => None,
-            };
-
-            item.objections
-                .extend(not_held.map(|message| Objection::new("not-held", message)));
-            let ends = matches!(
-                next_step(letter.failure_reason, letter.recovery_attempts),
-                PolicyStep::End { .. }
-            );
-            item.effect = match next_at {
-                None if ends => {
-                    "no longer held, but it has no retries left; the service will give \
-                                 up on it at the next scan"
-                        .to_owned()
-                }
-                None => "due now; the service will recover it at its next scan, within 10 minutes"
-                    .to_owned(),
-                Some(time) => {
-                    format!(
-                        "the service will recover it after {}, as scheduled before the hold",
-                        time.rfc3339()
-                    )
-                }
-            };
-
-            item
-        };
-        let mut planned: Vec<_> = planned.into_iter().map(plan).collect();
         self.handover
             .check(tx, &mut planned, Requeue::AtNextScan)
             .await?;
@@ -141,6 +104,40 @@ impl Verb for Unholding {
             |facts| facts.next_at,
         )
         .await
+    }
+}
+
+impl HeldLetter {
+    fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
+        let message = match self.found.letter.next(recovery) {
+            Next::Service(_) => "it is not held; the service will recover it automatically",
+            Next::Interrupted => {
+                "it is not held; the service started to recover it but did not finish"
+            }
+            _ => return None,
+        };
+        Some(Objection::new("not-held", message))
+    }
+
+    fn effect(&self) -> String {
+        if let Some(time) = self.next_at {
+            let time = time.rfc3339();
+            return format!(
+                "the service will recover it after {time}, as scheduled before the hold"
+            );
+        }
+
+        let letter = &self.found.letter;
+        let effect = match next_step(letter.failure_reason, letter.recovery_attempts) {
+            PolicyStep::End { .. } => {
+                "no longer held, but it has no retries left; the service will give up on it at the \
+                 next scan"
+            }
+            PolicyStep::Recover { .. } => {
+                "due now; the service will recover it at its next scan, within 10 minutes"
+            }
+        };
+        effect.to_owned()
     }
 }
 

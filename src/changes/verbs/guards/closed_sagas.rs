@@ -36,15 +36,12 @@ impl ClosedSagas {
         tx: &mut ReadTx<'_>,
         planned: &mut [Planned<F>],
     ) -> Result<()> {
-        let letters = planned
+        let letters: Vec<(Uuid, Option<Uuid>)> = planned
             .iter()
-            .filter_map(|item| Some(&item.facts.as_ref()?.as_ref().letter));
-        let letters: Vec<(Uuid, Option<Uuid>)> = letters
+            .filter_map(|item| Some(&item.facts.as_ref()?.as_ref().letter))
             .map(|letter| {
-                (
-                    letter.dead_letter_id,
-                    letter.stream_id.filter(|stream| !stream.is_nil()),
-                )
+                let stream = letter.stream_id.filter(|stream| !stream.is_nil());
+                (letter.dead_letter_id, stream)
             })
             .collect();
         if letters.is_empty() {
@@ -64,6 +61,7 @@ impl ClosedSagas {
             may_be_unknown: self.included,
         };
         let sagas = closed_sagas::of_letters(tx, sought, &letters).await?;
+
         for item in planned {
             let Some(found) = &item.facts else { continue };
             if let Some(sagas) = sagas.get(&found.as_ref().letter.dead_letter_id) {

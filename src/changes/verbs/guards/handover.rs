@@ -70,7 +70,7 @@ impl Handover {
     }
 
     pub fn given(&self) -> Vec<&'static str> {
-        self.guard.given()
+        self.guard.override_flags()
     }
 
     /// Checks whether the messages may run again, adds the objections of [`object`], and objects to
@@ -96,13 +96,13 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     planned: &mut [Planned<F>],
     evidence: &EvidenceById,
 ) -> Result<()> {
-    let several = tx.capabilities().services.len() > 1;
+    let several_services = tx.capabilities().services.len() > 1;
     let (owners, unreadable) = owners(tx, planned).await?;
     let ids: Vec<Uuid> = letters(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
-    let back = dead_letters::back_in_work(tx, &ids).await?;
-    let before = dead_letters::requeued_before(tx, &ids).await?;
+    let in_work_table = dead_letters::back_in_work(tx, &ids).await?;
+    let still_queued = dead_letters::requeued_before(tx, &ids).await?;
 
     for item in planned {
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
@@ -112,9 +112,9 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
         let letter = &found.letter;
         let owner = owners.get(&letter.dead_letter_id);
         item.objections
-            .extend(owner.and_then(|candidate| not_ours(candidate, several)));
+            .extend(owner.and_then(|candidate| not_ours(candidate, several_services)));
 
-        match back.get(&letter.dead_letter_id) {
+        match in_work_table.get(&letter.dead_letter_id) {
             Some(RowInWork::Live) => item.objections.push(already_back(letter)),
             Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
             None => {}
@@ -122,20 +122,18 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
 
         let never_ran = evidence
             .get(&letter.dead_letter_id)
-            .is_some_and(|known| known.completed == Some(false));
-        if before.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
+            .is_some_and(|evidence| evidence.completed == Some(false));
+        if still_queued.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
             item.objections.push(has_run(replay_table(letter)));
         }
 
         let rival = owners.values().find_map(|other| runs_from(letter, other));
         item.objections
             .extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
-        item.objections.extend(
-            unreadable
-                .iter()
-                .find(|odd| odd.source_id == letter.source_id)
-                .map(unknown_rival),
-        );
+        let unreadable_rival = unreadable
+            .iter()
+            .find(|other| other.source_id == letter.source_id);
+        item.objections.extend(unreadable_rival.map(unknown_rival));
 
         item.objections.extend(at_most_once(found));
     }
@@ -189,10 +187,9 @@ fn newer_in_batch(
         same_work && unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
     };
 
-    let ours = owners
+    let newer = owners
         .values()
-        .filter(|other| other.owner != Owner::Foreign);
-    let newer = ours
+        .filter(|other| other.owner != Owner::Foreign)
         .map(|other| &*other.letter)
         .find(is_newer)?
         .dead_letter_id;
@@ -205,10 +202,10 @@ fn newer_in_batch(
 }
 
 /// The objection for a message that has another, unreadable dead letter.
-pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
+pub fn unknown_rival(letter: &UnreadableLetter) -> Objection {
     let message = format!(
         "the message may also run from another dead letter: {}",
-        odd.sentence()
+        letter.sentence()
     );
     Objection::new("unreadable", message)
 }
@@ -250,28 +247,31 @@ pub async fn check_deletion(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<ResolvedLetter>],
 ) -> Result<()> {
-    let several = tx.capabilities().services.len() > 1;
+    let several_services = tx.capabilities().services.len() > 1;
     let (owners, _) = owners(tx, planned).await?;
+
     for item in planned {
         let Some(found) = &item.facts else { continue };
         let Some(candidate) = owners.get(&found.letter.dead_letter_id) else {
             continue;
         };
 
-        item.objections.extend(not_ours(candidate, several));
-        let needed = owners.values().find(|other| {
+        item.objections
+            .extend(not_ours(candidate, several_services));
+
+        let dependent = owners.values().find(|other| {
             unrecovered(&other.letter)
                 && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
         });
-
-        item.objections.extend(needed.map(|other| {
+        if let Some(other) = dependent {
             let message = format!(
                 "another dead letter ({}) relies on it as proof that the message ran; delete that \
                  one first",
                 other.letter.dead_letter_id
             );
-            Objection::new("still-needed", message)
-        }));
+            item.objections
+                .push(Objection::new("still-needed", message));
+        }
     }
 
     Ok(())
@@ -280,16 +280,16 @@ pub async fn check_deletion(
 /// Warns about dead letters that may belong to another service, for decisions that hand nothing
 /// over.
 pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
-    let several = tx.capabilities().services.len() > 1;
+    let several_services = tx.capabilities().services.len() > 1;
     let (owners, _) = owners(tx, planned).await?;
+
     for item in planned {
-        let Some(found) = &item.facts else { continue };
-        let owner = owners.get(&found.letter.dead_letter_id);
-        item.warnings.extend(
-            owner
-                .and_then(|candidate| not_ours(candidate, several))
-                .map(|why| why.message),
-        );
+        if let Some(found) = &item.facts
+            && let Some(candidate) = owners.get(&found.letter.dead_letter_id)
+            && let Some(objection) = not_ours(candidate, several_services)
+        {
+            item.warnings.push(objection.message);
+        }
     }
     Ok(())
 }
@@ -310,27 +310,31 @@ async fn owners<F: AsRef<ResolvedLetter>>(
     let ids: Vec<Uuid> = letters(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
-    let found = match ids.as_slice() {
-        [] => replay_owners::ReplayCandidates::default(),
-        ids => replay_owners::find(tx, ids).await?,
-    };
-    let by_id = |candidate: Candidate| (candidate.letter.dead_letter_id, candidate);
+    if ids.is_empty() {
+        return Ok((BTreeMap::new(), Vec::new()));
+    }
 
-    Ok((
-        found.candidates.into_iter().map(by_id).collect(),
-        found.unreadable,
-    ))
+    let found = replay_owners::find(tx, &ids).await?;
+    let by_id = found
+        .candidates
+        .into_iter()
+        .map(|candidate| (candidate.letter.dead_letter_id, candidate))
+        .collect();
+    Ok((by_id, found.unreadable))
 }
 
 /// Objects if the message must run at most once.
 fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
-    found.at_most_once.as_ref().map(|schedule| {
-        let message = format!(
-            "it belongs to schedule {schedule} and must run at most once, but the service could \
-             run it again"
-        );
-        Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message)
-    })
+    let schedule = found.at_most_once.as_ref()?;
+    let message = format!(
+        "it belongs to schedule {schedule} and must run at most once, but the service could run it \
+         again"
+    );
+    Some(Objection::unless(
+        BREAK_AT_MOST_ONCE,
+        "at-most-once",
+        message,
+    ))
 }
 
 /// What the service will do with a dead letter that is due, and what that loses, as sentences.
@@ -360,7 +364,7 @@ fn consequences(
             ));
         }
         PolicyStep::End { .. } => {
-            sentences.push(format!("{} replays it anyway", command!("replay {id}")))
+            sentences.push(format!("{} replays it anyway", command!("replay {id}")));
         }
         // The risk comes first, because a summary shows only a few warnings.
         PolicyStep::Recover { .. } => sentences.insert(0, recovery_risk(rules, letter)),
@@ -410,15 +414,15 @@ fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
     }
 }
 
-/// Objects if only the service can put the message back, and its policy never does.
+/// Objects if only the service can requeue the message, and its policy never does.
 pub fn never_tried(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
     let reason = letter.failure_reason;
-    let never = only_by_service(rules, letter) && policy(reason).max_attempts == 0;
-    never.then(|| {
+    if only_by_service(rules, letter) && policy(reason).max_attempts == 0 {
         let message = format!(
             "the service never recovers messages that failed with {reason}, so it would hold this \
              one again"
         );
-        Objection::new("never-recovered", message)
-    })
+        return Some(Objection::new("never-recovered", message));
+    }
+    None
 }

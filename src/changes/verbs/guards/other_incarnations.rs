@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use crate::domain::change::Planned;
-use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
 use crate::error::Result;
 use crate::store::ReadTx;
@@ -22,41 +21,36 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
     };
     let messages: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
     let decided: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
-    let messages: Vec<Uuid> = messages.into_iter().collect();
     let recovery = tx.capabilities().recovery();
-    let known = dead_letters::named(tx, &messages).await?;
+    let by_message = dead_letters::named(tx, &Vec::from_iter(messages)).await?;
 
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
             continue;
         };
-        let Some(known) = known.get(&letter.source_id) else {
+        let Some(incarnations) = by_message.get(&letter.source_id) else {
             continue;
         };
 
-        let others = known.found.iter().map(|found| &found.letter);
-        let comes_back = |other: &&DeadLetter| {
-            other.source_id == letter.source_id
+        for other in incarnations.found.iter().map(|found| &found.letter) {
+            let comes_back = other.source_id == letter.source_id
                 && !decided.contains(&other.dead_letter_id)
                 && replay_table(other) == replay_table(letter)
-                && other.next(recovery).comes_back()
-        };
-
-        let warnings = others.filter(comes_back).map(|other| {
-            format!(
-                "the service {} requeue the message from its other dead letter {}",
-                other.next(recovery).certainty(),
-                other.dead_letter_id
-            )
-        });
-
-        let odd = known.unreadable.iter().map(|odd| {
-            format!(
+                && other.next(recovery).comes_back();
+            if comes_back {
+                item.warnings.push(format!(
+                    "the service {} requeue the message from its other dead letter {}",
+                    other.next(recovery).certainty(),
+                    other.dead_letter_id
+                ));
+            }
+        }
+        for other in &incarnations.unreadable {
+            item.warnings.push(format!(
                 "the service may requeue the message from its other dead letter {}",
-                odd.sentence()
-            )
-        });
-        item.warnings.extend(warnings.chain(odd));
+                other.sentence()
+            ));
+        }
     }
 
     Ok(())

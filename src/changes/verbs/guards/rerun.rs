@@ -51,17 +51,13 @@ pub async fn check_dead_letters<F>(
 
     for item in planned {
         let Some(letter) = letter(item) else { continue };
-        item.objections.extend(
-            evidence
-                .get(&letter)
-                .into_iter()
-                .flat_map(|known| objections(known, route)),
-        );
+        if let Some(evidence) = evidence.get(&letter) {
+            item.objections.extend(objections(evidence, route));
+        }
 
         let Some((later, why)) = order.later_ran(letter) else {
             continue;
         };
-
         item.objections.extend(out_of_order(later, &why, route));
 
         let earlier = order.earlier_letters(letter, &batch);
@@ -102,13 +98,13 @@ pub async fn check_work_rows<F>(
     let row = |item: &Planned<F>| item.facts.as_ref().and_then(&row);
     let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row).collect();
     let evidence = rerun::of_work_rows(tx, &rows).await?;
+
     for item in planned {
-        let known = row(item).and_then(|(_, id)| evidence.get(&id));
-        item.objections.extend(
-            known
-                .into_iter()
-                .flat_map(|known| objections(known, Route::InPlace)),
-        );
+        if let Some((_, id)) = row(item)
+            && let Some(evidence) = evidence.get(&id)
+        {
+            item.objections.extend(objections(evidence, Route::InPlace));
+        }
     }
     Ok(())
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::{self, File, OpenOptions};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
-use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 
 use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
@@ -40,7 +40,7 @@ pub struct ImportFile {
     /// Set if the file is CSV.
     columns: Option<CsvColumns>,
     /// Sorted by id.
-    places: Vec<LinePosition>,
+    positions: Vec<LinePosition>,
     /// The SHA-256 of the whole file.
     digest: String,
 }
@@ -133,31 +133,31 @@ pub fn open(name: &str, console: &mut Console) -> Result<File> {
 
 fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
     let failure = |error: io::Error| unreadable(display_name(name), error);
-    let mut file = match name {
-        "-" => temporary_copy(console.stdin()),
-        // A pipe can be read only once, but an import reads twice.
-        name => File::open(name).and_then(|mut file| {
-            if file.metadata()?.file_type().is_file() {
-                Ok(file)
-            } else {
-                temporary_copy(&mut file)
-            }
-        }),
-    }
-    .map_err(failure)?;
+    let mut file = open_or_copy(name, console).map_err(failure)?;
 
     let mut head = Vec::new();
-    let read = (&file)
-        .take(4)
-        .read_to_end(&mut head)
-        .and_then(|_| file.rewind());
-    read.map_err(failure)?;
+    (&file).take(4).read_to_end(&mut head).map_err(failure)?;
+    file.rewind().map_err(failure)?;
 
     match Encoding::of(&head) {
         Ok(Encoding::Utf8) => Ok(file),
         _ => utf8(file)
             .and_then(|mut text| temporary_copy(&mut text))
             .map_err(failure),
+    }
+}
+
+fn open_or_copy(name: &str, console: &mut Console) -> io::Result<File> {
+    if name == "-" {
+        return temporary_copy(console.stdin());
+    }
+
+    let mut file = File::open(name)?;
+    if file.metadata()?.file_type().is_file() {
+        Ok(file)
+    } else {
+        // A pipe can be read only once, but an import reads twice.
+        temporary_copy(&mut file)
     }
 }
 
@@ -201,15 +201,98 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
 
 struct HashingReader<'f> {
     file: &'f File,
-    content: &'f mut Sha256,
+    hasher: &'f mut Sha256,
 }
 
 impl Read for HashingReader<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let read = self.file.read(out)?;
-        self.content.update(&out[..read]);
+        self.hasher.update(&out[..read]);
         Ok(read)
     }
+}
+
+/// What a scan has found.
+#[derive(Default)]
+struct LineIndex {
+    /// The valid lines, in file order.
+    positions: Vec<LinePosition>,
+    bad_lines: BadLines,
+}
+
+impl LineIndex {
+    /// Reads all records. `csv_columns` is set if the file is CSV.
+    async fn build<R: BufRead>(
+        name: &str,
+        records: &mut Records<R>,
+        csv_columns: Option<&CsvColumns>,
+        table_columns: &[ColumnName],
+        progress: &Progress,
+    ) -> Result<Self> {
+        let mut index = Self::default();
+        let mut yielded_at = 0;
+        loop {
+            let has_record = match csv_columns {
+                Some(_) => records.next_record()?,
+                None => records.next_line()?,
+            };
+            if !has_record {
+                return Ok(index);
+            }
+
+            let line = records.line();
+            let (start, length) = records.bytes();
+            let id = match record_as_json(records, csv_columns) {
+                Ok(Some(json)) => validate_line(&json, table_columns)
+                    .map_err(|why| column_mismatch(name, line, &why))?,
+                Ok(None) => continue,
+                Err(error) => Err(error),
+            };
+            match id {
+                Ok(id) => index.positions.push(LinePosition {
+                    id,
+                    start,
+                    length,
+                    line,
+                    checksum: checksum(records.record()),
+                }),
+                Err(error) => index.bad_lines.add(line, error),
+            }
+
+            if start - yielded_at >= BYTES_PER_YIELD {
+                yielded_at = start;
+                progress.set(index.positions.len() as u64);
+                tokio::task::yield_now().await;
+            }
+        }
+    }
+}
+
+/// Reads the heading if the file is CSV. Returns `None` for ndjson.
+fn read_csv_columns<R: BufRead>(
+    name: &str,
+    records: &mut Records<R>,
+    table_columns: &[ColumnName],
+) -> Result<Option<CsvColumns>> {
+    match records.first_sign()? {
+        Some(b'{') | None => Ok(None),
+        Some(b'[') => {
+            let message = format!("{name} is a JSON array, but import expects one object per line");
+            Err(Error::usage(message).hint("convert it with `jq -c '.[]'`"))
+        }
+        Some(_) => CsvColumns::find(records, table_columns).map(Some),
+    }
+}
+
+/// Returns the current record as a line of ndjson, or `None` if it is an empty CSV record.
+fn record_as_json<'r, R: BufRead>(
+    records: &'r Records<R>,
+    csv_columns: Option<&CsvColumns>,
+) -> Result<Option<Cow<'r, str>>, LineError> {
+    Ok(match csv_columns {
+        Some(columns) => columns.json(records.record())?.map(Cow::Owned),
+        None => Some(Cow::Borrowed(records.text()?)),
+    })
 }
 
 impl ImportFile {
@@ -220,109 +303,59 @@ impl ImportFile {
     pub(super) async fn scan(
         name: &str,
         file: File,
-        known: Vec<ColumnName>,
+        table_columns: Vec<ColumnName>,
         progress: &Progress,
     ) -> Result<(Self, Vec<Uuid>)> {
         let name = display_name(name);
-        let mut ids = Vec::new();
-        let mut places = Vec::new();
-        let mut wrong = BadLines::default();
-        let mut content = Sha256::new();
-        let mut yielded_at = 0;
+        let mut hasher = Sha256::new();
         let source = HashingReader {
             file: &file,
-            content: &mut content,
+            hasher: &mut hasher,
         };
-        let mut records = Records::new(
+        let reader = BufReader::with_capacity(BUFFER_BYTES, source);
+        let mut records = Records::new(name, reader, MESSAGE_BYTES)?;
+
+        let columns = read_csv_columns(name, &mut records, &table_columns)?;
+        let LineIndex {
+            mut positions,
+            mut bad_lines,
+        } = LineIndex::build(
             name,
-            BufReader::with_capacity(BUFFER_BYTES, source),
-            MESSAGE_BYTES,
-        )?;
-        let columns = match records.first_sign()? {
-            Some(b'{') | None => None,
-            Some(b'[') => {
-                let whole = Error::usage(format!(
-                    "{name} is a JSON array, but import expects one object per line"
-                ));
-                return Err(whole.hint("convert it with `jq -c '.[]'`"));
-            }
-            Some(_) => Some(CsvColumns::find(&mut records, &known)?),
-        };
-
-        while match &columns {
-            Some(_) => records.next_record()?,
-            None => records.next_line()?,
-        } {
-            let line = records.line();
-            let (start, length) = records.bytes();
-            let json = match &columns {
-                Some(columns) => columns
-                    .json(records.record())
-                    .map(|json| json.map(Cow::Owned)),
-                None => records
-                    .text()
-                    .map(|text| Some(Cow::Borrowed(text)))
-                    .map_err(LineError::from),
-            };
-
-            let found = match json {
-                Ok(Some(json)) => {
-                    id_of(&json, &known).map_err(|why| column_mismatch(name, line, &why))?
-                }
-                Ok(None) => continue,
-                Err(why) => Err(why),
-            };
-
-            match found {
-                Ok(id) => {
-                    ids.push(id);
-                    places.push(LinePosition {
-                        id,
-                        start,
-                        length,
-                        line,
-                        checksum: checksum(records.record()),
-                    });
-                }
-                Err(why) => wrong.add(line, why),
-            }
-
-            if start - yielded_at >= BYTES_PER_YIELD {
-                yielded_at = start;
-                progress.set(ids.len() as u64);
-                tokio::task::yield_now().await;
-            }
-        }
-
+            &mut records,
+            columns.as_ref(),
+            &table_columns,
+            progress,
+        )
+        .await?;
         drop(records);
-        places.sort_by_key(|place| place.id);
-        for pair in places.windows(2).filter(|pair| pair[0].id == pair[1].id) {
-            wrong.add(
-                pair[1].line,
-                format!(
-                    "dead letter {} already appears on line {}",
-                    pair[0].id, pair[0].line
-                )
-                .into(),
-            );
-        }
+        let ids = positions.iter().map(|position| position.id).collect();
 
-        wrong.refuse(name)?;
-        let digest = content
+        positions.sort_by_key(|position| position.id);
+        for pair in positions.windows(2) {
+            if let [first, second] = pair
+                && first.id == second.id
+            {
+                let why = format!(
+                    "dead letter {} already appears on line {}",
+                    first.id, first.line
+                );
+                bad_lines.add(second.line, why.into());
+            }
+        }
+        bad_lines.refuse(name)?;
+
+        let digest = hasher
             .finalize()
             .iter()
             .map(|byte| format!("{byte:02x}"))
             .collect();
-
-        Ok((
-            Self {
-                file: RefCell::new(file),
-                columns,
-                places,
-                digest,
-            },
-            ids,
-        ))
+        let import_file = Self {
+            file: RefCell::new(file),
+            columns,
+            positions,
+            digest,
+        };
+        Ok((import_file, ids))
     }
 
     pub(super) fn digest(&self) -> &str {
@@ -338,19 +371,13 @@ impl ImportFile {
             )
         };
 
-        let &LinePosition {
-            start,
-            length,
-            checksum: scanned,
-            ..
-        } = self.place(id).ok_or_else(changed)?;
-        let mut bytes = vec![0; length];
+        let position = self.position(id).ok_or_else(changed)?;
+        let mut bytes = vec![0; position.length];
         let mut file = self.file.borrow_mut();
-        file.seek(SeekFrom::Start(start))
+        file.seek(SeekFrom::Start(position.start))
             .and_then(|_| file.read_exact(&mut bytes))
             .map_err(|error| changed().because(error))?;
-
-        if checksum(&bytes) != scanned {
+        if checksum(&bytes) != position.checksum {
             return Err(changed());
         }
 
@@ -366,29 +393,30 @@ impl ImportFile {
 
     /// Splits the ids into batches whose lines fit in memory together.
     pub(super) fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
-        let mut portions = Vec::new();
+        let mut batches = Vec::new();
         let mut from = 0;
         let mut bytes = 0;
-        for (position, id) in ids.iter().enumerate() {
-            bytes += self.place(*id).map_or(0, |place| place.length);
-            if bytes >= BATCH_BYTES || position + 1 == ids.len() {
-                portions.push(&ids[from..=position]);
-                from = position + 1;
+        for (index, id) in ids.iter().enumerate() {
+            bytes += self.position(*id).map_or(0, |position| position.length);
+            if bytes >= BATCH_BYTES || index + 1 == ids.len() {
+                batches.push(&ids[from..=index]);
+                from = index + 1;
                 bytes = 0;
             }
         }
-        portions
+        batches
     }
 
     pub(super) fn line_number(&self, id: Uuid) -> u64 {
-        self.place(id).map_or(0, |place| place.line)
+        self.position(id).map_or(0, |position| position.line)
     }
 
-    fn place(&self, id: Uuid) -> Option<&LinePosition> {
-        self.places
-            .binary_search_by_key(&id, |place| place.id)
-            .ok()
-            .map(|at| &self.places[at])
+    fn position(&self, id: Uuid) -> Option<&LinePosition> {
+        let index = self
+            .positions
+            .binary_search_by_key(&id, |position| position.id)
+            .ok()?;
+        Some(&self.positions[index])
     }
 }
 
@@ -405,7 +433,7 @@ fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
 ///
 /// The outer error is an unknown column or a missing required one. The inner error affects only
 /// this line.
-fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
+fn validate_line(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
     let fields: BTreeMap<String, &RawValue> = match serde_json::from_str(line) {
         Ok(fields) => fields,
         Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),

@@ -24,22 +24,24 @@ pub(super) struct CsvColumns {
 impl CsvColumns {
     /// Reads up to the heading, and fails if there is none. The columns are validated later, for
     /// each dead letter.
-    pub(super) fn find<R: BufRead>(records: &mut Records<R>, known: &[ColumnName]) -> Result<Self> {
+    pub(super) fn find<R: BufRead>(
+        records: &mut Records<R>,
+        table_columns: &[ColumnName],
+    ) -> Result<Self> {
         let heading = Heading::find(records, &["dead_letter_id"]).map_err(|error| {
             error.hint("import expects the ndjson or csv output of `dlq export`")
         })?;
-        let of = |name: &String| {
-            let column = known
-                .iter()
-                .find(|column| same_name(&column.name, name))
-                .cloned();
 
-            column.unwrap_or_else(|| ColumnName {
+        let mut columns = Vec::new();
+        for name in heading.names() {
+            let in_table = table_columns
+                .iter()
+                .find(|column| same_name(&column.name, name));
+            columns.push(in_table.cloned().unwrap_or_else(|| ColumnName {
                 name: name.clone(),
                 ..ColumnName::default()
-            })
-        };
-        let columns = heading.names().iter().map(of).collect();
+            }));
+        }
 
         Ok(Self { heading, columns })
     }
@@ -69,9 +71,8 @@ impl CsvColumns {
     /// Quotes normally distinguish an empty string from NULL. Where they do not, the column
     /// decides: only text can be empty, and a required column cannot be NULL.
     fn value(&self, column: &ColumnName, field: Option<String>) -> String {
-        let text =
-            field.filter(|text| !text.is_empty() || column.is_text && !self.heading.is_quoted());
-        match text {
+        let empty_is_a_value = column.is_text && !self.heading.is_quoted();
+        match field.filter(|text| !text.is_empty() || empty_is_a_value) {
             Some(text) if column.is_json => text,
             // Data frames write integers with a trailing ".0".
             Some(text) if !column.is_text => {

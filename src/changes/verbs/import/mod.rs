@@ -113,14 +113,14 @@ impl Importing {
         planned: &mut [Planned<Arrival>],
     ) -> Result<()> {
         rerun::refuse_purged(tx, planned).await?;
-        let runs = |item: &Planned<Arrival>| {
-            self.as_they_were
-                && item.objections.is_empty()
-                && item.facts.as_ref().is_some_and(|one| one.due)
-        };
+        if !self.as_they_were {
+            return Ok(());
+        }
+
         let ids: Vec<Uuid> = planned
             .iter()
-            .filter(|item| runs(item))
+            .filter(|item| item.objections.is_empty())
+            .filter(|item| item.facts.as_ref().is_some_and(|arrival| arrival.due))
             .map(|item| item.named)
             .collect();
         if ids.is_empty() {
@@ -129,12 +129,10 @@ impl Importing {
 
         let evidence = of_exported(tx, self.lines.lines(&ids)?).await?;
         for item in planned {
-            let known = evidence.get(&item.named);
-            item.objections.extend(
-                known
-                    .into_iter()
-                    .flat_map(|known| objections(known, Route::Recovery)),
-            );
+            if let Some(evidence) = evidence.get(&item.named) {
+                item.objections
+                    .extend(objections(evidence, Route::Recovery));
+            }
         }
 
         Ok(())
@@ -146,9 +144,9 @@ impl Importing {
             Err(why) => {
                 let mut item =
                     Planned::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
-                item.objections
-                    .iter_mut()
-                    .for_each(|objection| objection.code = "malformed");
+                for objection in &mut item.objections {
+                    objection.code = "malformed";
+                }
                 return item;
             }
         };
@@ -159,26 +157,26 @@ impl Importing {
             objections.push(Objection::new("unknown-table", unknown));
         }
 
-        match (arrival.there, arrival.same) {
-            (true, true) => objections.push(Objection::new(
+        if arrival.there && arrival.same {
+            objections.push(Objection::new(
                 "already-there",
                 "it already exists in the service",
-            )),
-            (true, false) => objections.push(Objection::new(
+            ));
+        } else if arrival.there {
+            objections.push(Objection::new(
                 "differs",
                 "the service already has a different dead letter with this id, which is kept",
-            )),
-            _ => {}
+            ));
         }
 
         let mut warnings = Vec::new();
-        let effect = match (arrival.open, self.as_they_were) {
-            (true, false) => "added and held",
-            (true, true) => {
-                warnings.push("the service may recover it immediately".to_owned());
-                "added unchanged"
-            }
-            (false, _) => "added unchanged (recovered or given up)",
+        let effect = if !arrival.open {
+            "added unchanged (recovered or given up)"
+        } else if self.as_they_were {
+            warnings.push("the service may recover it immediately".to_owned());
+            "added unchanged"
+        } else {
+            "added and held"
         };
 
         Planned {
@@ -205,7 +203,7 @@ impl Verb for Importing {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.rerun.given()
+        self.rerun.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -218,15 +216,14 @@ impl Verb for Importing {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Arrival>>> {
         let mut planned = Vec::with_capacity(ids.len());
-        for portion in self.lines.portions(ids) {
-            let arrivals = copies::arrivals(tx, &self.lines.lines(portion)?).await?;
-            let mut items: Vec<_> = portion
+        for batch in self.lines.portions(ids) {
+            let arrivals = copies::arrivals(tx, &self.lines.lines(batch)?).await?;
+            let mut items: Vec<_> = batch
                 .iter()
                 .zip(arrivals)
                 .map(|(id, arrival)| self.judge(*id, arrival))
                 .collect();
             self.check_rerun(tx, &mut items).await?;
-
             planned.append(&mut items);
         }
         Ok(planned)
@@ -243,32 +240,29 @@ impl Verb for Importing {
         items: &[(i32, &Planned<Arrival>)],
     ) -> Result<Vec<Outcome>> {
         let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
-        let mut came = BTreeMap::new();
-        for portion in self.lines.portions(&ids) {
-            let lines = self.lines.lines(portion)?;
-            let of_portion = items
+        let mut imported = BTreeMap::new();
+        for batch in self.lines.portions(&ids) {
+            let lines = self.lines.lines(batch)?;
+            let arrivals: Vec<&Arrival> = items
                 .iter()
-                .filter(|(_, item)| portion.contains(&item.named));
-            let arrivals: Vec<&Arrival> = of_portion
+                .filter(|(_, item)| batch.contains(&item.named))
                 .filter_map(|(_, item)| item.facts.as_ref())
                 .collect();
             let hold = !self.as_they_were;
             let entry = self.author.entry();
-
-            came.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
+            imported.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
         }
 
         let outcome = |item: &Planned<Arrival>| {
-            if let Some(after) = came.get(&item.named) {
+            if let Some(after) = imported.get(&item.named) {
                 return done(item, item.effect.clone(), after.clone());
             }
 
+            let message =
+                "another session added it first, or the broker message already has a dead letter";
             Outcome {
                 code: Some("already-there".to_owned()),
-                message:
-                    "another session added it first, or the broker message already has a dead \
-                          letter"
-                        .to_owned(),
+                message: message.to_owned(),
                 ..moved(item)
             }
         };

@@ -29,8 +29,9 @@ pub async fn check_values(
     for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.portions(ids)) {
         let lines = file.lines(batch)?;
         let check = async |tx: &mut ReadTx<'_>| {
+            let arrivals = arrivals(tx, &lines).await?;
             let mut bad = BadLines::default();
-            for ((id, line), arrival) in batch.iter().zip(&lines).zip(arrivals(tx, &lines).await?) {
+            for ((id, line), arrival) in batch.iter().zip(&lines).zip(arrivals) {
                 let Err(why) = arrival else { continue };
                 let located = if bad.lists_more() {
                     bad_column(tx, line).await?
@@ -54,10 +55,8 @@ async fn bad_column(tx: &mut ReadTx<'_>, line: &str) -> Result<Option<LineError>
     for (column, value) in values {
         let alone = format!("{{{}: {value}}}", serde_json::Value::from(column.as_str()));
         if !fits(tx, alone).await? {
-            return Ok(Some(LineError::with(
-                &column,
-                format!("{value} is not a valid value for this column"),
-            )));
+            let why = format!("{value} is not a valid value for this column");
+            return Ok(Some(LineError::with(&column, why)));
         }
     }
     Ok(None)

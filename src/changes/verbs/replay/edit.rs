@@ -8,7 +8,7 @@ use super::plan::Item;
 use super::verb::{Replaying, replayed};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
-use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::replay::facts::Body;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, table_name};
@@ -51,8 +51,8 @@ impl Verb for Editing {
         let mut planned = self.replay.plan(tx, ids).await?;
         object_to_uneditable(&mut planned, tx.capabilities().recovery());
         for item in &mut planned {
-            let Some(known) = &item.facts else { continue };
-            if known.facts.table == Some(WorkTable::Outbox) {
+            let Some(replay) = &item.facts else { continue };
+            if replay.facts.table == Some(WorkTable::Outbox) {
                 item.warnings.push(
                     "receivers treat the new id as a different message and will handle it even if \
                      they already handled the original"
@@ -60,18 +60,15 @@ impl Verb for Editing {
                 );
             }
 
-            if known.facts.details.event.is_some() {
+            if replay.facts.details.event.is_some() {
                 item.warnings
                     .push("its event in the event store keeps the old body".to_owned());
             }
 
-            let places = self.changed.len();
-            let places = if places == 1 {
-                "1 place".to_owned()
-            } else {
-                format!("{places} places")
+            let places = match self.changed.len() {
+                1 => "1 place".to_owned(),
+                count => format!("{count} places"),
             };
-
             item.effect = format!(
                 "given up; a copy (new id, body edited in {places}) {}",
                 item.effect
@@ -104,22 +101,22 @@ impl Verb for Editing {
 }
 
 impl Editing {
+    /// Inserts the edited message, gives up its dead letters, and wakes the workers.
     async fn send(
         &self,
         tx: &mut AuditedTx<'_>,
         ordinal: i32,
-        item: &Planned<Item>,
+        planned: &Planned<Item>,
     ) -> Result<Outcome> {
-        let Some((known, table)) = item
-            .facts
-            .as_ref()
-            .and_then(|known| Some((known, known.facts.table?)))
-        else {
-            return Ok(moved(item));
+        let Some(item) = &planned.facts else {
+            return Ok(moved(planned));
         };
-
-        let choice = &known.facts.choice;
+        let Some(table) = item.facts.table else {
+            return Ok(moved(planned));
+        };
+        let choice = &item.facts.choice;
         let letter = &choice.chosen.letter;
+
         let image = (
             ordinal,
             letter.dead_letter_id,
@@ -127,19 +124,46 @@ impl Editing {
         );
         images::of_dead_letters(tx, &[image]).await?;
 
-        match edits::send(
-            tx,
-            table,
-            &replayed(known),
-            &self.edit,
-            self.options.restore_priority,
-        )
-        .await?
-        {
+        let restore_priority = self.options.restore_priority;
+        match edits::send(tx, table, &replayed(item), &self.edit, restore_priority).await? {
             EditOutcome::Done => {}
-            EditOutcome::Moved => return Ok(moved(item)),
+            EditOutcome::Moved => return Ok(moved(planned)),
         }
 
+        let letter_state = self.give_up_original(tx, ordinal, letter).await?;
+        let others: Vec<Uuid> = choice
+            .others
+            .iter()
+            .map(|other| other.letter.dead_letter_id)
+            .collect();
+        let replaced_by = vec![letter.dead_letter_id; others.len()];
+        let superseded = replay::supersede(tx, &others, &replaced_by).await?;
+        let notified = wakeups::work(tx, table, &[item.facts.stream_id]).await?;
+
+        let mut after = item.after(&superseded);
+        after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
+        after["message_id"] = json!(self.edit.message_id);
+        after["supersedes_message_id"] = json!(letter.source_id);
+        after["left"] = letter_state;
+        after["changed"] = json!(self.changed);
+        after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
+
+        let message = format!(
+            "message {}: {}; {}",
+            self.edit.message_id,
+            planned.effect,
+            notified.phrase()
+        );
+        Ok(done(planned, message, after))
+    }
+
+    /// Gives up the dead letter of the original message, and returns its new state.
+    async fn give_up_original(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ordinal: i32,
+        letter: &DeadLetter,
+    ) -> Result<Value> {
         let entry = Entry {
             actor: &self.actor,
             text: &self.note,
@@ -148,38 +172,16 @@ impl Editing {
         let given_up =
             dispositions::decide(tx, Decision::GiveUp, &[(letter, None)], disposition, entry)
                 .await?;
-        let Some(left) = given_up.get(&letter.dead_letter_id) else {
+        let Some(written) = given_up.get(&letter.dead_letter_id) else {
             return Err(Error::bug(
                 "could not mark the edited message's dead letter as given up",
             ));
         };
 
         let operation = tx.operation_id();
-        result_check::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())])
+        result_check::check_dead_letters(tx, operation, vec![(ordinal, written.state.clone())])
             .await?;
-        let others: Vec<Uuid> = choice
-            .others
-            .iter()
-            .map(|other| other.letter.dead_letter_id)
-            .collect();
-        let instead = vec![letter.dead_letter_id; others.len()];
-        let superseded = replay::supersede(tx, &others, &instead).await?;
-        let notified = wakeups::work(tx, table, &[known.facts.stream_id]).await?;
-        let mut after = known.after(&superseded);
-        after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
-        after["message_id"] = json!(self.edit.message_id);
-        after["supersedes_message_id"] = json!(letter.source_id);
-        after["left"] = left.state.clone();
-        after["changed"] = json!(self.changed);
-        after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
-
-        let message = format!(
-            "message {}: {}; {}",
-            self.edit.message_id,
-            item.effect,
-            notified.phrase()
-        );
-        Ok(done(item, message, after))
+        Ok(written.state.clone())
     }
 }
 
@@ -187,19 +189,19 @@ impl Editing {
 /// would keep both versions.
 pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRules) {
     for item in planned {
-        let Some(known) = &item.facts else { continue };
-        if known.facts.table == Some(WorkTable::Perspective) {
+        let Some(replay) = &item.facts else { continue };
+        if replay.facts.table == Some(WorkTable::Perspective) {
             let message = "a projection row only references an event, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
-        } else if recovery.follows_message && known.facts.table == Some(WorkTable::Inbox) {
+        } else if recovery.follows_message && replay.facts.table == Some(WorkTable::Inbox) {
             let message = "only the service can fully requeue an inbox message, and it doesn't \
                            accept an edited body";
             item.objections
                 .push(Objection::new("service-only", message));
-        } else if known.facts.details.body == Body::InEventStore {
+        } else if replay.facts.details.body == Body::InEventStore {
             let message = "its body exists only in the event store, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
-        } else if recovery.follows_message && known.facts.details.event.is_some() {
+        } else if recovery.follows_message && replay.facts.details.event.is_some() {
             let message = "the service would store the edited event alongside the original, so \
                            projections would apply both";
             item.objections

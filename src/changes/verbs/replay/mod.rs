@@ -1,4 +1,4 @@
-//! The rules of `replay`, which puts dead letters back into their work tables.
+//! The rules of `replay`, which moves dead letters back to their work tables.
 
 mod edit;
 mod options;

@@ -53,7 +53,12 @@ pub struct Options {
     #[serde(skip)]
     pub overrides: Overrides,
     /// Require --again for messages that have failed this many times with the same error
-    #[arg(long, value_name = "N", default_value_t = MAX_INCARNATIONS, value_parser = at_least(1_u32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = MAX_INCARNATIONS,
+        value_parser = at_least(1_u32)
+    )]
     pub max_incarnations: u32,
     /// Requeue messages at the end of their streams instead of at their original positions
     #[arg(long)]

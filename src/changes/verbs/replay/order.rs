@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
@@ -36,10 +37,10 @@ impl StreamOrder {
     pub async fn read(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<Self> {
         let found = replay_owners::find(tx, letters).await?;
         let ids: BTreeSet<&Uuid> = letters.iter().collect();
-        let asked = letters_among(&found, |id| ids.contains(id));
-        let mut questions = vec![replay_facts::ask_details(tx, &found, letters)];
-        questions.extend(replay_order::ask_stream_letters(tx, &asked));
-        tx.foresee(questions).await;
+        let requested = letters_among(&found, |id| ids.contains(id));
+        let mut queries = vec![replay_facts::ask_details(tx, &found, letters)];
+        queries.extend(replay_order::ask_stream_letters(tx, &requested));
+        tx.foresee(queries).await;
 
         let (details, _) = replay_facts::details(tx, &found, letters).await?;
         Self::read_with(tx, &found, &details).await
@@ -68,33 +69,21 @@ impl StreamOrder {
                 .and_then(|habits| habits.is_event);
         }
 
-        let unstored = in_streams
-            .iter()
-            .filter(|letter| letter.is_event == Some(true) && !letter.was_stored);
-        let with_arrival = |letter: &StreamLetter| {
-            let before = details.get(&letter.dead_letter_id)?.before;
-            Some((
-                letter.dead_letter_id,
-                before.and_then(|before| before.created_at),
-            ))
-        };
-
-        let received = unstored.filter(|letter| letter.queue.table == WorkTable::Inbox);
-        let later_events =
-            replay_order::later_events(tx, received.filter_map(with_arrival).collect()).await?;
+        let arrivals = unstored_inbox_events(&in_streams, details);
+        let later_events = replay_order::later_events(tx, arrivals).await?;
 
         let mut later = BTreeMap::new();
         let mut later_ran = BTreeMap::new();
         for letter in letters {
             let id = letter.dead_letter_id;
-            let known = LaterMessages {
+            let messages = LaterMessages {
                 events: later_events.get(&id).copied(),
                 ..surroundings.later_of(id, &details[&id])
             };
             if let Some(table) = replay_table(letter) {
-                later_ran.insert(id, ran(table, letter.stream().is_some(), &known));
+                later_ran.insert(id, ran(table, letter.stream().is_some(), &messages));
             }
-            later.insert(id, known);
+            later.insert(id, messages);
         }
 
         Ok(Self {
@@ -102,7 +91,7 @@ impl StreamOrder {
             neighbours: surroundings.neighbours,
             former_places: details
                 .iter()
-                .filter_map(|(&id, known)| Some((id, known.before?.place()?)))
+                .filter_map(|(&id, details)| Some((id, details.before?.place()?)))
                 .collect(),
             later,
             later_ran,
@@ -129,15 +118,19 @@ impl StreamOrder {
                 .later(letter)
                 .events
                 .is_some_and(|events| events.follows_requeued);
+        if !overtakes {
+            return None;
+        }
 
-        overtakes.then(|| {
-            let message = format!(
-                "its former place is now ahead of an earlier message that was requeued; use {} \
-                 instead",
-                command!("replay {letter}")
-            );
-            Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
-        })
+        let message = format!(
+            "its former place is now ahead of an earlier message that was requeued; use {} instead",
+            command!("replay {letter}")
+        );
+        Some(Objection::unless(
+            ALLOW_OUT_OF_ORDER,
+            "out-of-order",
+            message,
+        ))
     }
 
     pub(super) fn later(&self, letter: Uuid) -> LaterMessages {
@@ -160,13 +153,30 @@ impl StreamOrder {
 }
 
 /// The candidates also include the other dead letters of each message.
-fn letters_among(found: &ReplayCandidates, is_asked: impl Fn(&Uuid) -> bool) -> Vec<&DeadLetter> {
-    let letters = found
+fn letters_among(found: &ReplayCandidates, is_wanted: impl Fn(&Uuid) -> bool) -> Vec<&DeadLetter> {
+    found
         .candidates
         .iter()
-        .map(|candidate| candidate.letter.as_ref());
-    letters
-        .filter(|letter| is_asked(&letter.dead_letter_id))
+        .map(|candidate| candidate.letter.as_ref())
+        .filter(|letter| is_wanted(&letter.dead_letter_id))
+        .collect()
+}
+
+/// The requested dead letters of received events that the event store doesn't have, each with the
+/// time at which it first arrived, if that is known.
+fn unstored_inbox_events(
+    in_streams: &[StreamLetter],
+    details: &BTreeMap<Uuid, Details>,
+) -> Vec<(Uuid, Option<Instant>)> {
+    in_streams
+        .iter()
+        .filter(|letter| letter.is_event == Some(true) && !letter.was_stored)
+        .filter(|letter| letter.queue.table == WorkTable::Inbox)
+        .filter_map(|letter| {
+            let before = details.get(&letter.dead_letter_id)?.before;
+            let arrived_at = before.and_then(|before| before.created_at);
+            Some((letter.dead_letter_id, arrived_at))
+        })
         .collect()
 }
 
@@ -178,10 +188,10 @@ fn types_to_sample(
     in_streams: &[StreamLetter],
 ) -> BTreeSet<String> {
     let needs_columns = |letter: &&&DeadLetter| {
-        let known = &details[&letter.dead_letter_id];
+        let details = &details[&letter.dead_letter_id];
         replay_table(letter) == Some(WorkTable::Inbox)
-            && known.before.is_none()
-            && known.event.is_none()
+            && details.before.is_none()
+            && details.event.is_none()
     };
 
     let needs_kind = |letter: &&StreamLetter| {
@@ -205,20 +215,22 @@ fn types_to_sample(
 async fn drop_foreign(
     tx: &mut ReadTx<'_>,
     letters: &mut Vec<StreamLetter>,
-    asked: &BTreeMap<Uuid, Details>,
+    requested: &BTreeMap<Uuid, Details>,
 ) -> Result<()> {
-    let ids = letters.iter().map(|letter| letter.dead_letter_id);
-    let others: Vec<Uuid> = ids.filter(|id| !asked.contains_key(id)).collect();
+    let others: Vec<Uuid> = letters
+        .iter()
+        .map(|letter| letter.dead_letter_id)
+        .filter(|id| !requested.contains_key(id))
+        .collect();
     if others.is_empty() || tx.capabilities().services.len() == 1 {
         return Ok(());
     }
 
     let found = replay_owners::find(tx, &others).await?;
-    let foreign = found
+    let foreign: BTreeSet<Uuid> = found
         .candidates
         .iter()
-        .filter(|candidate| candidate.owner == Owner::Foreign);
-    let foreign: BTreeSet<Uuid> = foreign
+        .filter(|candidate| candidate.owner == Owner::Foreign)
         .map(|candidate| candidate.letter.dead_letter_id)
         .collect();
     letters.retain(|letter| !foreign.contains(&letter.dead_letter_id));

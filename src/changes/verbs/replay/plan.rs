@@ -24,9 +24,10 @@ use crate::domain::replay::objections::{
 use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
+use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{WorkTable, table_name};
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::store::ReadTx;
 use crate::store::operator::closed_sagas::Sought;
 use crate::store::service::dead_letters::{
@@ -44,7 +45,7 @@ pub struct Item {
     pub restoration: Restoration,
 }
 
-/// Each id with the dead letter that it means, if any.
+/// Each id with the dead letter that it refers to, if any.
 type Choices = Vec<(Uuid, Option<Choice>)>;
 
 async fn resolve(
@@ -69,8 +70,8 @@ pub(super) async fn locate(
 ) -> Result<Vec<Planned<Choice>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
     let locate = |(named, choice): (Uuid, Option<Choice>)| {
-        if let Some(odd) = unreadable(&found.unreadable, named) {
-            return dead_letters::unreadable(named, odd);
+        if let Some(letter) = unreadable(&found.unreadable, named) {
+            return dead_letters::unreadable(named, letter);
         }
 
         let choice = choice.filter(|choice| choice.ambiguous.is_empty());
@@ -90,7 +91,7 @@ pub(super) async fn locate(
 fn unreadable(letters: &[UnreadableLetter], named: Uuid) -> Option<&UnreadableLetter> {
     letters
         .iter()
-        .find(|odd| odd.dead_letter_id == named || odd.source_id == named)
+        .find(|letter| letter.dead_letter_id == named || letter.source_id == named)
 }
 
 /// Resolves the ids, collects the objections, and places each message.
@@ -101,16 +102,15 @@ pub async fn plan(
     sagas: Sought<'_>,
 ) -> Result<Vec<Planned<Item>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
-    let letters = || {
-        choices
-            .iter()
-            .filter_map(|(_, choice)| choice.as_ref())
-            .map(|choice| choice.chosen.letter.as_ref())
-    };
-    let chosen: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
-    let chosen: Vec<Uuid> = chosen.into_iter().collect();
-    let unknown = UnknownIds::read(tx, &choices, options).await?;
+    let letters: Vec<&DeadLetter> = choices
+        .iter()
+        .filter_map(|(_, choice)| choice.as_ref())
+        .map(|choice| choice.chosen.letter.as_ref())
+        .collect();
+    let chosen: BTreeSet<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
+    let chosen = Vec::from_iter(chosen);
 
+    let unknown = UnknownIds::read(tx, &choices, options).await?;
     if chosen.is_empty() && found.unreadable.is_empty() {
         return Ok(choices
             .into_iter()
@@ -118,94 +118,33 @@ pub async fn plan(
             .collect());
     }
 
-    let (details, odd) = replay_facts::details(tx, &found, &chosen).await?;
-    let order = StreamOrder::read_with(tx, &found, &details).await?;
-    let deaths = replay_facts::deaths(tx, &found, &chosen).await?;
-    let evidence = rerun::of_dead_letters(tx, chosen.clone()).await?;
-    let retention = service_settings::stuck_inbox_retention(tx).await?;
-    let sagas = super::sagas::of(tx, sagas, letters()).await?;
-    let by_service = tx.capabilities().recovery().follows_message
-        && letters().any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
-    let service_takes_inbox = by_service && !instances::live(tx).await?.is_empty();
-    let planner = Planner {
-        service_takes_inbox,
-        options,
-        rules: Rules {
-            several_services: tx.capabilities().services.len() > 1,
-            max_incarnations: usize::try_from(options.max_incarnations).unwrap_or(usize::MAX),
-            reset_observations: options.reset_observations,
-            now: tx.now(),
-            split_inbox: tx.capabilities().split_inbox(),
-            follows_message: tx.capabilities().recovery().follows_message,
-            skip_held: options.skip_held,
-        },
-        capabilities: tx.capabilities().clone(),
-        now: tx.now(),
-        keeps_time_after: tx.now().saturating_sub(retention / 2),
-        details,
-        order,
-        deaths,
-        evidence,
-    };
-
-    let mut first: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
-    let mut planned = Vec::with_capacity(choices.len());
-    for (named, choice) in choices {
-        if let Some(odd) = unreadable(&found.unreadable, named) {
-            planned.push(dead_letters::unreadable(named, odd));
-            continue;
-        }
-
-        let Some(choice) = choice else {
-            planned.push(unknown.planned(named));
-            continue;
-        };
-
-        if !choice.ambiguous.is_empty() {
-            planned.push(ambiguous(named, &choice.ambiguous));
-            continue;
-        }
-
-        let letter = &choice.chosen.letter;
-        if let Some(why) = odd.get(&letter.dead_letter_id) {
-            let target = target(letter);
-            planned.push(Planned::unreadable(named, target, why));
-            continue;
-        }
-
-        // An outdated dead letter is refused anyway, and must not take the turn of the newer one.
-        let work = (replay_table(letter), letter.source_id);
-        let twice = if choice.newer.is_some() {
-            named
-        } else {
-            *first.entry(work).or_insert(named)
-        };
-        let rival = found
-            .unreadable
-            .iter()
-            .find(|odd| odd.source_id == letter.source_id)
-            .map(unknown_rival);
-        let sagas = sagas.get(&letter.dead_letter_id);
-        let mut item = planner.judge(named, choice, (twice != named).then_some(twice))?;
-        item.objections.extend(rival);
-        sagas.into_iter().for_each(|sagas| sagas.add_to(&mut item));
-        planned.push(item);
-    }
-
+    let planner = Planner::read(tx, options, sagas, &found, &letters, &chosen).await?;
+    let mut planned = planner.judge_all(choices, &found.unreadable, &unknown)?;
     planner.check_earlier_letters(&mut planned);
     planner.place(&mut planned);
-    let campaigns = campaigns::of_dead_letters(tx, &chosen, false).await?;
     for item in &mut planned {
-        let letter = item
-            .target
-            .as_ref()
-            .and_then(|target| target.dead_letter_id);
-        let campaign = letter.and_then(|letter| campaigns.get(&letter));
-        item.warnings
-            .extend(campaign.and_then(|(cohort, probe)| cohort.warning(*probe)));
+        planner.finish(item);
     }
 
+    warn_about_campaigns(tx, &chosen, &mut planned).await?;
     Ok(planned)
+}
+
+async fn warn_about_campaigns(
+    tx: &mut ReadTx<'_>,
+    letters: &[Uuid],
+    planned: &mut [Planned<Item>],
+) -> Result<()> {
+    let campaigns = campaigns::of_dead_letters(tx, letters, false).await?;
+    for item in planned {
+        if let Some(target) = &item.target
+            && let Some(letter) = target.dead_letter_id
+            && let Some((cohort, probe)) = campaigns.get(&letter)
+        {
+            item.warnings.extend(cohort.warning(*probe));
+        }
+    }
+    Ok(())
 }
 
 /// Refuses a message id that has dead letters from several tables.
@@ -241,7 +180,7 @@ fn target(letter: &DeadLetter) -> Target {
 
 /// The facts that were read from the database for all items.
 struct Planner<'a> {
-    /// Whether only the service can put inbox messages back, and one of its instances is alive.
+    /// Whether only the service can requeue inbox messages, and one of its instances is alive.
     service_takes_inbox: bool,
     options: &'a Options,
     rules: Rules,
@@ -250,21 +189,126 @@ struct Planner<'a> {
     /// An inbox row that was received after this time keeps its `received_at`.
     keeps_time_after: Instant,
     details: BTreeMap<Uuid, Details>,
+    /// Why the details of a dead letter could not be read, by its id.
+    unreadable_details: BTreeMap<Uuid, String>,
     order: StreamOrder,
     deaths: BTreeMap<Uuid, usize>,
     evidence: rerun::EvidenceById,
+    sagas: BTreeMap<Uuid, MessageSagas>,
 }
 
-impl Planner<'_> {
-    fn judge(&self, named: Uuid, choice: Choice, twice: Option<Uuid>) -> Result<Planned<Item>> {
+impl<'a> Planner<'a> {
+    /// Reads the facts about the chosen dead letters. `ids` are their ids, sorted and distinct.
+    async fn read(
+        tx: &mut ReadTx<'_>,
+        options: &'a Options,
+        sagas: Sought<'_>,
+        found: &replay_owners::ReplayCandidates,
+        letters: &[&DeadLetter],
+        ids: &[Uuid],
+    ) -> Result<Self> {
+        let (details, unreadable_details) = replay_facts::details(tx, found, ids).await?;
+        let order = StreamOrder::read_with(tx, found, &details).await?;
+        let deaths = replay_facts::deaths(tx, found, ids).await?;
+        let evidence = rerun::of_dead_letters(tx, ids.to_vec()).await?;
+        let retention = service_settings::stuck_inbox_retention(tx).await?;
+        let sagas = super::sagas::of(tx, sagas, letters.iter().copied()).await?;
+
+        let follows_message = tx.capabilities().recovery().follows_message;
+        let has_inbox_letters = letters
+            .iter()
+            .any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
+        let service_takes_inbox =
+            follows_message && has_inbox_letters && !instances::live(tx).await?.is_empty();
+
+        Ok(Self {
+            service_takes_inbox,
+            options,
+            rules: Rules {
+                several_services: tx.capabilities().services.len() > 1,
+                max_incarnations: usize::try_from(options.max_incarnations).unwrap_or(usize::MAX),
+                reset_observations: options.reset_observations,
+                now: tx.now(),
+                split_inbox: tx.capabilities().split_inbox(),
+                follows_message,
+                skip_held: options.skip_held,
+            },
+            capabilities: tx.capabilities().clone(),
+            now: tx.now(),
+            keeps_time_after: tx.now().saturating_sub(retention / 2),
+            details,
+            unreadable_details,
+            order,
+            deaths,
+            evidence,
+            sagas,
+        })
+    }
+
+    /// Plans each id on its own, in the given order.
+    fn judge_all(
+        &self,
+        choices: Choices,
+        unreadable_letters: &[UnreadableLetter],
+        unknown: &UnknownIds,
+    ) -> Result<Vec<Planned<Item>>> {
+        let mut first_by_message: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
+        let mut planned = Vec::with_capacity(choices.len());
+        for (named, choice) in choices {
+            if let Some(letter) = unreadable(unreadable_letters, named) {
+                planned.push(dead_letters::unreadable(named, letter));
+                continue;
+            }
+            let Some(choice) = choice else {
+                planned.push(unknown.planned(named));
+                continue;
+            };
+            if !choice.ambiguous.is_empty() {
+                planned.push(ambiguous(named, &choice.ambiguous));
+                continue;
+            }
+            let letter = &choice.chosen.letter;
+            if let Some(why) = self.unreadable_details.get(&letter.dead_letter_id) {
+                planned.push(Planned::unreadable(named, target(letter), why));
+                continue;
+            }
+
+            // An outdated dead letter is refused anyway, and must not take the turn of the newer
+            // one.
+            let first = if choice.newer.is_some() {
+                named
+            } else {
+                let message = (replay_table(letter), letter.source_id);
+                *first_by_message.entry(message).or_insert(named)
+            };
+            let duplicate_of = (first != named).then_some(first);
+            let rival = unreadable_letters
+                .iter()
+                .find(|other| other.source_id == letter.source_id)
+                .map(unknown_rival);
+            let sagas = self.sagas.get(&letter.dead_letter_id);
+
+            let mut item = self.judge(named, choice, duplicate_of)?;
+            item.objections.extend(rival);
+            if let Some(sagas) = sagas {
+                sagas.add_to(&mut item);
+            }
+            planned.push(item);
+        }
+        Ok(planned)
+    }
+
+    fn judge(
+        &self,
+        named: Uuid,
+        choice: Choice,
+        duplicate_of: Option<Uuid>,
+    ) -> Result<Planned<Item>> {
         let letter = &choice.chosen.letter;
         let id = letter.dead_letter_id;
         let Some(details) = self.details.get(&id).cloned() else {
-            return Err(Error::new(
-                crate::error::ExitStatus::Conflict,
-                format!("dead letter {id} disappeared while it was being checked"),
-            )
-            .hint("try again"));
+            let message = format!("dead letter {id} disappeared while it was being checked");
+            return Err(Error::new(ExitStatus::Conflict, message).hint("try again"));
         };
 
         let table = replay_table(letter);
@@ -278,10 +322,10 @@ impl Planner<'_> {
                 .order
                 .later_ran(id)
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
-            place: Place::Alone(self.alone(table, &details)),
+            place: Place::Alone(self.time_without_neighbours(table, &details)),
             position: None,
             deaths: self.deaths.get(&id).copied().unwrap_or_default(),
-            twice,
+            twice: duplicate_of,
             details,
             evidence: self.evidence.get(&id).cloned().unwrap_or_default(),
             choice,
@@ -347,7 +391,7 @@ impl Planner<'_> {
     ///
     /// An inbox row keeps its original time only if that is too recent for maintenance to delete it
     /// soon (facts §6.11).
-    fn alone(&self, table: Option<WorkTable>, details: &Details) -> Instant {
+    fn time_without_neighbours(&self, table: Option<WorkTable>, details: &Details) -> Instant {
         let original = details.before.and_then(|before| before.created_at);
         match table {
             // The service's function always uses the current time.
@@ -360,27 +404,23 @@ impl Planner<'_> {
         }
     }
 
-    /// Places the accepted outbox rows of each stream in id order, then sets the effect and
-    /// warnings of every item.
+    /// Places the accepted outbox rows of each stream in id order.
     fn place(&self, planned: &mut [Planned<Item>]) {
-        let overrides = self.options.overrides.given();
-        let again = self.options.overrides.again;
+        let overrides = self.options.overrides.override_flags();
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
-            let goes_in = item.objections.iter().all(|objection| {
+            let may_be_replayed = item.objections.iter().all(|objection| {
                 objection.ask
                     || objection.lapses_with.is_some()
                     || objection.flag.is_some_and(|flag| overrides.contains(&flag))
             });
-
-            if let (true, Some(known)) = (goes_in, &item.facts)
-                && known.facts.table == Some(WorkTable::Outbox)
-                && let Some(stream) = known.facts.stream_id
+            if may_be_replayed
+                && let Some(Item { facts, .. }) = &item.facts
+                && facts.table == Some(WorkTable::Outbox)
+                && let Some(stream) = facts.stream_id
             {
-                streams
-                    .entry(stream)
-                    .or_default()
-                    .push((known.facts.choice.chosen.letter.source_id, index));
+                let message_id = facts.choice.chosen.letter.source_id;
+                streams.entry(stream).or_default().push((message_id, index));
             }
         }
 
@@ -401,38 +441,40 @@ impl Planner<'_> {
                 }
             }
         }
+    }
 
-        for item in planned {
-            if let Some(known) = &item.facts {
-                let later = self
-                    .order
-                    .later(known.facts.choice.chosen.letter.dead_letter_id);
-                if later.waits {
-                    item.objections.extend(overtaken(known.facts.place));
+    /// Adds the objections, the warnings and the effect, which depend on where an item is placed.
+    fn finish(&self, item: &mut Planned<Item>) {
+        let Some(replay) = &item.facts else { return };
+        let facts = &replay.facts;
+
+        let later = self.order.later(facts.choice.chosen.letter.dead_letter_id);
+        if later.waits {
+            item.objections.extend(overtaken(facts.place));
+        }
+        if let Some(events) = later.events {
+            item.objections
+                .extend(overtaken_in_inbox(events, facts.handed_over));
+        }
+
+        let can_be_overridden = item
+            .objections
+            .iter()
+            .all(|objection| objection.flag.is_some());
+        if can_be_overridden {
+            item.warnings
+                .extend(warnings(facts, &replay.restoration, self.rules));
+        }
+        // Warn that a message may run twice even if `--again` allows it.
+        if can_be_overridden && self.options.overrides.again {
+            for objection in &item.objections {
+                if matches!(objection.code, "ran-since" | "already-handled") {
+                    item.warnings.push(objection.message.clone());
                 }
-
-                if let Some(events) = later.events {
-                    item.objections
-                        .extend(overtaken_in_inbox(events, known.facts.handed_over));
-                }
-
-                if item
-                    .objections
-                    .iter()
-                    .all(|objection| objection.flag.is_some())
-                {
-                    item.warnings
-                        .extend(warnings(&known.facts, &known.restoration, self.rules));
-                    // Warn that a message may run twice even if `--again` allows it.
-                    let ran = item.objections.iter().filter(|found| {
-                        again && matches!(found.code, "ran-since" | "already-handled")
-                    });
-                    item.warnings.extend(ran.map(|found| found.message.clone()));
-                }
-
-                item.effect = known.effect();
             }
         }
+
+        item.effect = replay.effect();
     }
 
     fn unplaced(&self, item: &Item) -> Unplaced {
@@ -444,7 +486,7 @@ impl Planner<'_> {
         let may_be_misplaced =
             details.event.is_some() && details.before.is_some_and(|before| before.was_requeued);
         let saved = if may_be_misplaced { None } else { former };
-        let made = crate::base::ids::uuid_v7_millis(letter.source_id)
+        let id_time = crate::base::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
 
         Unplaced {
@@ -455,7 +497,7 @@ impl Planner<'_> {
             original: former
                 .map(|former| former.at)
                 .or(details.event.map(|event| event.created_at))
-                .or(made),
+                .or(id_time),
             neighbours: self.order.neighbours(letter.dead_letter_id),
         }
     }
@@ -500,16 +542,16 @@ impl Item {
         effect
     }
 
-    /// Builds the `after` value for the audit. `superseded` holds the before-images of the
+    /// Builds the `after` value for the audit log. `superseded` holds the before-images of the
     /// message's other dead letters.
     pub fn after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
         let facts = &self.facts;
-        let others = facts
+        let superseded: Vec<&Value> = facts
             .choice
             .others
             .iter()
-            .map(|other| other.letter.dead_letter_id);
-        let superseded: Vec<&Value> = others.filter_map(|id| superseded.get(&id)).collect();
+            .filter_map(|other| superseded.get(&other.letter.dead_letter_id))
+            .collect();
 
         json!({
             "handed_over": facts.handed_over,
@@ -540,7 +582,6 @@ impl Item {
                 "flags" => json!(self.facts.habits.flags),
                 _ => continue,
             };
-
             columns.insert(name.to_owned(), value);
         }
 

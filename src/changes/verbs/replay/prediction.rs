@@ -14,7 +14,7 @@ use crate::settings::Settings;
 use crate::store::{ReadTx, Store};
 
 /// The timeout of each statement. It is short, because read-only commands must answer at once.
-const LIMIT: Duration = Duration::from_secs(2);
+const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a replay without further flags would do with a dead letter.
 #[derive(Clone, Debug)]
@@ -49,15 +49,15 @@ impl Outlook {
             .collect();
         let flags: Option<BTreeSet<&str>> =
             decisive.iter().map(|objection| objection.flag).collect();
-        let flags = flags.map(Vec::from_iter);
+        let replayable_in_bulk = decisive
+            .iter()
+            .all(|objection| objection.lapses_with.is_some());
 
         Self {
             replayable: false,
             why: why.join("; "),
-            replayable_in_bulk: decisive
-                .iter()
-                .all(|objection| objection.lapses_with.is_some()),
-            flags,
+            replayable_in_bulk,
+            flags: flags.map(Vec::from_iter),
         }
     }
 
@@ -97,7 +97,7 @@ pub async fn outlooks(
     let mut outlooks = BTreeMap::new();
     for (service, letters) in services {
         let judge = async |tx: &mut ReadTx<'_>| {
-            tx.limit(LIMIT).await?;
+            tx.limit(STATEMENT_TIMEOUT).await?;
             Replaying::new(Options::default(), settings)?
                 .plan(tx, &letters)
                 .await
@@ -107,7 +107,7 @@ pub async fn outlooks(
             Ok(planned) => {
                 outlooks.extend(planned.iter().map(|item| (item.named, Outlook::of(item))));
             }
-            Err(error) if is_no_answer(error.status()) => {}
+            Err(error) if prevents_prediction(error.status()) => {}
             Err(error) => return Err(error),
         }
     }
@@ -115,7 +115,7 @@ pub async fn outlooks(
     Ok(outlooks)
 }
 
-fn is_no_answer(status: ExitStatus) -> bool {
+fn prevents_prediction(status: ExitStatus) -> bool {
     matches!(
         status,
         ExitStatus::Forbidden | ExitStatus::Schema | ExitStatus::Config | ExitStatus::Timeout

@@ -21,10 +21,11 @@ pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&
     if options.overrides.include_closed_sagas {
         return Ok(&settings.sagas.shown().value);
     }
-    Ok(&settings
+
+    let definitions = settings
         .sagas
-        .known("which sagas have ended (their messages must not run again)")?
-        .value)
+        .known("which sagas have ended (their messages must not run again)")?;
+    Ok(&definitions.value)
 }
 
 /// Finds the sagas of the messages, by dead letter.
@@ -36,10 +37,9 @@ pub(super) async fn of(
     sought: Sought<'_>,
     letters: impl Iterator<Item = &DeadLetter>,
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
-    let letters = letters.filter(|letter| replay_table(letter) != Some(WorkTable::Perspective));
-    let letters: BTreeMap<Uuid, Option<Uuid>> = letters
+    let streams: BTreeMap<Uuid, Option<Uuid>> = letters
+        .filter(|letter| replay_table(letter) != Some(WorkTable::Perspective))
         .map(|letter| (letter.dead_letter_id, letter.stream()))
         .collect();
-    let letters: Vec<(Uuid, Option<Uuid>)> = letters.into_iter().collect();
-    closed_sagas::of_letters(tx, sought, &letters).await
+    closed_sagas::of_letters(tx, sought, &Vec::from_iter(streams)).await
 }

@@ -1,5 +1,5 @@
-//! Applies a replay: locks the dead letters, puts their messages back, updates the dead letters,
-//! and wakes the workers.
+//! Applies a replay: locks the dead letters, requeues their messages, updates the dead letters, and
+//! wakes the workers.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +34,7 @@ use crate::store::service::writes::wakeups::{self, Notified};
 use crate::store::{AuditedTx, ReadTx};
 
 /// How many items are recorded at once. Their audit values are large.
-const PORTION: usize = 1_000;
+const RECORD_BATCH_SIZE: usize = 1_000;
 
 pub struct Replaying {
     options: Options,
@@ -75,8 +75,7 @@ pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
 impl Replaying {
     /// Fails if the saga definitions cannot be read.
     pub fn new(options: Options, settings: &Settings) -> Result<Self> {
-        let sagas = sagas::guarded(settings, &options)?;
-        let sagas = sagas
+        let sagas = sagas::guarded(settings, &options)?
             .iter()
             .filter(|saga| saga.messages.is_some())
             .cloned()
@@ -91,21 +90,19 @@ impl Replaying {
     }
 }
 
-fn letter(item: &Item) -> Uuid {
+fn dead_letter_id(item: &Item) -> Uuid {
     item.facts.choice.chosen.letter.dead_letter_id
 }
 
-fn message(item: &Item) -> Uuid {
+fn message_id(item: &Item) -> Uuid {
     item.facts.choice.chosen.letter.source_id
 }
 
 /// The dead letters that an item changes.
-fn touched(choice: &Choice) -> impl Iterator<Item = Uuid> {
-    let others = choice
-        .others
-        .iter()
-        .map(|other| other.letter.dead_letter_id);
-    std::iter::once(choice.chosen.letter.dead_letter_id).chain(others)
+fn affected_dead_letters(choice: &Choice) -> impl Iterator<Item = Uuid> {
+    std::iter::once(&choice.chosen)
+        .chain(&choice.others)
+        .map(|candidate| candidate.letter.dead_letter_id)
 }
 
 impl Verb for Replaying {
@@ -116,7 +113,7 @@ impl Verb for Replaying {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.options.overrides.given()
+        self.options.overrides.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -137,11 +134,10 @@ impl Verb for Replaying {
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
-        let may_be_unknown = self.options.overrides.include_closed_sagas;
         let sagas = Sought {
             configured: &self.sagas,
             library: self.library_sagas,
-            may_be_unknown,
+            may_be_unknown: self.options.overrides.include_closed_sagas,
         };
         plan(tx, ids, &self.options, sagas).await
     }
@@ -151,7 +147,7 @@ impl Verb for Replaying {
         let handed_over = |item: &Planned<Item>| {
             item.facts
                 .as_ref()
-                .is_some_and(|known| known.facts.handed_over)
+                .is_some_and(|replay| replay.facts.handed_over)
                 && item.ready(overrides)
         };
         let count = planned.iter().filter(|item| handed_over(item)).count();
@@ -170,30 +166,26 @@ impl Verb for Replaying {
         tx: &mut ReadTx<'_>,
         planned: &[Planned<Item>],
     ) -> Result<BTreeMap<Uuid, Subject>> {
-        let items = || {
-            planned
-                .iter()
-                .filter_map(|item| Some((item.named, item.facts.as_ref()?)))
-        };
-        let mut errors =
-            replay_facts::error_texts(tx, items().map(|(_, item)| letter(item)).collect()).await?;
-        let subject = |(named, item): (Uuid, &Item)| {
-            (
-                named,
-                Subject::of_letter(
-                    &item.facts.choice.chosen.letter,
-                    errors.remove(&letter(item)),
-                ),
-            )
-        };
+        let items: Vec<(Uuid, &Item)> = planned
+            .iter()
+            .filter_map(|item| Some((item.named, item.facts.as_ref()?)))
+            .collect();
+        let ids = items.iter().map(|(_, item)| dead_letter_id(item)).collect();
+        let mut errors = replay_facts::error_texts(tx, ids).await?;
 
-        Ok(items().map(subject).collect())
+        let mut subjects = BTreeMap::new();
+        for (named, item) in items {
+            let letter = &item.facts.choice.chosen.letter;
+            let error = errors.remove(&letter.dead_letter_id);
+            subjects.insert(named, Subject::of_letter(letter, error));
+        }
+        Ok(subjects)
     }
 
     /// Without the outbox's index by stream, every chunk scans the outbox, so larger chunks are
     /// faster.
     ///
-    /// Even larger chunks would need too many stream locks (`lock_streams.sql`), and two
+    /// Even larger chunks would need too many stream locks ([`replay::lock_streams`]), and two
     /// connections would wait for each other.
     fn chunk(&self, capabilities: &Capabilities) -> u32 {
         if capabilities.outbox_stream_index() {
@@ -210,7 +202,7 @@ impl Verb for Replaying {
     fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
         item.facts
             .iter()
-            .flat_map(|item| touched(&item.facts.choice))
+            .flat_map(|item| affected_dead_letters(&item.facts.choice))
             .collect()
     }
 
@@ -228,12 +220,12 @@ impl Verb for Replaying {
 
         let found = locate(tx, ids, &self.options).await?;
         let choices = || found.iter().filter_map(|item| item.facts.as_ref());
-        let letters: BTreeSet<Uuid> = choices().flat_map(touched).collect();
-        let letters: Vec<Uuid> = letters.into_iter().collect();
+        let letters: BTreeSet<Uuid> = choices().flat_map(affected_dead_letters).collect();
+        let letters = Vec::from_iter(letters);
         let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
-        let placed = choices()
-            .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox));
-        let streams: Vec<Uuid> = placed
+
+        let streams: Vec<Uuid> = choices()
+            .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox))
             .filter_map(|choice| choice.chosen.letter.stream())
             .collect();
         replay::lock_streams(tx, &streams).await?;
@@ -246,171 +238,198 @@ impl Verb for Replaying {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<Item>)],
     ) -> Result<Vec<Outcome>> {
-        let mut notified: BTreeMap<(WorkTable, Uuid), Notified> = BTreeMap::new();
-        let mut related = RelatedRows::default();
-        let by_service = tx.capabilities().recovery().follows_message;
-
-        // Recording each item in one statement is faster, but leaves no way to add the side effects
-        // of unknown triggers.
-        let records_at_once = !by_service && tx.capabilities().unknown.is_empty();
-        if !records_at_once {
+        let recording = ReplayRecording::for_schema(tx.capabilities());
+        if recording != ReplayRecording::InOneStatement {
             record_before(tx, items).await?;
         }
 
+        let mut effects = ReplayEffects::default();
         for table in WorkTable::ALL {
-            let members = items.iter().filter_map(|(_, item)| item.facts.as_ref());
-            let mut members: Vec<&Item> = members
-                .filter(|item| item.facts.table == Some(table))
-                .collect();
-
-            // Messages that go to the end of a stream are placed in insertion order.
-            members.sort_by_key(|item| (item.facts.stream_id, item.facts.place.at()));
-            if members.is_empty() {
-                continue;
-            }
-
-            let (handed_over, members): (Vec<&Item>, Vec<&Item>) =
-                members.into_iter().partition(|item| item.facts.handed_over);
-            if !handed_over.is_empty() {
-                let letters: Vec<_> = handed_over
-                    .iter()
-                    .map(|item| (letter(item), item.facts.stream_id))
-                    .collect();
-                recovery::hand_over(tx, &letters).await?;
-                self.follow_up(tx, table, &handed_over, &mut related)
-                    .await?;
-
-                let everyone =
-                    Notified::Everyone(wakeups::everyone(tx, wakeups::DEAD_LETTER).await?);
-                notified.extend(
-                    handed_over
-                        .iter()
-                        .map(|item| ((table, message(item)), everyone)),
-                );
-            }
-
-            if members.is_empty() {
-                continue;
-            }
-
-            let replays: Vec<Replayed> = members.iter().map(|item| replayed(item)).collect();
-            let went_in = if by_service {
-                self.recover(tx, table, &replays).await?;
-                replays.iter().map(|one| one.message_id).collect()
-            } else {
-                replay::put_back(tx, table, &replays, self.options.restore_priority).await?
-            };
-
-            let members: Vec<&Item> = members
-                .into_iter()
-                .filter(|item| went_in.contains(&message(item)))
-                .collect();
-
-            if !members.is_empty() {
-                let owners = self.follow_up(tx, table, &members, &mut related).await?;
-                notified.extend(went_in.into_iter().map(|id| ((table, id), owners)));
-            }
+            let (for_service, for_us): (Vec<&Item>, Vec<&Item>) =
+                items_in_stream_order(items, table)
+                    .into_iter()
+                    .partition(|item| item.facts.handed_over);
+            self.hand_to_service(tx, table, &for_service, &mut effects)
+                .await?;
+            self.requeue(tx, table, &for_us, &mut effects).await?;
         }
 
-        let mut outcomes = Vec::with_capacity(items.len());
-        let mut replayed = Vec::with_capacity(items.len());
-        for (ordinal, item) in items {
-            let known = item.facts.as_ref();
-            let key = known.and_then(|known| {
-                known
-                    .facts
-                    .table
-                    .zip(Some(known.facts.choice.chosen.letter.source_id))
-            });
-
-            outcomes.push(match (known, key.and_then(|key| notified.get(&key))) {
-                (Some(known), Some(notified)) => {
-                    replayed.push((*ordinal, known, outcomes.len()));
-                    done(
-                        item,
-                        format!("{}; {}", item.effect, notified.phrase()),
-                        Value::Null,
-                    )
-                }
-                _ => moved(item),
-            });
+        let (mut outcomes, requeued) = effects.outcomes(items);
+        if recording == ReplayRecording::LeftToService {
+            record_recovering(tx, &requeued, &effects, &mut outcomes).await?;
+        } else {
+            settle_dead_letters(tx, recording, &requeued, &effects, &mut outcomes).await?;
         }
-
-        if by_service {
-            let letters: Vec<Uuid> = replayed.iter().map(|(_, known, _)| letter(known)).collect();
-            let mut left = recovery::left(tx, &letters).await?;
-            for (_, known, index) in replayed {
-                let handed_over = known.facts.handed_over;
-                let status = if handed_over {
-                    RecoveryStatus::PENDING
-                } else {
-                    RecoveryStatus::RECOVERING
-                };
-                outcomes[index].code = handed_over.then(|| HANDED_OVER.to_owned());
-
-                let after = &mut outcomes[index].after;
-                *after = related.after(known);
-                after["status"] = json!(status.to_string());
-                after["left"] = json!(left.remove(&letter(known)));
-            }
-
-            return Ok(outcomes);
-        }
-
-        for portion in replayed.chunks(PORTION) {
-            for &(_, known, index) in portion {
-                outcomes[index].after = related.after(known);
-            }
-
-            let of = |&(ordinal, known, index): &(i32, &Item, usize)| {
-                (
-                    ordinal,
-                    known.facts.choice.chosen.letter.dead_letter_id,
-                    &outcomes[index],
-                )
-            };
-            let done: Vec<(i32, Uuid, &Outcome)> = portion.iter().map(of).collect();
-            if records_at_once {
-                operations::record_done(tx, &done).await?;
-            }
-
-            let letters: Vec<Uuid> = done.iter().map(|(_, letter, _)| *letter).collect();
-            replay::settle(tx, &letters).await?;
-            if records_at_once && tx.chunk().is_some() {
-                // A bulk run never shows these values, and they are already recorded.
-                portion
-                    .iter()
-                    .for_each(|&(.., index)| outcomes[index].after = Value::Null);
-            }
-        }
-
         Ok(outcomes)
     }
 }
 
-/// The earlier state of everything that a replay changes besides the rows and their dead letters.
+/// How the dead letters of a replay are settled and recorded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReplayRecording {
+    /// The service's recovery follows each message and settles its dead letter itself. The rows are
+    /// saved first, and the engine records the outcomes.
+    LeftToService,
+    /// The rows are saved first, and the engine records the outcomes with the side effects of
+    /// unknown triggers.
+    BeforeAndAfter,
+    /// A row and its outcome are recorded in one statement. This is faster, but leaves no way to
+    /// add the side effects of unknown triggers.
+    InOneStatement,
+}
+
+impl ReplayRecording {
+    fn for_schema(capabilities: &Capabilities) -> Self {
+        if capabilities.recovery().follows_message {
+            Self::LeftToService
+        } else if capabilities.unknown.is_empty() {
+            Self::InOneStatement
+        } else {
+            Self::BeforeAndAfter
+        }
+    }
+}
+
+/// An item whose message was requeued or handed to the service.
+struct RequeuedItem<'a> {
+    ordinal: i32,
+    item: &'a Item,
+    /// The position of its outcome among those of the batch.
+    outcome_index: usize,
+}
+
+/// What a replay has done so far, besides changing the rows and their dead letters.
 #[derive(Default)]
-struct RelatedRows {
-    /// Dead letters that were given up.
+struct ReplayEffects {
+    /// Who was woken for each message that was requeued or handed to the service.
+    notified: BTreeMap<(WorkTable, Uuid), Notified>,
+    /// The earlier state of the dead letters that were given up.
     superseded: BTreeMap<Uuid, Value>,
-    /// Observation counts, by message.
+    /// The earlier observation counts, by message.
     observed: BTreeMap<Uuid, Observed>,
 }
 
-impl RelatedRows {
+impl ReplayEffects {
+    /// Returns an outcome for each item, still without its `after` value, and the items that were
+    /// requeued.
+    fn outcomes<'a>(
+        &self,
+        items: &[(i32, &'a Planned<Item>)],
+    ) -> (Vec<Outcome>, Vec<RequeuedItem<'a>>) {
+        let mut outcomes = Vec::with_capacity(items.len());
+        let mut requeued = Vec::with_capacity(items.len());
+        for &(ordinal, planned) in items {
+            if let Some(item) = &planned.facts
+                && let Some(table) = item.facts.table
+                && let Some(notified) = self.notified.get(&(table, message_id(item)))
+            {
+                requeued.push(RequeuedItem {
+                    ordinal,
+                    item,
+                    outcome_index: outcomes.len(),
+                });
+                let message = format!("{}; {}", planned.effect, notified.phrase());
+                outcomes.push(done(planned, message, Value::Null));
+            } else {
+                outcomes.push(moved(planned));
+            }
+        }
+        (outcomes, requeued)
+    }
+
+    /// Builds an item's `after` value for the audit log.
     fn after(&self, item: &Item) -> Value {
         let mut after = item.after(&self.superseded);
-        if let Some(observed) = self
-            .observed
-            .get(&item.facts.choice.chosen.letter.source_id)
-        {
+        if let Some(observed) = self.observed.get(&message_id(item)) {
             after["observations"] = observed.recorded();
         }
         after
     }
 }
 
+/// Returns the items that go to `table`. They are sorted because messages that go to the end of a
+/// stream are placed in insertion order.
+fn items_in_stream_order<'a>(
+    items: &[(i32, &'a Planned<Item>)],
+    table: WorkTable,
+) -> Vec<&'a Item> {
+    let mut in_table: Vec<&Item> = items
+        .iter()
+        .filter_map(|(_, planned)| planned.facts.as_ref())
+        .filter(|item| item.facts.table == Some(table))
+        .collect();
+    in_table.sort_by_key(|item| (item.facts.stream_id, item.facts.place.at()));
+    in_table
+}
+
 impl Replaying {
+    /// Leaves it to the service's recovery to requeue the messages, and wakes it.
+    async fn hand_to_service(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        items: &[&Item],
+        effects: &mut ReplayEffects,
+    ) -> Result<()> {
+        if items.is_empty() {
+            return Ok(());
+        }
+
+        let letters: Vec<_> = items
+            .iter()
+            .map(|item| (dead_letter_id(item), item.facts.stream_id))
+            .collect();
+        recovery::hand_over(tx, &letters).await?;
+        self.update_related_rows_and_wake(tx, table, items, effects)
+            .await?;
+
+        let everyone = Notified::Everyone(wakeups::everyone(tx, wakeups::DEAD_LETTER).await?);
+        for item in items {
+            effects.notified.insert((table, message_id(item)), everyone);
+        }
+        Ok(())
+    }
+
+    /// Inserts the messages into `table`, through the service's own function if its recovery
+    /// follows messages.
+    async fn requeue(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        items: &[&Item],
+        effects: &mut ReplayEffects,
+    ) -> Result<()> {
+        if items.is_empty() {
+            return Ok(());
+        }
+
+        let replays: Vec<Replayed> = items.iter().map(|item| replayed(item)).collect();
+        let inserted_ids = if tx.capabilities().recovery().follows_message {
+            self.recover(tx, table, &replays).await?;
+            replays.iter().map(|replay| replay.message_id).collect()
+        } else {
+            replay::put_back(tx, table, &replays, self.options.restore_priority).await?
+        };
+
+        let inserted: Vec<&Item> = items
+            .iter()
+            .copied()
+            .filter(|item| inserted_ids.contains(&message_id(item)))
+            .collect();
+        if inserted.is_empty() {
+            return Ok(());
+        }
+
+        let owners = self
+            .update_related_rows_and_wake(tx, table, &inserted, effects)
+            .await?;
+        for id in inserted_ids {
+            effects.notified.insert((table, id), owners);
+        }
+        Ok(())
+    }
+
+    /// Requeues the messages through the service's own function.
     async fn recover(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -418,7 +437,7 @@ impl Replaying {
         replays: &[Replayed],
     ) -> Result<()> {
         let partitions = match self.partitions.get() {
-            Some(known) => known,
+            Some(cached) => cached,
             None => recovery::partitions(tx).await?,
         };
         self.partitions.set(Some(partitions));
@@ -427,39 +446,108 @@ impl Replaying {
 
     /// Updates observation counts as the service's recovery would, supersedes other dead letters so
     /// that nothing runs twice, and wakes the workers.
-    async fn follow_up(
+    async fn update_related_rows_and_wake(
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        members: &[&Item],
-        related: &mut RelatedRows,
+        items: &[&Item],
+        effects: &mut ReplayEffects,
     ) -> Result<Notified> {
-        // If the service's own function puts the messages back, it also updates their observation
+        // If the service's own function requeues the messages, it also updates their observation
         // counts.
-        let counts =
-            !tx.capabilities().recovery().follows_message || self.options.reset_observations;
-        if table == WorkTable::Inbox && counts {
-            let messages: Vec<Uuid> = members.iter().map(|item| message(item)).collect();
-            related
-                .observed
-                .extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
+        let service_counts = tx.capabilities().recovery().follows_message;
+        let reset = self.options.reset_observations;
+        if table == WorkTable::Inbox && (!service_counts || reset) {
+            let messages: Vec<Uuid> = items.iter().map(|item| message_id(item)).collect();
+            let observed = replay::observe(tx, &messages, reset).await?;
+            effects.observed.extend(observed);
         }
 
         let mut given_up = Vec::new();
-        let mut replayed = Vec::new();
-        for choice in members.iter().map(|item| &item.facts.choice) {
-            for other in &choice.others {
+        let mut replaced_by = Vec::new();
+        for item in items {
+            for other in &item.facts.choice.others {
                 given_up.push(other.letter.dead_letter_id);
-                replayed.push(choice.chosen.letter.dead_letter_id);
+                replaced_by.push(dead_letter_id(item));
             }
         }
+        let superseded = replay::supersede(tx, &given_up, &replaced_by).await?;
+        effects.superseded.extend(superseded);
 
-        related
-            .superseded
-            .extend(replay::supersede(tx, &given_up, &replayed).await?);
-        let streams: Vec<Option<Uuid>> = members.iter().map(|item| item.facts.stream_id).collect();
+        let streams: Vec<Option<Uuid>> = items.iter().map(|item| item.facts.stream_id).collect();
         wakeups::work(tx, table, &streams).await
     }
+}
+
+/// Completes the outcomes with the state in which the dead letters are left to the service.
+async fn record_recovering(
+    tx: &mut AuditedTx<'_>,
+    requeued: &[RequeuedItem<'_>],
+    effects: &ReplayEffects,
+    outcomes: &mut [Outcome],
+) -> Result<()> {
+    let letters: Vec<Uuid> = requeued
+        .iter()
+        .map(|entry| dead_letter_id(entry.item))
+        .collect();
+    let mut left = recovery::left(tx, &letters).await?;
+
+    for entry in requeued {
+        let handed_over = entry.item.facts.handed_over;
+        let status = if handed_over {
+            RecoveryStatus::PENDING
+        } else {
+            RecoveryStatus::RECOVERING
+        };
+
+        let outcome = &mut outcomes[entry.outcome_index];
+        outcome.code = handed_over.then(|| HANDED_OVER.to_owned());
+        outcome.after = effects.after(entry.item);
+        outcome.after["status"] = json!(status.to_string());
+        outcome.after["left"] = json!(left.remove(&dead_letter_id(entry.item)));
+    }
+    Ok(())
+}
+
+/// Completes the outcomes and marks the dead letters as recovered.
+async fn settle_dead_letters(
+    tx: &mut AuditedTx<'_>,
+    recording: ReplayRecording,
+    requeued: &[RequeuedItem<'_>],
+    effects: &ReplayEffects,
+    outcomes: &mut [Outcome],
+) -> Result<()> {
+    let records_here = recording == ReplayRecording::InOneStatement;
+    for batch in requeued.chunks(RECORD_BATCH_SIZE) {
+        for entry in batch {
+            outcomes[entry.outcome_index].after = effects.after(entry.item);
+        }
+
+        if records_here {
+            let records: Vec<(i32, Uuid, &Outcome)> = batch
+                .iter()
+                .map(|entry| {
+                    let outcome = &outcomes[entry.outcome_index];
+                    (entry.ordinal, dead_letter_id(entry.item), outcome)
+                })
+                .collect();
+            operations::record_done(tx, &records).await?;
+        }
+
+        let letters: Vec<Uuid> = batch
+            .iter()
+            .map(|entry| dead_letter_id(entry.item))
+            .collect();
+        replay::settle(tx, &letters).await?;
+
+        // A bulk run never shows these values, and they are already recorded.
+        if records_here && tx.chunk().is_some() {
+            for entry in batch {
+                outcomes[entry.outcome_index].after = Value::Null;
+            }
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn replayed(item: &Item) -> Replayed {

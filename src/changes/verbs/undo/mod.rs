@@ -1,8 +1,8 @@
-//! The rules of `undo`, which takes an operation back item by item.
+//! The rules of `undo`, which reverses an operation item by item.
 //!
 //! The record of an item has the old row in `before`, and everything that the change altered in
 //! `after`. An item is refused if its row no longer matches `after`. Add each new verb to
-//! `UndoMethod::of`.
+//! `UndoMethod::for_action`.
 
 mod plan;
 mod verb;
@@ -31,38 +31,34 @@ pub fn items(count: u64) -> String {
 }
 
 /// Checks that the operation has ended and can be undone, and returns the method.
-pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
-    if found.is_open() {
-        return Err(Error::new(
-            ExitStatus::Conflict,
-            format!(
-                "the {} has not finished: {} of {} remaining",
-                found.action,
-                found.pending,
-                items(found.tally().matched())
-            ),
-        )
-        .hint(format!(
-            "run {} to resume it",
-            command!("operation resume {id}")
-        ))
-        .hint(format!(
-            "or cancel it with {}, then undo its changes with {}",
-            command!("operation cancel {id}"),
-            command!("undo {id}")
-        )));
+pub fn check(id: Uuid, operation: &Operation) -> Result<(UndoMethod, Action)> {
+    if operation.is_open() {
+        let message = format!(
+            "the {} has not finished: {} of {} remaining",
+            operation.action,
+            operation.pending,
+            items(operation.tally().matched())
+        );
+        let resume = command!("operation resume {id}");
+        let cancel = command!("operation cancel {id}");
+        let undo = command!("undo {id}");
+        return Err(Error::new(ExitStatus::Conflict, message)
+            .hint(format!("run {resume} to resume it"))
+            .hint(format!(
+                "or cancel it with {cancel}, then undo its changes with {undo}"
+            )));
     }
 
-    let action = found.action().ok_or_else(|| {
+    let action = operation.action().ok_or_else(|| {
         Error::new(
             ExitStatus::Schema,
-            format!("this version of whizbang can't undo '{}'", found.action),
+            format!("this version of whizbang can't undo '{}'", operation.action),
         )
         .hint("use the version that made the change")
     })?;
 
     let method =
-        UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &found.parameters))?;
+        UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &operation.parameters))?;
     Ok((method, action))
 }
 
@@ -80,11 +76,13 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
         undoes,
         max_attempts,
     } = recorded::options(parameters)?;
-    let action = undoes.parse().ok();
-    let options = action.and_then(|action| Options::new(operation, action));
-    let options = options.ok_or_else(|| {
-        Error::schema("this version of whizbang can't tell what the plan should undo")
-    })?;
+    let options = undoes
+        .parse()
+        .ok()
+        .and_then(|action| Options::new(operation, action))
+        .ok_or_else(|| {
+            Error::schema("this version of whizbang can't tell what the plan should undo")
+        })?;
 
     Ok(Undoing::new(Options {
         reset_attempts: was_given(parameters, attempt_limit::RESET),
@@ -111,93 +109,77 @@ impl Options {
 
 /// Explains why an action has no undo, and what to do instead.
 fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
-    let (why, instead) = match action {
-        Action::Purge => (
-            "there is a separate command for restoring dead letters",
-            format!(
-                "run {} to restore them from the audit log",
-                command!("dlq restore {id}")
-            ),
-        ),
-        Action::Erase => (
-            "no copy was kept",
-            format!("{} shows what was erased", command!("audit show {id}")),
-        ),
-        Action::Restore => (
-            "only a purge can remove the finished dead letters it restored",
-            format!(
-                "delete them again with {}",
-                command!("dlq purge --older-than ..")
-            ),
-        ),
-        Action::Undo => (
-            "it is an undo operation",
-            undone_operation(parameters).map_or_else(
-                || format!("{} shows what was done", command!("audit list")),
-                |first| {
-                    let show = command!("audit show {first}");
-                    format!("find the original command with {show}, then run it again")
-                },
-            ),
-        ),
-        Action::Compensate | Action::Complete | Action::Reconcile => (
-            "the service made the changes, and whizbang can't reverse them",
-            format!("{} shows what was done", command!("audit show {id}")),
-        ),
-        Action::Policy => (
-            "a rule stays in effect until it is changed",
-            format!(
-                "{} lists the rules, and {} changes them",
-                command!("policy show"),
-                command!("policy set replay --over 1000")
-            ),
-        ),
-        Action::Look => (
-            "it changed nothing",
-            format!(
-                "{} shows which messages were viewed",
-                command!("audit show {id}")
-            ),
-        ),
-        Action::Prune => (
+    let message = format!(
+        "'{}' can't be undone: {}",
+        action.name(),
+        why_no_undo(action)
+    );
+    Error::new(ExitStatus::Conflict, message).hint(alternative_to_undo(action, id, parameters))
+}
+
+fn why_no_undo(action: Action) -> &'static str {
+    match action {
+        Action::Purge => "there is a separate command for restoring dead letters",
+        Action::Erase => "no copy was kept",
+        Action::Restore => "only a purge can remove the finished dead letters it restored",
+        Action::Undo => "it is an undo operation",
+        Action::Compensate | Action::Complete | Action::Reconcile => {
+            "the service made the changes, and whizbang can't reverse them"
+        }
+        Action::Policy => "a rule stays in effect until it is changed",
+        Action::Look => "it changed nothing",
+        Action::Prune => {
             "the saved rows were deleted, but the audit log still lists each change and its \
-             messages",
-            format!(
-                "{} shows what was done, by whom and why",
-                command!("audit list")
-            ),
+             messages"
+        }
+        Action::Runbook => "each step is a separate change",
+        Action::Acknowledge => "it expires automatically",
+        Action::Migrate => {
+            "the `whizbang_operator` schema holds the audit log, including this change, and only \
+             migrates forward"
+        }
+        _ => "it only added an entry to the audit log",
+    }
+}
+
+fn alternative_to_undo(action: Action, id: Uuid, parameters: &Value) -> String {
+    let show = command!("audit show {id}");
+    let list = command!("audit list");
+    match action {
+        Action::Purge => {
+            let restore = command!("dlq restore {id}");
+            format!("run {restore} to restore them from the audit log")
+        }
+        Action::Erase => format!("{show} shows what was erased"),
+        Action::Restore => {
+            let purge = command!("dlq purge --older-than ..");
+            format!("delete them again with {purge}")
+        }
+        Action::Undo => match undone_operation(parameters) {
+            Some(original) => {
+                let show = command!("audit show {original}");
+                format!("find the original command with {show}, then run it again")
+            }
+            None => format!("{list} shows what was done"),
+        },
+        Action::Compensate | Action::Complete | Action::Reconcile => {
+            format!("{show} shows what was done")
+        }
+        Action::Policy => format!(
+            "{} lists the rules, and {} changes them",
+            command!("policy show"),
+            command!("policy set replay --over 1000")
         ),
-        Action::Runbook => (
-            "each step is a separate change",
-            format!(
-                "list them with {}, then undo them in reverse order",
-                command!("audit list")
-            ),
-        ),
+        Action::Look => format!("{show} shows which messages were viewed"),
+        Action::Prune => format!("{list} shows what was done, by whom and why"),
+        Action::Runbook => format!("list them with {list}, then undo them in reverse order"),
         Action::Acknowledge => {
             let name = parameters["check"].as_str().unwrap_or("NAME");
-            (
-                "it expires automatically",
-                format!("{} ends it now", command!("check --ack {name} --until +1s")),
-            )
+            format!("{} ends it now", command!("check --ack {name} --until +1s"))
         }
-        Action::Migrate => (
-            "the `whizbang_operator` schema holds the audit log, including this change, and only \
-             migrates forward",
-            "to remove it, restore a database backup".to_owned(),
-        ),
-        _ => (
-            "it only added an entry to the audit log",
-            format!("{} shows what was decided", command!("audit show {id}")),
-        ),
-    };
-
-    let name = action.name();
-    Error::new(
-        ExitStatus::Conflict,
-        format!("'{name}' can't be undone: {why}"),
-    )
-    .hint(instead)
+        Action::Migrate => "to remove it, restore a database backup".to_owned(),
+        _ => format!("{show} shows what was decided"),
+    }
 }
 
 /// How an action is undone.
@@ -205,7 +187,7 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
 pub enum UndoMethod {
     /// Restore the old values of work rows that were changed in place.
     Row,
-    /// Put promoted rows back into their work table.
+    /// Return promoted rows to their work table.
     PutBack,
     /// Remove replayed rows from their work table.
     TakeOut,

@@ -1,6 +1,7 @@
 //! Plans an undo: the effect on each item, and the objections to it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use uuid::Uuid;
 
@@ -47,49 +48,26 @@ pub async fn find(
     options: Options,
 ) -> Result<Vec<Planned<Item>>> {
     let by_message = options.method.by_message();
-    let mut named: BTreeMap<Uuid, Vec<DoneItem>> = BTreeMap::new();
-    for done in undo::done(tx, options.operation, ids, by_message).await? {
-        let id = if by_message {
-            Some(done.message_id)
-        } else {
-            done.dead_letter_id
-        };
-        if let Some(id) = id {
-            named.entry(id).or_default().push(done);
-        }
-    }
+    let recorded = undo::done(tx, options.operation, ids, by_message).await?;
+    let chosen = match_to_ids(recorded, ids, options.method);
 
-    // A message can be in two tables, and then has two items. Each repetition of its id takes the
-    // next one.
-    let mut chosen = Vec::with_capacity(ids.len());
-    for id in ids {
-        let items = named.get_mut(id).filter(|items| !items.is_empty());
-        chosen.push(items.map(|items| {
-            let next = items.iter().position(|item| !item.undone).unwrap_or(0);
-            if items.len() > 1 {
-                items.remove(next)
-            } else {
-                items[next].clone()
-            }
-        }));
-    }
-
-    let mut questions = Drift::questions(tx, chosen.iter().flatten(), options);
-    questions.push(retained::ask_pruned(tx, options.operation));
+    let mut queries = Drift::queries(tx, chosen.iter().flatten(), options);
+    queries.push(retained::ask_pruned(tx, options.operation));
     let streams = withdrawn_from(chosen.iter().flatten(), options.action);
     if !streams.is_empty() {
-        questions.push(undo::ask_requeued_since(options.operation, &streams));
+        queries.push(undo::ask_requeued_since(options.operation, &streams));
     }
-
-    tx.foresee(questions).await;
+    tx.foresee(queries).await;
 
     let requeued_since = undo::requeued_since(tx, options.operation, &streams).await?;
     let drift = Drift::read(tx, chosen.iter().flatten(), options).await?;
     let pruned = retained::pruned(tx, options.operation).await?;
+
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
         let unknown = || Planned::unknown(id, "the operation did not change it");
         let Some(done) = done else { return unknown() };
-        if !done.has_image && options.method != UndoMethod::Remove && pruned.is_none() {
+        let has_image = done.has_image;
+        if !has_image && options.method != UndoMethod::Remove && pruned.is_none() {
             return unknown();
         }
         let Some(table) = done.work_table else {
@@ -107,18 +85,46 @@ pub async fn find(
                 command!("undo {later}")
             ));
         }
-
-        if let Some(pruned) =
-            pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
-        {
+        if !has_image && let Some(pruned) = pruned {
             let message = format!("its saved row was {pruned}");
             item.objections = vec![Objection::new("pruned", message)];
         }
-
         item
     });
-
     Ok(planned.collect())
+}
+
+/// Returns the recorded item for each id, in order.
+///
+/// A message can be in two tables, and then has two items. Each repetition of its id takes the next
+/// one.
+fn match_to_ids(
+    recorded: Vec<DoneItem>,
+    ids: &[Uuid],
+    method: UndoMethod,
+) -> Vec<Option<DoneItem>> {
+    let mut by_id: BTreeMap<Uuid, Vec<DoneItem>> = BTreeMap::new();
+    for done in recorded {
+        let id = if method.by_message() {
+            Some(done.message_id)
+        } else {
+            done.dead_letter_id
+        };
+        if let Some(id) = id {
+            by_id.entry(id).or_default().push(done);
+        }
+    }
+
+    let take_next = |id: &Uuid| {
+        let items = by_id.get_mut(id)?;
+        let next = items.iter().position(|item| !item.undone).unwrap_or(0);
+        if items.len() > 1 {
+            Some(items.remove(next))
+        } else {
+            items.get(next).cloned()
+        }
+    };
+    ids.iter().map(take_next).collect()
 }
 
 /// The streams from which undoing `action` withdraws a message that was going to run.
@@ -144,59 +150,53 @@ pub async fn plan(
 
     let mut planned = find(tx, ids, options).await?;
     let retention = service_settings::stuck_inbox_retention(tx).await?;
-    let young = tx.now().saturating_sub(retention / 2);
     for item in &mut planned {
-        if item
+        let is_pruned = item
             .objections
             .iter()
-            .any(|objection| objection.code == "pruned")
-        {
-            continue;
-        }
-
-        if let Some((row, table)) = item
-            .facts
-            .as_ref()
-            .and_then(|item| Some((item.done.row.clone()?, item.table)))
-        {
-            if row.parked() {
-                item.warnings.extend(
-                    attempt_limit::fate_while_parked(&row, tx.capabilities())
-                        .filter(|_| !options.reset_attempts),
-                );
-            }
-
-            if options.method == UndoMethod::PutBack {
-                // Renew the time of an old row, as a replay does, or the service would delete it at
-                // once (facts §6.11).
-                let old = table == WorkTable::Inbox && row.created_at < young;
-                let placed_at = if old { tx.now() } else { row.created_at };
-                if let Some(facts) = &mut item.facts {
-                    facts.placed_at = Some(placed_at);
-                }
-
-                warn_of_fate(
-                    item,
-                    WorkRow {
-                        created_at: placed_at,
-                        ..row
-                    },
-                    options,
-                    retention,
-                    tx.now(),
-                );
-            } else {
-                warn_of_fate(item, row, options, retention, tx.now());
-            }
+            .any(|objection| objection.code == "pruned");
+        if !is_pruned {
+            plan_restored_row(tx, item, options, retention);
         }
     }
 
     check_rerun(tx, &mut planned, options).await?;
     if options.method.takes_out() {
-        warn_of_what_stays(tx, &mut planned, options.operation).await?;
+        warn_of_lasting_effects(tx, &mut planned, options.operation).await?;
     }
 
     Ok(planned)
+}
+
+/// Places the work row that the undo restores, if there is one, and warns about what will happen to
+/// it.
+fn plan_restored_row(
+    tx: &ReadTx<'_>,
+    item: &mut Planned<Item>,
+    options: Options,
+    retention: Duration,
+) {
+    let Some(facts) = &mut item.facts else { return };
+    let Some(mut row) = facts.done.row.clone() else {
+        return;
+    };
+    let now = tx.now();
+
+    if row.parked() && !options.reset_attempts {
+        item.warnings
+            .extend(attempt_limit::fate_while_parked(&row, tx.capabilities()));
+    }
+
+    if options.method == UndoMethod::PutBack {
+        // Renew the time of an old row, as a replay does, or the service would delete it at once
+        // (facts §6.11).
+        if facts.table == WorkTable::Inbox && row.created_at < now.saturating_sub(retention / 2) {
+            row.created_at = now;
+        }
+        facts.placed_at = Some(row.created_at);
+    }
+
+    warn_of_fate(item, row, options, retention, now);
 }
 
 /// Checks the messages that the undo would make runnable, and refuses to touch anything of a purged
@@ -217,29 +217,30 @@ async fn check_rerun(
     } else {
         Route::Recovery
     };
-    let letter = |item: &Planned<Item>| {
+    let letter_that_runs = |item: &Planned<Item>| {
         let facts = item.facts.as_ref()?;
         let runs = revives && (route == Route::InPlace || facts.due);
-        facts
-            .done
-            .dead_letter_id
-            .filter(|_| runs && facts.letter_here && item.objections.is_empty())
+        if runs && facts.letter_here && item.objections.is_empty() {
+            facts.done.dead_letter_id
+        } else {
+            None
+        }
     };
-    let letters: Vec<Option<Uuid>> = planned.iter().map(letter).collect();
+    let letters: Vec<Option<Uuid>> = planned.iter().map(letter_that_runs).collect();
     let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
 
     if !ids.is_empty() {
-        let mut questions = dead_letters::ask_history(tx, &ids);
-        questions.extend(dead_letters::ask_state(&ids));
-        questions.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
-        tx.foresee(questions).await;
+        let mut queries = dead_letters::ask_history(tx, &ids);
+        queries.extend(dead_letters::ask_state(&ids));
+        queries.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
+        tx.foresee(queries).await;
     }
 
     // Other undos only hand a dead letter back to the service, in the state in which the service
     // had it.
     let requeue =
         (route == Route::InPlace && options.checks_earlier_letters).then_some(Requeue::Now);
-    let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter).await?;
+    let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter_that_runs).await?;
     object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
 
     let unparked = |item: &Item| {
@@ -258,43 +259,36 @@ async fn check_rerun(
 }
 
 /// Warns about side effects of the service's recovery that an undo cannot reverse.
-async fn warn_of_what_stays(
+async fn warn_of_lasting_effects(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<Item>],
     operation: Uuid,
 ) -> Result<()> {
-    let of = |table: WorkTable| -> Vec<i32> {
-        let items = planned.iter().filter_map(|item| item.facts.as_ref());
-        items
+    let ordinals_in = |table: WorkTable| -> Vec<i32> {
+        planned
+            .iter()
+            .filter_map(|item| item.facts.as_ref())
             .filter(|item| item.table == table && item.row_here)
             .map(|item| item.done.ordinal)
             .collect()
     };
-    let outbox = of(WorkTable::Outbox);
-    let projections = of(WorkTable::Perspective);
+    let outbox = ordinals_in(WorkTable::Outbox);
+    let projections = ordinals_in(WorkTable::Perspective);
     let added = undo::events_added(tx, operation, &outbox).await?;
     let rewinds = undo::rewinds(tx, operation, &projections).await?;
 
     for item in planned {
-        if item
-            .facts
-            .as_ref()
-            .is_some_and(|item| rewinds.contains(&item.done.ordinal))
-        {
+        let Some(facts) = &item.facts else { continue };
+        if rewinds.contains(&facts.done.ordinal) {
             item.warnings
                 .push("the projection will still rewind to this event".to_owned());
         }
-
-        if item
-            .facts
-            .as_ref()
-            .is_some_and(|item| added.contains(&item.done.ordinal))
-        {
+        if added.contains(&facts.done.ordinal) {
             item.warnings.push(
                 "the event that the service stored when it requeued the message stays in the event \
                  store"
                 .to_owned(),
-            );
+        );
         }
     }
 
@@ -309,27 +303,32 @@ struct Drift {
 
 impl Drift {
     /// The queries behind [`read`](Self::read), for prefetching.
-    fn questions<'d>(
+    fn queries<'d>(
         tx: &ReadTx<'_>,
         items: impl Iterator<Item = &'d DoneItem> + Clone,
         options: Options,
     ) -> Vec<Statement> {
-        let rows = WorkTable::ALL
-            .into_iter()
-            .filter(|_| options.method.has_row())
-            .map(Some);
-        let letters = (options.method != UndoMethod::Row).then_some(None);
+        // `None` stands for the dead letters.
+        let mut tables = Vec::new();
+        if options.method.has_row() {
+            tables.extend(WorkTable::ALL.map(Some));
+        }
+        if options.method != UndoMethod::Row {
+            tables.push(None);
+        }
 
-        let ask = |table: Option<WorkTable>| {
-            let of_table = items
+        let mut queries = Vec::new();
+        for table in tables {
+            let ordinals: Vec<i32> = items
                 .clone()
-                .filter(|done| table.is_none() || done.work_table == table);
-            let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
-            (!ordinals.is_empty())
-                .then(|| result_check::ask(tx, table, options.operation, &ordinals))
-        };
-
-        rows.chain(letters).filter_map(ask).collect()
+                .filter(|done| table.is_none() || done.work_table == table)
+                .map(|done| done.ordinal)
+                .collect();
+            if !ordinals.is_empty() {
+                queries.push(result_check::ask(tx, table, options.operation, &ordinals));
+            }
+        }
+        queries
     }
 
     async fn read(
@@ -344,11 +343,13 @@ impl Drift {
 
         if options.method.has_row() {
             for table in WorkTable::ALL {
-                let of_table = items.clone().filter(|done| done.work_table == Some(table));
-                let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
-                drift
-                    .rows
-                    .extend(result_check::rows(tx, table, options.operation, &ordinals).await?);
+                let ordinals: Vec<i32> = items
+                    .clone()
+                    .filter(|done| done.work_table == Some(table))
+                    .map(|done| done.ordinal)
+                    .collect();
+                let rows = result_check::rows(tx, table, options.operation, &ordinals).await?;
+                drift.rows.extend(rows);
             }
         }
 
@@ -377,7 +378,7 @@ impl Drift {
                 "it has already been undone",
             ))
         } else {
-            moved_on(&done, table, row, letter, options)
+            object_if_changed_since(&done, table, row, letter, options)
         };
 
         Planned {
@@ -408,23 +409,13 @@ impl Drift {
 }
 
 /// Objects if the row or the dead letter is no longer as the operation left it.
-fn moved_on(
+fn object_if_changed_since(
     done: &DoneItem,
     table: WorkTable,
     row: Option<&RowDifference>,
     letter: Option<&RowDifference>,
     options: Options,
 ) -> Option<Objection> {
-    let moved = |what: String| Some(Objection::new("moved-on", what));
-    let differs = |what: &str, changed: &RowDifference| {
-        (!changed.columns.is_empty()).then(|| {
-            format!(
-                "{what} has changed since then (different {})",
-                changed.columns.join(", ")
-            )
-        })
-    };
-
     if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
             "not-recorded",
@@ -433,42 +424,54 @@ fn moved_on(
         ));
     }
 
-    if done.handed_over {
-        let as_left = letter.is_some_and(|letter| letter.here && letter.columns.is_empty());
-        return if as_left {
-            None
-        } else {
-            moved("the service has picked it up since then".to_owned())
-        };
-    }
+    let why = if done.handed_over {
+        if letter.is_some_and(|letter| letter.here && letter.columns.is_empty()) {
+            return None;
+        }
+        "the service has picked it up since then".to_owned()
+    } else {
+        row.and_then(|row| row_change(row, table, options.method))
+            .or_else(|| letter_change(letter?, options.method))?
+    };
+    Some(Objection::new("moved-on", why))
+}
 
+/// Describes a change of the work row that prevents the undo.
+fn row_change(row: &RowDifference, table: WorkTable, method: UndoMethod) -> Option<String> {
     let table = table.name();
-    match (options.method, row) {
-        (UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend, Some(row)) if !row.here => {
-            return moved(format!("its row is no longer in the {table}"));
+    match method {
+        UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend if !row.here => {
+            Some(format!("its row is no longer in the {table}"))
         }
-        (UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend, Some(row))
-            if !row.columns.is_empty() =>
-        {
-            return moved(differs("its row", row)?);
+        UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend => {
+            changed_columns("its row", row)
         }
-        (UndoMethod::PutBack, Some(row)) if row.here => {
-            return moved(format!("its message is back in the {table}"));
-        }
-        _ => {}
+        UndoMethod::PutBack if row.here => Some(format!("its message is back in the {table}")),
+        UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove => None,
     }
+}
 
-    match (options.method, letter) {
-        (UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove, Some(letter))
-            if !letter.here =>
-        {
-            moved("its dead letter no longer exists".to_owned())
-        }
-        (UndoMethod::Row, _) | (_, None) => None,
+/// Describes a change of the dead letter that prevents the undo.
+fn letter_change(letter: &RowDifference, method: UndoMethod) -> Option<String> {
+    match method {
+        UndoMethod::Row => None,
+        _ if letter.here => changed_columns("its dead letter", letter),
         // If the service has deleted the dead letter since, it is recreated.
-        (UndoMethod::TakeOut | UndoMethod::Unsend, Some(letter)) if !letter.here => None,
-        (_, Some(letter)) => differs("its dead letter", letter).and_then(moved),
+        UndoMethod::TakeOut | UndoMethod::Unsend => None,
+        UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove => {
+            Some("its dead letter no longer exists".to_owned())
+        }
     }
+}
+
+fn changed_columns(subject: &str, difference: &RowDifference) -> Option<String> {
+    if difference.columns.is_empty() {
+        return None;
+    }
+    let columns = difference.columns.join(", ");
+    Some(format!(
+        "{subject} has changed since then (different {columns})"
+    ))
 }
 
 fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options) -> String {
@@ -487,13 +490,12 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
         UndoMethod::TakeOut if done.handed_over => {
             "withdrawn from the service; dead letter restored".to_owned()
         }
-        UndoMethod::TakeOut | UndoMethod::Unsend if letter_here => {
-            let what = if options.method == UndoMethod::Unsend {
-                format!("message {} ", done.row_id)
-            } else {
-                String::new()
-            };
-            format!("{what}removed from the {table}; dead letter restored")
+        UndoMethod::TakeOut if letter_here => {
+            format!("removed from the {table}; dead letter restored")
+        }
+        UndoMethod::Unsend if letter_here => {
+            let message = done.row_id;
+            format!("message {message} removed from the {table}; dead letter restored")
         }
         UndoMethod::TakeOut | UndoMethod::Unsend => {
             format!(
@@ -512,10 +514,10 @@ fn warn_of_fate(
     item: &mut Planned<Item>,
     row: WorkRow,
     options: Options,
-    retention: std::time::Duration,
+    retention: Duration,
     now: Instant,
 ) {
-    let after = item
+    let current = item
         .facts
         .as_ref()
         .and_then(|item| item.done.scheduled_after);
@@ -526,7 +528,7 @@ fn warn_of_fate(
     let sooner = match options.action {
         Action::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
         Action::Release => false,
-        _ => due.is_none_or(|due| after.is_some_and(|after| due < after)) && after.is_some(),
+        _ => current.is_some_and(|current| due.is_none_or(|due| due < current)),
     };
     let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
 
@@ -569,7 +571,7 @@ async fn object_to_second_run(
         return Ok(());
     }
 
-    let mut found = verbs::dead_letters::find(tx, &ids, false).await?;
+    let mut found = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
     tx.foresee(dead_letters::ask_history(tx, &ids)).await;
     handover::object(tx, &mut found, evidence).await?;
 

@@ -36,84 +36,86 @@ impl Undoing {
     }
 
     /// Undoes the items of one table.
-    async fn change(
+    async fn undo_in_table(
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
         items: &[(i32, &Item)],
-        changes: &mut UndoResults,
+        results: &mut UndoResults,
     ) -> Result<()> {
-        let Options {
-            operation,
-            reset_attempts,
-            ..
-        } = self.options;
-        let ordinals: Vec<i32> = items.iter().map(|(_, item)| item.done.ordinal).collect();
         self.record_before(tx, table, items).await?;
-
-        match self.options.method {
-            UndoMethod::Row => {
-                let rows: Vec<(i32, Uuid)> = items
-                    .iter()
-                    .map(|(_, item)| (item.done.ordinal, item.done.message_id))
-                    .collect();
-                let restored =
-                    undo::restore_rows(tx, table, operation, &rows, reset_attempts).await?;
-                let restored = rows
-                    .into_iter()
-                    .filter(|(_, message)| restored.contains(message));
-
-                changes.done.extend(restored.map(|(ordinal, _)| ordinal));
-            }
-            UndoMethod::PutBack => {
-                let promoted: Vec<Promoted> = items
-                    .iter()
-                    .filter_map(|(_, item)| {
-                        Some((item.done.ordinal, item.done.message_id, item.placed_at?))
-                    })
-                    .collect();
-
-                let went_in =
-                    undo::put_back(tx, table, operation, &promoted, reset_attempts).await?;
-                let went_in = promoted
-                    .into_iter()
-                    .filter(|(_, message, _)| went_in.contains(message));
-                changes.done.extend(went_in.map(|(ordinal, ..)| ordinal));
-            }
-            UndoMethod::TakeOut | UndoMethod::Unsend => {
-                let edited = self.options.method == UndoMethod::Unsend;
-                let gone = items.iter().filter(|(_, item)| !item.letter_here);
-                let gone: Vec<i32> = gone.map(|(_, item)| item.done.ordinal).collect();
-                let taken = undo::take_out(tx, table, operation, &ordinals, &gone, edited).await?;
-                changes.done.extend(taken);
-            }
-            UndoMethod::Letter => {
-                changes
-                    .done
-                    .extend(undo::restore_decisions(tx, operation, &ordinals).await?);
-            }
-            UndoMethod::Remove => {
-                changes
-                    .done
-                    .extend(undo::remove_imported(tx, operation, &ordinals).await?);
-            }
-        }
+        let undone = self.restore(tx, table, items).await?;
+        results.done.extend(undone);
 
         let claimable: Vec<Option<Uuid>> = items
             .iter()
-            .filter(|(_, item)| changes.done.contains(&item.done.ordinal))
+            .filter(|(_, item)| results.done.contains(&item.done.ordinal))
             .filter_map(|(_, item)| item.done.row.as_ref())
             .filter(|row| is_due(row.scheduled_for, tx.now()))
             .map(|row| row.stream_id)
             .collect();
-
         if !claimable.is_empty() {
-            changes
-                .notified
-                .insert(table, wakeups::work(tx, table, &claimable).await?);
+            let notified = wakeups::work(tx, table, &claimable).await?;
+            results.notified.insert(table, notified);
         }
-
         Ok(())
+    }
+
+    /// Restores the earlier state of the items, and returns the original ordinals of those for
+    /// which that succeeded.
+    async fn restore(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        items: &[(i32, &Item)],
+    ) -> Result<BTreeSet<i32>> {
+        let Options {
+            operation,
+            reset_attempts,
+            method,
+            ..
+        } = self.options;
+        let items = || items.iter().map(|(_, item)| item);
+        let ordinals: Vec<i32> = items().map(|item| item.done.ordinal).collect();
+
+        match method {
+            UndoMethod::Row => {
+                let rows: Vec<(i32, Uuid)> = items()
+                    .map(|item| (item.done.ordinal, item.done.message_id))
+                    .collect();
+                let restored =
+                    undo::restore_rows(tx, table, operation, &rows, reset_attempts).await?;
+                Ok(rows
+                    .into_iter()
+                    .filter(|(_, message)| restored.contains(message))
+                    .map(|(ordinal, _)| ordinal)
+                    .collect())
+            }
+            UndoMethod::PutBack => {
+                let promoted: Vec<Promoted> = items()
+                    .filter_map(|item| {
+                        Some((item.done.ordinal, item.done.message_id, item.placed_at?))
+                    })
+                    .collect();
+                let inserted =
+                    undo::put_back(tx, table, operation, &promoted, reset_attempts).await?;
+                Ok(promoted
+                    .into_iter()
+                    .filter(|(_, message, _)| inserted.contains(message))
+                    .map(|(ordinal, ..)| ordinal)
+                    .collect())
+            }
+            UndoMethod::TakeOut | UndoMethod::Unsend => {
+                let edited = method == UndoMethod::Unsend;
+                let deleted_letters: Vec<i32> = items()
+                    .filter(|item| !item.letter_here)
+                    .map(|item| item.done.ordinal)
+                    .collect();
+                undo::take_out(tx, table, operation, &ordinals, &deleted_letters, edited).await
+            }
+            UndoMethod::Letter => undo::restore_decisions(tx, operation, &ordinals).await,
+            UndoMethod::Remove => undo::remove_imported(tx, operation, &ordinals).await,
+        }
     }
 
     /// Records the before-image of the work row, or else of the dead letter.
@@ -153,11 +155,11 @@ impl Undoing {
         images::of_dead_letters(tx, &letters).await
     }
 
-    fn outcome(&self, item: &Planned<Item>, changes: &UndoResults) -> Outcome {
+    fn outcome(&self, item: &Planned<Item>, results: &UndoResults) -> Outcome {
         let Some(facts) = &item.facts else {
             return moved(item);
         };
-        if !changes.done.contains(&facts.done.ordinal) {
+        if !results.done.contains(&facts.done.ordinal) {
             return moved(item);
         }
 
@@ -171,20 +173,58 @@ impl Undoing {
             };
             after["scheduled_for"] = json!(row.scheduled_for);
             after["attempts"] = json!(attempts);
-
             after["placed_at"] = json!(facts.placed_at);
         }
 
         if self.options.method.takes_out() {
-            after["dead_letter"] = json!(if facts.letter_here {
+            let letter = if facts.letter_here {
                 "restored"
             } else {
                 "made anew"
-            });
+            };
+            after["dead_letter"] = json!(letter);
         }
 
-        let notified = changes.notified.get(&facts.table).filter(|_| row.is_some());
+        let notified = if row.is_some() {
+            results.notified.get(&facts.table)
+        } else {
+            None
+        };
         done(item, with_notified(&item.effect, notified), after)
+    }
+
+    /// Locks the rows that the audit log names, without checking that they still exist.
+    ///
+    /// Returns `None` if a message is in two tables, because only [`find`] can then tell whether a
+    /// row that we failed to lock is busy or gone.
+    async fn lock_recorded(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Option<Locks>> {
+        let Options {
+            operation, method, ..
+        } = self.options;
+        let recorded = operator::undo::done(tx, operation, ids, method.by_message()).await?;
+
+        let mut rows = Vec::new();
+        let mut letters = Vec::new();
+        for done in &recorded {
+            if method.has_row()
+                && method != UndoMethod::PutBack
+                && let Some(table) = done.work_table
+            {
+                rows.push((table, done.row_id));
+            }
+            if method != UndoMethod::Row {
+                letters.extend(done.dead_letter_id);
+            }
+        }
+
+        let distinct: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
+        if distinct.len() != rows.len() {
+            return Ok(None);
+        }
+
+        let wait = false;
+        let locked = lock(tx, &rows, &letters, wait).await?;
+        Ok(Some(Locks::without_lookup(locked)))
     }
 }
 
@@ -196,11 +236,12 @@ impl Verb for Undoing {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        let reset = self.options.reset_attempts.then_some(attempt_limit::RESET);
-        reset
-            .into_iter()
-            .chain(self.options.rerun.given())
-            .collect()
+        let mut overrides = Vec::new();
+        if self.options.reset_attempts {
+            overrides.push(attempt_limit::RESET);
+        }
+        overrides.extend(self.options.rerun.override_flags());
+        overrides
     }
 
     fn parameters(&self) -> Value {
@@ -226,10 +267,15 @@ impl Verb for Undoing {
         let Some(facts) = &item.facts else {
             return Vec::new();
         };
-        let row = facts.row_here.then_some(facts.done.row_id);
-        row.into_iter()
-            .chain(facts.done.dead_letter_id.filter(|_| facts.letter_here))
-            .collect()
+
+        let mut rows = Vec::new();
+        if facts.row_here {
+            rows.push(facts.done.row_id);
+        }
+        if facts.letter_here {
+            rows.extend(facts.done.dead_letter_id);
+        }
+        rows
     }
 
     async fn lock(
@@ -238,49 +284,26 @@ impl Verb for Undoing {
         ids: &[Uuid],
         on_locked: OnLocked,
     ) -> Result<Locks> {
-        if on_locked != OnLocked::Wait {
-            // A bulk change locks the rows that the record names, without checking that they still
-            // exist.
-            let Options {
-                operation, method, ..
-            } = self.options;
-            let done = operator::undo::done(tx, operation, ids, method.by_message()).await?;
-            let rows = done
-                .iter()
-                .filter(|_| method.has_row() && method != UndoMethod::PutBack);
-            let rows: Vec<_> = rows
-                .filter_map(|done| Some((done.work_table?, done.row_id)))
-                .collect();
-
-            // If a message is in two tables, only `find` can tell whether a row that we failed to
-            // lock is busy or gone.
-            let distinct: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
-            if distinct.len() == rows.len() {
-                let letters = done.iter().filter(|_| method != UndoMethod::Row);
-                let letters: Vec<Uuid> = letters.filter_map(|done| done.dead_letter_id).collect();
-                return lock(tx, &rows, &letters, false)
-                    .await
-                    .map(Locks::without_lookup);
-            }
+        if on_locked != OnLocked::Wait
+            && let Some(locks) = self.lock_recorded(tx, ids).await?
+        {
+            return Ok(locks);
         }
 
-        let found = find(tx, ids, self.options).await?;
         // Rows that no longer exist need no lock.
+        let found = find(tx, ids, self.options).await?;
         let items = || found.iter().filter_map(|item| item.facts.as_ref());
-        let rows = items()
+        let rows: Vec<_> = items()
             .filter(|item| item.row_here)
-            .map(|item| (item.table, item.done.row_id));
-        let letters = items()
+            .map(|item| (item.table, item.done.row_id))
+            .collect();
+        let letters: Vec<_> = items()
             .filter(|item| item.letter_here)
-            .filter_map(|item| item.done.dead_letter_id);
-        let locked = lock(
-            tx,
-            &rows.collect::<Vec<_>>(),
-            &letters.collect::<Vec<_>>(),
-            ids.len() == 1,
-        )
-        .await?;
+            .filter_map(|item| item.done.dead_letter_id)
+            .collect();
 
+        let wait = ids.len() == 1;
+        let locked = lock(tx, &rows, &letters, wait).await?;
         Ok(Locks::new(locked, found))
     }
 
@@ -289,30 +312,33 @@ impl Verb for Undoing {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<Item>)],
     ) -> Result<Vec<Outcome>> {
-        let mut changes = UndoResults::default();
+        let mut results = UndoResults::default();
         for table in WorkTable::ALL {
-            let of_table: Vec<(i32, &Item)> = items
+            let in_table: Vec<(i32, &Item)> = items
                 .iter()
                 .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
                 .filter(|(_, item)| item.table == table)
                 .collect();
-            if !of_table.is_empty() {
-                self.change(tx, table, &of_table, &mut changes).await?;
+            if !in_table.is_empty() {
+                self.undo_in_table(tx, table, &in_table, &mut results)
+                    .await?;
             }
         }
 
-        let due =
-            |(_, item): &(i32, &Planned<Item>)| item.facts.as_ref().is_some_and(|facts| facts.due);
+        let any_is_due = items
+            .iter()
+            .filter_map(|(_, item)| item.facts.as_ref())
+            .any(|facts| facts.due);
         if matches!(self.options.method, UndoMethod::Letter | UndoMethod::Unsend)
             && self.options.action != Action::Note
-            && items.iter().any(due)
+            && any_is_due
         {
             wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
         }
 
         Ok(items
             .iter()
-            .map(|(_, item)| self.outcome(item, &changes))
+            .map(|(_, item)| self.outcome(item, &results))
             .collect())
     }
 }
@@ -325,21 +351,21 @@ async fn lock(
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
     let mut locked = BTreeSet::new();
-    let mut left = BTreeSet::new();
+    let mut busy = BTreeSet::new();
     for table in WorkTable::ALL {
         let ids: Vec<Uuid> = rows
             .iter()
-            .filter(|(of, _)| *of == table)
+            .filter(|(row_table, _)| *row_table == table)
             .map(|(_, id)| *id)
             .collect();
-        let now = work_rows::lock(tx, table, &ids, wait).await?;
-        left.extend(ids.into_iter().filter(|id| !now.contains(id)));
-        locked.extend(now);
+        let locked_in_table = work_rows::lock(tx, table, &ids, wait).await?;
+        busy.extend(ids.into_iter().filter(|id| !locked_in_table.contains(id)));
+        locked.extend(locked_in_table);
     }
 
     if !letters.is_empty() {
         locked.extend(dead_letters::lock(tx, letters, wait).await?);
     }
 
-    Ok(locked.difference(&left).copied().collect())
+    Ok(locked.difference(&busy).copied().collect())
 }

@@ -26,7 +26,12 @@ pub struct CapFlags {
     #[serde(default)]
     pub keep_attempts: bool,
     /// Maximum number of attempts the service makes
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(1_i32)
+    )]
     pub max_attempts: i32,
 }
 
@@ -61,14 +66,14 @@ impl CapFlags {
 
 /// Describes what the next claim does to a row at the cap.
 pub fn fate(row: &WorkRow, cap: i32) -> String {
-    let what = if row.failures.is_some() {
+    let unit = if row.failures.is_some() {
         "failures"
     } else {
         "attempts"
     };
 
     format!(
-        "it has used {} of {cap} {what}, so the service will dead-letter it without running it",
+        "it has used {} of {cap} {unit}, so the service will dead-letter it without running it",
         row.tries()
     )
 }
@@ -77,11 +82,12 @@ pub fn fate(row: &WorkRow, cap: i32) -> String {
 /// (facts §6.35).
 pub fn fate_while_parked(row: &WorkRow, schema: &Capabilities) -> Option<String> {
     let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
-    (is_exhausted && schema.function("wh_drop_exhausted_inbox_rows")).then(|| {
-        format!(
-            "after {} attempts, the service's maintenance would dead-letter it even while parked; \
-             recovery would then run it",
-            row.attempts
-        )
-    })
+    if !is_exhausted || !schema.function("wh_drop_exhausted_inbox_rows") {
+        return None;
+    }
+    Some(format!(
+        "after {} attempts, the service's maintenance would dead-letter it even while parked; \
+         recovery would then run it",
+        row.attempts
+    ))
 }

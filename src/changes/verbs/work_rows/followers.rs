@@ -19,7 +19,7 @@ use crate::store::service::work_rows::followers as store;
 #[derive(Debug, Default)]
 pub struct Lines {
     /// A table has no entry if its queues are too long to read.
-    lines: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
+    queues: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
     /// Rows whose own schedule lets them be claimed after the change.
     due: RefCell<BTreeSet<Uuid>>,
     /// Whether a row that waits to be grouped blocks what is behind it.
@@ -29,53 +29,54 @@ pub struct Lines {
 impl Lines {
     /// Reads the queues of the planned rows, unless they are cached.
     pub async fn look(&self, tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<()> {
-        if self.lines.borrow().is_some() {
+        if self.queues.borrow().is_some() {
             return Ok(());
         }
 
         self.grouped_rows_block
             .set(tx.capabilities().grouped_rows_block());
-        let mut lines = BTreeMap::new();
+        let mut queues = BTreeMap::new();
         for table in WorkTable::ALL {
-            let of_table =
-                rows(planned.iter()).filter(|row| row.table == table && row.can_have_followers());
-            let streams: BTreeSet<Uuid> = of_table.filter_map(|row| row.stream_id).collect();
-            let streams: Vec<Uuid> = streams.into_iter().collect();
-            if let Some(line) = store::line(tx, table, &streams).await? {
-                lines.insert(table, line);
+            let streams: BTreeSet<Uuid> = rows(planned.iter())
+                .filter(|row| row.table == table && row.can_have_followers())
+                .filter_map(|row| row.stream_id)
+                .collect();
+            if let Some(queue) = store::line(tx, table, &Vec::from_iter(streams)).await? {
+                queues.insert(table, queue);
             }
         }
 
-        *self.lines.borrow_mut() = Some(lines);
+        *self.queues.borrow_mut() = Some(queues);
         Ok(())
     }
 
     /// Clears the cache for the next batch.
     pub fn forget(&self) {
-        self.lines.take();
+        self.queues.take();
         self.due.take();
     }
 
-    fn of(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Option<RowsBehind> {
-        followers::behind(
-            self.lines.borrow().as_ref()?.get(&row.table)?,
-            row.message_id,
-            away,
-        )
+    fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
+        let queues = self.queues.borrow();
+        let queue = queues.as_ref()?.get(&row.table)?;
+        followers::behind(queue, row.message_id, removed)
     }
 
     /// The first few messages that wait behind this one. A promote records them, because rows leave
     /// no trace of their order after they run.
-    pub fn next_waiting(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
-        const FEW: usize = 5;
+    pub fn next_waiting(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Vec<Uuid> {
+        const MAX_RECORDED: usize = 5;
 
-        let lines = self.lines.borrow();
-        let line = lines.as_ref().and_then(|lines| lines.get(&row.table));
-        let line = line.filter(|_| row.table != WorkTable::Perspective && self.stands_in_line(row));
-        let mut next = line.map_or_else(Vec::new, |line| {
-            followers::next_waiting(line, row.message_id, away)
-        });
-        next.truncate(FEW);
+        if row.table == WorkTable::Perspective || !self.can_block(row) {
+            return Vec::new();
+        }
+        let queues = self.queues.borrow();
+        let Some(queue) = queues.as_ref().and_then(|queues| queues.get(&row.table)) else {
+            return Vec::new();
+        };
+
+        let mut next = followers::next_waiting(queue, row.message_id, removed);
+        next.truncate(MAX_RECORDED);
         next
     }
 
@@ -98,7 +99,7 @@ impl Lines {
             WorkTable::Perspective => "its stream in this projection",
         };
 
-        match self.of(row, &BTreeSet::new()) {
+        match self.rows_behind(row, &BTreeSet::new()) {
             Some(RowsBehind { rows: 0, .. }) => None,
             Some(RowsBehind { rows, .. }) => Some(format!(
                 "blocks {stream}: {} behind it until it runs",
@@ -110,63 +111,61 @@ impl Lines {
         }
     }
 
-    /// Describes what happens to the followers once this row and those in `away` are gone.
-    pub fn frees(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
-        if !self.stands_in_line(row) {
+    /// Describes what happens to the followers once this row and those in `removed` are gone.
+    pub fn frees(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
+        if !self.can_block(row) {
             return "nothing is waiting behind it".to_owned();
         }
 
-        match self.of(row, away) {
-            None => "unblocks any rows that only it was blocking (not counted)".to_owned(),
-            Some(RowsBehind { rows: 0, .. }) => "nothing is waiting behind it".to_owned(),
-            Some(RowsBehind { blocks: false, .. }) => {
-                "it isn't blocking the rows behind it".to_owned()
-            }
-            Some(RowsBehind { rows, freed, .. }) if rows == freed => {
-                format!("unblocks the {} behind it", count(freed))
-            }
-            Some(RowsBehind {
-                rows,
-                freed: 0,
-                rest,
-                ..
-            }) => {
-                format!("the {} behind it {}", count(rows), not_freed(rows, rest))
-            }
-            Some(RowsBehind {
-                rows, freed, rest, ..
-            }) => {
-                let left = rows - freed;
-                let others = if left == 1 {
-                    "the other one"
-                } else {
-                    "the others"
-                };
+        let Some(behind) = self.rows_behind(row, removed) else {
+            return "unblocks any rows that only it was blocking (not counted)".to_owned();
+        };
+        let RowsBehind {
+            rows, freed, rest, ..
+        } = behind;
 
-                format!(
-                    "unblocks {freed} of the {} behind it; {others} {}",
-                    count(rows),
-                    not_freed(left, rest)
-                )
-            }
+        if rows == 0 {
+            "nothing is waiting behind it".to_owned()
+        } else if !behind.blocks {
+            "it isn't blocking the rows behind it".to_owned()
+        } else if freed == rows {
+            format!("unblocks the {} behind it", row_count(freed))
+        } else if freed == 0 {
+            format!(
+                "the {} behind it {}",
+                row_count(rows),
+                not_freed(rows, rest)
+            )
+        } else {
+            let left = rows - freed;
+            let others = if left == 1 {
+                "the other one"
+            } else {
+                "the others"
+            };
+            format!(
+                "unblocks {freed} of the {} behind it; {others} {}",
+                row_count(rows),
+                not_freed(left, rest)
+            )
         }
     }
 
     /// Whether rows behind this one may run once it is out of the way, as [`frees`](Self::frees)
     /// says it.
-    pub fn frees_any(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> bool {
+    pub fn frees_any(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> bool {
         let freed = |behind: RowsBehind| behind.blocks && behind.freed > 0;
-        self.stands_in_line(row) && self.of(row, away).is_none_or(freed)
+        self.can_block(row) && self.rows_behind(row, removed).is_none_or(freed)
     }
 
     /// Notes whether the row is due after the change. A row that is due blocks no other.
     pub fn expect(&self, row: &WorkRow, due: bool) {
-        let mut expected = self.due.borrow_mut();
+        let mut due_rows = self.due.borrow_mut();
         if due {
-            expected.insert(row.message_id)
+            due_rows.insert(row.message_id);
         } else {
-            expected.remove(&row.message_id)
-        };
+            due_rows.remove(&row.message_id);
+        }
     }
 
     /// Warns about rows that stay blocked even after all ready items are changed.
@@ -178,38 +177,36 @@ impl Lines {
             .collect();
 
         for item in planned {
-            let blocked = item
-                .facts
-                .as_ref()
-                .and_then(|row| self.still_blocked(row, &claimable));
-            item.warnings.extend(blocked);
+            if let Some(row) = &item.facts {
+                item.warnings.extend(self.still_blocked(row, &claimable));
+            }
         }
     }
 
     /// Whether the row can block its stream.
     ///
     /// In most eras, a row that waits to be grouped cannot (facts §6.16).
-    fn stands_in_line(&self, row: &WorkRow) -> bool {
-        let in_line = row.coalesce_group.is_none() || self.grouped_rows_block.get();
-        row.can_have_followers() && in_line
+    fn can_block(&self, row: &WorkRow) -> bool {
+        let is_queued = row.coalesce_group.is_none() || self.grouped_rows_block.get();
+        row.can_have_followers() && is_queued
     }
 
     /// Describes the earlier rows that still block this one, ignoring those that the same change
     /// makes `claimable`.
     fn still_blocked(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
         // A row that waits to be grouped is never blocked by another.
-        if !self.stands_in_line(row) || row.coalesce_group.is_some() {
+        if !self.can_block(row) || row.coalesce_group.is_some() {
             return None;
         }
 
-        match self.of(row, claimable) {
+        match self.rows_behind(row, claimable) {
             None => Some(
                 "it may still be blocked by earlier rows in its stream (not checked)".to_owned(),
             ),
             Some(RowsBehind { blockers: 0, .. }) => None,
             Some(RowsBehind { blockers, .. }) => Some(format!(
                 "still blocked by {} ahead of it in its stream",
-                count(blockers)
+                row_count(blockers)
             )),
         }
     }
@@ -226,7 +223,8 @@ pub fn ready<'a>(
 /// Describes what the `left` remaining rows wait for. If nothing blocks them, they are leased.
 fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
     let Some(RemainingRows { rows, first, until }) = rest else {
-        return if left == 1 { "is leased" } else { "are leased" }.to_owned();
+        let state = if left == 1 { "is leased" } else { "are leased" };
+        return state.to_owned();
     };
 
     let wait = if left == 1 {
@@ -248,7 +246,7 @@ fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
     format!("{wait} {several}{first}{until}")
 }
 
-fn count(rows: u64) -> String {
+fn row_count(rows: u64) -> String {
     if rows == 1 {
         "1 row".to_owned()
     } else {

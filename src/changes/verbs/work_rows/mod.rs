@@ -6,6 +6,7 @@ pub mod followers;
 pub mod park;
 pub mod promote;
 pub mod release_lease;
+mod reschedule;
 pub mod retention;
 pub mod retry;
 pub mod unpark;
@@ -18,28 +19,24 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+pub use self::reschedule::reschedule;
 use crate::base::instant::Instant;
 use crate::changes::verbs::work_rows::followers::Lines;
-use crate::changes::verbs::work_rows::retention::Renewals;
-use crate::changes::{Locks, Subject, done, moved};
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::changes::{Locks, Subject};
+use crate::domain::change::{Action, Objection, Planned, Target};
 use crate::domain::other_id::{OtherId, nowhere};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::{self, overrides};
 use crate::invocation::suggest::command;
-use crate::store::operator::images;
 use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::health::instances;
 use crate::store::service::messages::other_ids;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::work_rows;
-use crate::store::service::work_rows::parks::{self, Park};
-use crate::store::service::writes::result_check::{self, AssignedValues};
-use crate::store::service::writes::schedules;
-use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::service::work_rows::parks;
+use crate::store::service::writes::wakeups::Notified;
 use crate::store::{AuditedTx, Decoded, ReadTx};
 
 /// The hint for a time in the past.
@@ -104,14 +101,15 @@ impl Guards {
     }
 
     pub fn given(&self) -> Vec<&'static str> {
-        self.flags.given()
+        self.flags.override_flags()
     }
 }
 
 pub fn subjects(planned: &[Planned<WorkRow>]) -> BTreeMap<Uuid, Subject> {
-    let subject =
-        |item: &Planned<WorkRow>| Some((item.named, Subject::of_row(item.facts.as_ref()?)));
-    planned.iter().filter_map(subject).collect()
+    planned
+        .iter()
+        .filter_map(|item| Some((item.named, Subject::of_row(item.facts.as_ref()?))))
+        .collect()
 }
 
 /// The rows of each id. An id can be in two tables.
@@ -142,7 +140,7 @@ pub async fn locate(
     let now = tx.now();
     Ok(ids
         .iter()
-        .map(|&id| planned(id, found.remove(&id).unwrap_or_default(), &live, now))
+        .map(|&id| plan_row(id, found.remove(&id).unwrap_or_default(), &live, now))
         .collect())
 }
 
@@ -157,6 +155,7 @@ pub async fn find(
     tx.foresee(vec![work_rows::ask(ids), instances::ask(tx)])
         .await;
     let mut found = by_id(tx, ids, guards).await?;
+
     let missing: Vec<Uuid> = ids
         .iter()
         .copied()
@@ -167,35 +166,34 @@ pub async fn find(
     } else {
         dead_letters::named(tx, &missing).await?
     };
-    let nowhere: Vec<Uuid> = missing
+    let unmatched: Vec<Uuid> = missing
         .into_iter()
         .filter(|id| !dead.contains_key(id))
         .collect();
-    let other = other_ids::find(tx, &nowhere).await?;
+    let others = other_ids::find(tx, &unmatched).await?;
     let live = instances::live(tx).await?;
-    let now = tx.now();
 
-    Ok(ids
-        .iter()
-        .map(|&id| match found.remove(&id) {
-            Some(rows) => planned(id, rows, &live, now),
-            None => {
-                let dead = dead.get(&id);
-                let message = match other.get(&id) {
-                    None => not_found(id, guards.table(), dead, action),
-                    // The row is in a different table than `--table` names.
-                    Some(OtherId::Message { tables }) => {
-                        let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
-                        let here = not_found(id, guards.table(), dead, action);
-                        format!("{here}: it is in the {}", tables.join(" and the "))
-                    }
-                    Some(other) => format!("no work row has this id: {}", other.sentence(id, "")),
-                };
+    let mut planned = Vec::with_capacity(ids.len());
+    for &id in ids {
+        if let Some(rows) = found.remove(&id) {
+            planned.push(plan_row(id, rows, &live, tx.now()));
+            continue;
+        }
 
-                Planned::unknown(id, message)
+        let dead = dead.get(&id);
+        let message = match others.get(&id) {
+            None => not_found(id, guards.table(), dead, action),
+            // The row is in a different table than `--table` names.
+            Some(OtherId::Message { tables }) => {
+                let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
+                let not_here = not_found(id, guards.table(), dead, action);
+                format!("{not_here}: it is in the {}", tables.join(" and the "))
             }
-        })
-        .collect())
+            Some(other) => format!("no work row has this id: {}", other.sentence(id, "")),
+        };
+        planned.push(Planned::unknown(id, message));
+    }
+    Ok(planned)
 }
 
 /// Explains why an id names no work row. For a dead letter, suggests the right command.
@@ -212,8 +210,8 @@ fn not_found(
     };
     let open = letters().find(|letter| letter.recovered_at.is_none());
     let Some(latest) = open.or_else(|| letters().next()) else {
-        if let Some(odd) = dead.and_then(|dead| dead.unreadable.first()) {
-            return format!("the message is dead letter {}", odd.sentence());
+        if let Some(letter) = dead.and_then(|dead| dead.unreadable.first()) {
+            return format!("the message is dead letter {}", letter.sentence());
         }
         return match table {
             Some(table) => format!("no row in the {table} table has this id"),
@@ -231,24 +229,22 @@ fn not_found(
         return format!("{what}, which has already been recovered and has no work row left");
     }
 
-    let instead = match action {
-        Action::Promote => format!("already; see {}", command!("dlq show {dead_letter}")),
-        Action::Park => format!("use {} to hold it", command!("dlq hold {dead_letter}")),
+    let replay = command!("replay {dead_letter}");
+    match action {
+        Action::Promote => format!("{what} already; see {}", command!("dlq show {dead_letter}")),
+        Action::Park => {
+            let hold = command!("dlq hold {dead_letter}");
+            format!("{what}; use {hold} to hold it")
+        }
         Action::Unpark => {
             let unhold = command!("dlq unhold {dead_letter}");
-            format!(
-                "use {unhold} or {} to let it run",
-                command!("replay {dead_letter}")
-            )
+            format!("{what}; use {unhold} or {replay} to let it run")
         }
-        _ => format!("use {} to replay it", command!("replay {dead_letter}")),
-    };
-
-    let between = if action == Action::Promote { " " } else { "; " };
-    format!("{what}{between}{instead}")
+        _ => format!("{what}; use {replay} to replay it"),
+    }
 }
 
-fn planned(
+fn plan_row(
     id: Uuid,
     mut rows: Vec<(WorkTable, Decoded<WorkRow>)>,
     live: &BTreeSet<Uuid>,
@@ -258,15 +254,10 @@ fn planned(
     let Some((table, row)) = rows.pop() else {
         return Planned::unknown(id, "no work row has this id");
     };
-
     if !rows.is_empty() {
-        return Planned::ambiguous(
-            id,
-            format!(
-                "the id is in {}; choose one with --table",
-                tables.join(" and ")
-            ),
-        );
+        let tables = tables.join(" and ");
+        let message = format!("the id is in {tables}; choose one with --table");
+        return Planned::ambiguous(id, message);
     }
 
     let target = |stream_id| Target {
@@ -278,11 +269,13 @@ fn planned(
 
     let row = match row {
         Decoded::Read(row) => row,
-        Decoded::Unreadable(odd) => return Planned::unreadable(id, target(None), &odd.why),
+        Decoded::Unreadable(unreadable) => {
+            return Planned::unreadable(id, target(None), &unreadable.why);
+        }
     };
+
     let mut objections = Vec::new();
     let mut warnings = Vec::new();
-
     if row.was_refused() {
         let message = format!(
             "its stream refused the event, so it never ran and is now a dead letter; see {}",
@@ -299,9 +292,9 @@ fn planned(
     // An event that waits for the head of its stream keeps its lease, but can't run until it is
     // stored (facts §4).
     let may_be_running = row.leased(now) && !row.awaits_stream_head();
-    if let Some(holder) = row
-        .instance_id
-        .filter(|holder| may_be_running && live.contains(holder))
+    if may_be_running
+        && let Some(holder) = row.instance_id
+        && live.contains(&holder)
     {
         let message = format!("live instance {holder} is working on it");
         objections.push(Objection::unless("--steal", "leased", message));
@@ -326,25 +319,20 @@ pub async fn warn_about_parked(
     planned: &mut [Planned<WorkRow>],
 ) -> Result<()> {
     let now = tx.now();
-    let parked = rows(planned.iter()).filter(|row| !is_due(row.scheduled_for, now));
-    let parks = parks::latest(tx, &parked.map(|row| row.message_id).collect::<Vec<_>>()).await?;
+    let parked: Vec<Uuid> = rows(planned.iter())
+        .filter(|row| !is_due(row.scheduled_for, now))
+        .map(|row| row.message_id)
+        .collect();
+    let parks = parks::latest(tx, &parked).await?;
+
     for item in planned {
-        let Some(row) = &item.facts else { continue };
-        let Some(park) = parks.iter().find(|park| park.holds(row)) else {
-            continue;
-        };
-
-        let Park {
-            actor,
-            started_at,
-            reason,
-            ..
-        } = park;
-
-        item.warnings.push(format!(
-            "{actor} parked it {}: {reason}",
-            started_at.ago(now)
-        ));
+        if let Some(row) = &item.facts
+            && let Some(park) = parks.iter().find(|park| park.holds(row))
+        {
+            let when = park.started_at.ago(now);
+            item.warnings
+                .push(format!("{} parked it {when}: {}", park.actor, park.reason));
+        }
     }
 
     Ok(())
@@ -369,14 +357,10 @@ pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
 ///
 /// Claims never take such a row, and its schedule belongs to the coalesce worker (facts §1.1).
 pub fn coalescing(row: &WorkRow) -> Option<Objection> {
-    coalesces(row).map(|message| {
-        Objection::new(
-            "coalescing",
-            format!(
-                "{message}; it is never claimed, and the grouping worker controls its schedule"
-            ),
-        )
-    })
+    let waiting = coalesces(row)?;
+    let message =
+        format!("{waiting}; it is never claimed, and the grouping worker controls its schedule");
+    Some(Objection::new("coalescing", message))
 }
 
 /// A sentence that says that the row waits to be coalesced, if it does.
@@ -390,14 +374,16 @@ pub fn coalesces(row: &WorkRow) -> Option<String> {
 /// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is
 /// the value of `--table`.
 pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
-    row.state_missing.then(|| {
-        let retry = instead("retry", row.message_id, table);
-        let message = format!(
-            "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create \
-             the row"
-        );
-        Objection::new("state-missing", message)
-    })
+    if !row.state_missing {
+        return None;
+    }
+
+    let retry = instead("retry", row.message_id, table);
+    let message = format!(
+        "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create the \
+         row"
+    );
+    Some(Objection::new("state-missing", message))
 }
 
 /// Formats a command to suggest in a sentence. `table` is the value of `--table`.
@@ -408,13 +394,14 @@ pub fn instead(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
 /// Locks the rows table by table, in a fixed order. Waits for a single row, but skips locked rows
 /// if there are several.
 ///
-/// Fills `lines` first, so that long queues are not read while the locks are held.
+/// Fills `queues` first, so that long queues are not read while the locks are held.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
     found: Vec<Planned<WorkRow>>,
-    lines: &Lines,
+    queues: &Lines,
 ) -> Result<Locks> {
-    lines.look(tx, &found).await?;
+    queues.look(tx, &found).await?;
+
     let wait = found.len() == 1;
     let mut locked = BTreeSet::new();
     for table in WorkTable::ALL {
@@ -434,107 +421,16 @@ pub fn rows<'a>(
     planned.filter_map(|item| item.facts.as_ref())
 }
 
-/// Reschedules the rows, clears their leases, applies `renewals` and records them as they were
-/// before.
-///
-/// Wakes the instances that can claim a row immediately.
-pub async fn reschedule(
-    tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<WorkRow>)],
-    reset_attempts: bool,
-    renewals: &Renewals,
-    schedule: impl Fn(&WorkRow) -> Option<Instant>,
-) -> Result<Vec<Outcome>> {
-    let now = tx.now();
-    let mut changed = BTreeSet::new();
-    let mut notified = BTreeMap::new();
-    let given = |row: &WorkRow| {
-        let mut given =
-            json!({"scheduled_for": schedule(row), "instance_id": null, "lease_expiry": null});
-        if reset_attempts {
-            given["attempts"] = json!(0);
-            given["failures"] = json!(row.failures.map(|_| 0));
-        }
-
-        if renewals.has(row) {
-            given["received_at"] = json!(now);
-        }
-        given
-    };
-
-    for table in WorkTable::ALL {
-        let of_table: Vec<(i32, &WorkRow)> = items
-            .iter()
-            .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
-            .filter(|(_, row)| row.table == table)
-            .collect();
-        if of_table.is_empty() {
-            continue;
-        }
-
-        let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, _)| *ordinal).collect();
-        let ids: Vec<Uuid> = of_table.iter().map(|(_, row)| row.message_id).collect();
-        images::of_work_rows(tx, table, &ordinals, &ids).await?;
-
-        let items: Vec<AssignedValues> = of_table
-            .iter()
-            .map(|(ordinal, row)| AssignedValues {
-                ordinal: *ordinal,
-                message_id: row.message_id,
-                columns: given(row),
-            })
-            .collect();
-
-        let operation = tx.operation_id();
-        let change = async |tx: &mut AuditedTx<'_>| {
-            let (stateless, whole): (Vec<&WorkRow>, Vec<&WorkRow>) = of_table
-                .iter()
-                .map(|(_, row)| *row)
-                .partition(|row| row.state_missing);
-            let rows = whole.into_iter().map(|row| (row.message_id, given(row)));
-            let mut changed = schedules::reschedule(tx, table, rows).await?;
-            if !stateless.is_empty() {
-                let ids: Vec<Uuid> = stateless.iter().map(|row| row.message_id).collect();
-                let times: Vec<Option<Instant>> =
-                    stateless.iter().map(|row| schedule(row)).collect();
-                changed.extend(schedules::give_state(tx, &ids, &times).await?);
-            }
-
-            renewals
-                .apply(tx, of_table.iter().map(|(_, row)| *row), &changed)
-                .await?;
-
-            Ok(changed)
-        };
-        changed.extend(result_check::change_rows(tx, table, operation, items, change).await?);
-
-        let claimable: Vec<Option<Uuid>> = of_table
-            .iter()
-            .filter(|(_, row)| changed.contains(&row.message_id) && is_due(schedule(row), now))
-            .map(|(_, row)| row.stream_id)
-            .collect();
-        if !claimable.is_empty() {
-            notified.insert(table, wakeups::work(tx, table, &claimable).await?);
-        }
-    }
-
-    let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
-        Some(row) if changed.contains(&row.message_id) => {
-            let scheduled_for = schedule(row);
-            let notified = notified
-                .get(&row.table)
-                .filter(|_| is_due(scheduled_for, now));
-            let mut after = given(row);
-            after["scheduled_for_before"] = json!(row.scheduled_for);
-            after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
-            after["at_most_once"] = json!(row.at_most_once.is_some());
-
-            done(item, with_notified(&item.effect, notified), after)
-        }
-        _ => moved(item),
-    };
-
-    Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+/// The rows of the items that are in `table`, each with its ordinal.
+fn rows_in_table<'a>(
+    items: &[(i32, &'a Planned<WorkRow>)],
+    table: WorkTable,
+) -> Vec<(i32, &'a WorkRow)> {
+    items
+        .iter()
+        .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
+        .filter(|(_, row)| row.table == table)
+        .collect()
 }
 
 /// Whether a row with this schedule can be claimed at `now`.

@@ -23,7 +23,7 @@ use crate::store::operator::bulk::Members;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The recorded end of a park without `--until`.
-const FOR_EVER: &str = "infinity";
+const INDEFINITELY: &str = "infinity";
 
 #[derive(Deserialize, Serialize)]
 pub struct ParkOptions {
@@ -34,7 +34,7 @@ impl ParkOptions {
     pub fn moment(self) -> Result<Moment> {
         Moment::new(
             "the plan's --until",
-            self.until.filter(|until| until != FOR_EVER),
+            self.until.filter(|until| until != INDEFINITELY),
             work_rows::PLAN_ANEW,
         )
     }
@@ -54,7 +54,7 @@ pub struct Parking {
     retention: RetentionFlag,
     reset: ResetFlag,
     guards: work_rows::Guards,
-    lines: Lines,
+    queues: Lines,
 }
 
 impl Parking {
@@ -69,7 +69,7 @@ impl Parking {
             retention,
             reset,
             guards,
-            lines: Lines::default(),
+            queues: Lines::default(),
         }
     }
 
@@ -87,18 +87,21 @@ impl Verb for Parking {
 
     fn begin(&self, table: Option<WorkTable>) {
         self.guards.only(table);
-        self.lines.forget();
+        self.queues.forget();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
         let mut overrides = self.guards.given();
-        overrides.extend(self.retention.given());
-        overrides.extend(self.reset.given());
+        overrides.extend(self.retention.override_flags());
+        overrides.extend(self.reset.override_flags());
         overrides
     }
 
     fn parameters(&self) -> Value {
-        let until = self.until.recorded().unwrap_or_else(|| FOR_EVER.to_owned());
+        let until = self
+            .until
+            .recorded()
+            .unwrap_or_else(|| INDEFINITELY.to_owned());
         recorded::merge([
             json!(ParkOptions { until: Some(until) }),
             self.guards.parameters(),
@@ -118,9 +121,10 @@ impl Verb for Parking {
         self.until.fix(tx.now())?;
         let until = self.until();
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.lines.look(tx, &planned).await?;
+        self.queues.look(tx, &planned).await?;
 
         let retention = retention::of(tx, &planned).await?;
+
         let now = tx.now();
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
@@ -139,16 +143,16 @@ impl Verb for Parking {
 
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be
             // under a lease.
-            let kept =
+            let may_run_sooner =
                 row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
-            if until != Instant::Infinity && kept {
+            if until != Instant::Infinity && may_run_sooner {
                 item.objections.extend(work_rows::at_most_once(row));
             }
 
             item.objections
                 .extend(work_rows::state_missing(row, self.guards.table()));
             item.objections.extend(work_rows::coalescing(row));
-            item.warnings.extend(self.lines.freezes(row));
+            item.warnings.extend(self.queues.freezes(row));
 
             if let Some(fate) = attempt_limit::fate_while_parked(row, tx.capabilities()) {
                 let promote = work_rows::instead("promote", row.message_id, self.guards.table());
@@ -181,7 +185,7 @@ impl Verb for Parking {
         // Reject a time in the past before waiting for a lock.
         self.until.fix(tx.now())?;
         let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.lines).await
+        work_rows::lock(tx, found, &self.queues).await
     }
 
     async fn apply(
@@ -189,13 +193,8 @@ impl Verb for Parking {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
-        work_rows::reschedule(
-            tx,
-            items,
-            self.reset.reset_attempts,
-            &Renewals::default(),
-            |_| Some(self.until()),
-        )
-        .await
+        let reset_attempts = self.reset.reset_attempts;
+        let schedule = |_: &WorkRow| Some(self.until());
+        work_rows::reschedule(tx, items, reset_attempts, &Renewals::default(), schedule).await
     }
 }

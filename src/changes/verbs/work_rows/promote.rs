@@ -14,6 +14,7 @@ use crate::changes::verbs::work_rows::followers::{self, Lines};
 use crate::changes::{self, Locks, OnLocked, Subject, Verb, done};
 use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, Wait};
 use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
+use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::Disposition;
@@ -24,7 +25,7 @@ use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::store::operator::images;
 use crate::store::postgres::quoting::quoted;
-use crate::store::service::dead_letters::{self, ResolvedLetter};
+use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::writes::dispositions::{self, Decision, LetterState};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::progress::{self, Progress};
@@ -74,7 +75,7 @@ pub struct Promoting {
     /// Taken from the options, or looked up on first use.
     generation: OnceCell<String>,
     guards: work_rows::Guards,
-    lines: Lines,
+    queues: Lines,
 }
 
 impl Promoting {
@@ -89,27 +90,26 @@ impl Promoting {
             options,
             generation,
             guards,
-            lines: Lines::default(),
+            queues: Lines::default(),
         }
     }
 
     /// Chooses the failure reason as the service would, because its recovery policy depends on the
     /// reason.
     fn reason(&self, row: &WorkRow) -> FailureReason {
-        let own = row.failure_reason.unwrap_or(FailureReason::UNKNOWN);
-        let spent = row.tries() >= self.options.max_attempts;
-        self.options.failure_reason.unwrap_or(if spent {
+        if let Some(reason) = self.options.failure_reason {
+            reason
+        } else if row.tries() >= self.options.max_attempts {
             FailureReason::MAX_ATTEMPTS_EXCEEDED
         } else {
-            own
-        })
+            row.failure_reason.unwrap_or(FailureReason::UNKNOWN)
+        }
     }
 
     async fn find_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
         if self.generation.get().is_none() {
-            let found = match promotion::generation(tx).await? {
-                Some(found) => found,
-                None => return Err(no_generation(tx).await?),
+            let Some(found) = promotion::generation(tx).await? else {
+                return Err(no_generation(tx).await?);
             };
             self.generation.get_or_init(|| found);
         }
@@ -120,9 +120,9 @@ impl Promoting {
         self.generation.get().map_or("", String::as_str)
     }
 
-    /// Describes the effect on a row and its followers, given that the rows in `away` are promoted
-    /// too.
-    fn effect(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
+    /// Describes the effect on a row and its followers, given that the rows in `removed` are
+    /// promoted too.
+    fn effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
         let fate = match self.options.fate {
             Fate::Hold => "held",
             Fate::GiveUp => "given up",
@@ -133,8 +133,51 @@ impl Promoting {
             "{fate} as {}, generation {}; {}",
             self.reason(row),
             self.generation(),
-            self.lines.frees(row, away)
+            self.queues.frees(row, removed)
         )
+    }
+
+    /// Adds the objections and warnings that depend only on the row and the options.
+    fn check_row(&self, item: &mut Planned<WorkRow>, recovery: RecoveryRules, now: Instant) {
+        let Some(row) = &item.facts else { return };
+        let left_to_service = self.options.fate == Fate::Service;
+
+        if row.state_missing {
+            let retry = work_rows::instead("retry", row.message_id, self.guards.table());
+            let message = format!(
+                "its wh_inbox_state row is missing, so the service's function would destroy the \
+                 message; run {retry} first to create the row"
+            );
+            item.objections
+                .push(Objection::new("state-missing", message));
+        }
+
+        if item
+            .objections
+            .iter()
+            .any(|objection| objection.code == "leased")
+        {
+            item.warnings.push(
+                "an instance may still process it, so a replay could run it twice".to_owned(),
+            );
+        }
+
+        if left_to_service {
+            item.objections.extend(work_rows::at_most_once(row));
+            if row.stream_id.is_some() {
+                item.warnings.push(UNORDERED.to_owned());
+            }
+        }
+
+        if left_to_service && recovery.follows_message {
+            if row.scheduled_for == Some(Instant::Infinity) {
+                item.warnings.push(
+                    "it is parked and will stay parked when the service requeues it".to_owned(),
+                );
+            }
+        } else {
+            item.warnings.extend(lost_delay_warning(row, now));
+        }
     }
 
     /// Moves the rows of one table, and adds the results to `moved`.
@@ -156,41 +199,31 @@ impl Promoting {
         };
         images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
 
-        let others = linked::look(tx, &change.ids).await?;
-        moved.others.extend(
-            others
-                .into_iter()
-                .filter_map(|other| Some((message_of(&other)?, other))),
-        );
-
+        for other in linked::look(tx, &change.ids).await? {
+            if let Some(message) = message_of(&other) {
+                moved.others.push((message, other));
+            }
+        }
         let events = rows.iter().filter_map(|(_, row)| progress::event_of(row));
         moved.progress.read(tx, events).await?;
+
         let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
-        let done: Vec<&WorkRow> = rows
-            .iter()
-            .map(|(_, row)| *row)
-            .filter(|row| !refused.contains_key(&row.message_id))
-            .collect();
-        let letters: BTreeMap<Uuid, Uuid> =
-            change.ids.into_iter().zip(change.dead_letter_ids).collect();
-        moved.letters.extend(
-            done.iter()
-                .filter_map(|row| letters.get_key_value(&row.message_id)),
-        );
+        let mut freed_streams: Vec<Option<Uuid>> = Vec::new();
+        for ((_, row), letter) in rows.iter().zip(change.dead_letter_ids) {
+            if refused.contains_key(&row.message_id) {
+                continue;
+            }
+            moved.letters.insert(row.message_id, letter);
+            if row.can_have_followers() {
+                freed_streams.push(row.stream_id);
+            }
+        }
         moved.refused.extend(refused);
 
-        let freed: Vec<Option<Uuid>> = done
-            .iter()
-            .filter(|row| row.can_have_followers())
-            .map(|row| row.stream_id)
-            .collect();
-
-        if !freed.is_empty() {
-            moved
-                .notified
-                .insert(table, wakeups::work(tx, table, &freed).await?);
+        if !freed_streams.is_empty() {
+            let notified = wakeups::work(tx, table, &freed_streams).await?;
+            moved.notified.insert(table, notified);
         }
-
         Ok(())
     }
 }
@@ -224,6 +257,38 @@ const UNORDERED: &str =
     "the service may requeue it out of order with the other messages of its stream";
 const OVERTAKEN: &str =
     "it will run out of order if it is replayed after the messages behind it have run";
+
+/// Warns about the earlier dead letters from which the service may requeue the message.
+fn earlier_letter_warnings(
+    row: &WorkRow,
+    earlier: &LetterMatches,
+    recovery: RecoveryRules,
+) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for letter in &earlier.unreadable {
+        warnings.push(format!(
+            "can't tell whether the service will requeue it from its earlier dead letter {}",
+            letter.sentence()
+        ));
+    }
+
+    for letter in earlier.found.iter().map(|found| &found.letter) {
+        let source = SourceTable::from_wh_name(&letter.source_table);
+        let comes_back = letter.source_id == row.message_id
+            && source.is_some_and(|source| source.replay_table() == row.table)
+            && letter.next(recovery).comes_back();
+        if comes_back {
+            let id = letter.dead_letter_id;
+            let will = letter.next(recovery).certainty();
+            warnings.push(format!(
+                "the service {will} requeue it from its earlier dead letter {id}, unless you also \
+                 hold that one with {}",
+                command!("dlq hold {id}")
+            ));
+        }
+    }
+    warnings
+}
 
 /// Warns if the row is delayed in a way that a replay would not restore.
 ///
@@ -259,7 +324,6 @@ fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: 
         };
 
         let queue = (row.table, stream, row.perspective_name.clone());
-
         if !item.ready(overrides) {
             staying.entry(queue).or_insert(row.message_id);
         } else if let Some(follower) = staying.get(&queue) {
@@ -278,15 +342,13 @@ fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str
         return None;
     }
 
-    match (
-        row.stream_id.filter(|stream| !stream.is_nil()),
-        row.event_id,
-    ) {
-        (None, _) => Some("its stream id is missing or all zeros"),
-        (_, None) => Some("it has no event id"),
-        (_, Some(event)) => gone
-            .contains(&event)
-            .then_some("its event is not in the event store"),
+    if row.stream_id.is_none_or(|stream| stream.is_nil()) {
+        return Some("its stream id is missing or all zeros");
+    }
+    match row.event_id {
+        None => Some("it has no event id"),
+        Some(event) if gone.contains(&event) => Some("its event is not in the event store"),
+        Some(_) => None,
     }
 }
 
@@ -320,7 +382,7 @@ impl Verb for Promoting {
 
     fn begin(&self, table: Option<WorkTable>) {
         self.guards.only(table);
-        self.lines.forget();
+        self.queues.forget();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -339,7 +401,7 @@ impl Verb for Promoting {
         tx.capabilities().require_dead_letters()?;
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         work_rows::warn_about_parked(tx, &mut planned).await?;
-        self.lines.look(tx, &planned).await?;
+        self.queues.look(tx, &planned).await?;
 
         let ids: Vec<Uuid> = work_rows::rows(planned.iter())
             .map(|row| row.message_id)
@@ -354,77 +416,18 @@ impl Verb for Promoting {
             .filter_map(|row| row.event_id)
             .collect();
         let gone = promotion::events_gone(tx, &events).await?;
+
         let recovery = tx.capabilities().recovery();
         for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else {
-                continue;
-            };
-
-            let comes_back = |found: &&ResolvedLetter| {
-                let letter = &found.letter;
-                let source = SourceTable::from_wh_name(&letter.source_table);
-                letter.source_id == row.message_id
-                    && source.is_some_and(|source| source.replay_table() == row.table)
-                    && letter.next(recovery).comes_back()
-            };
-
-            let earlier = earlier.remove(&row.message_id).unwrap_or_default();
-            for odd in &earlier.unreadable {
-                item.warnings.push(format!(
-                    "can't tell whether the service will requeue it from its earlier dead letter \
-                     {}",
-                    odd.sentence()
-                ));
+            let Some(row) = &item.facts else { continue };
+            let unreplayable = why_unreplayable(row, &gone);
+            if let Some(earlier) = earlier.remove(&row.message_id) {
+                item.warnings
+                    .extend(earlier_letter_warnings(row, &earlier, recovery));
             }
 
-            for found in earlier.found.iter().filter(comes_back) {
-                let letter = found.letter.dead_letter_id;
-                let will = found.letter.next(recovery).certainty();
-                item.warnings.push(format!(
-                    "the service {will} requeue it from its earlier dead letter {letter}, unless \
-                     you also hold that one with {}",
-                    command!("dlq hold {letter}")
-                ));
-            }
-
-            if row.state_missing {
-                item.objections.push(Objection::new(
-                    "state-missing",
-                    format!(
-                        "its wh_inbox_state row is missing, so the service's function would \
-                         destroy the message; run {} first to create the row",
-                        work_rows::instead("retry", row.message_id, self.guards.table())
-                    ),
-                ));
-            }
-
-            if item
-                .objections
-                .iter()
-                .any(|objection| objection.code == "leased")
-            {
-                item.warnings.push(
-                    "an instance may still process it, so a replay could run it twice".to_owned(),
-                );
-            }
-
-            if self.options.fate == Fate::Service {
-                item.objections.extend(work_rows::at_most_once(row));
-                if row.stream_id.is_some() {
-                    item.warnings.push(UNORDERED.to_owned());
-                }
-            }
-
-            if recovery.follows_message && self.options.fate == Fate::Service {
-                let parked = row.scheduled_for == Some(Instant::Infinity);
-                item.warnings.extend(parked.then(|| {
-                    "it is parked and will stay parked when the service requeues it".to_owned()
-                }));
-            } else {
-                item.warnings.extend(lost_delay_warning(row, tx.now()));
-            }
-
-            if let Some(why) = why_unreplayable(row, &gone) {
+            self.check_row(item, recovery, tx.now());
+            if let Some(why) = unreplayable {
                 item.warnings
                     .push(format!("it can't be replayed after it is promoted: {why}"));
             }
@@ -438,16 +441,16 @@ impl Verb for Promoting {
             keep_ahead_of_skipped_followers(planned, overrides);
         }
 
-        let away = followers::ready(planned, overrides)
+        let removed = followers::ready(planned, overrides)
             .map(|row| row.message_id)
             .collect();
 
         for item in planned {
             let Some(row) = &item.facts else { continue };
-            item.effect = self.effect(row, &away);
+            item.effect = self.effect(row, &removed);
             if self.options.fate != Fate::GiveUp
                 && row.table != WorkTable::Perspective
-                && self.lines.frees_any(row, &away)
+                && self.queues.frees_any(row, &removed)
             {
                 item.warnings.push(OVERTAKEN.to_owned());
             }
@@ -469,7 +472,7 @@ impl Verb for Promoting {
         if found.iter().any(|item| item.facts.is_some()) {
             self.find_generation(tx).await?;
         }
-        work_rows::lock(tx, found, &self.lines).await
+        work_rows::lock(tx, found, &self.queues).await
     }
 
     async fn apply(
@@ -479,11 +482,7 @@ impl Verb for Promoting {
     ) -> Result<Vec<Outcome>> {
         let mut moved = MoveResults::default();
         for table in WorkTable::ALL {
-            let rows: Vec<(i32, &WorkRow)> = items
-                .iter()
-                .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
-                .filter(|(_, row)| row.table == table)
-                .collect();
+            let rows = work_rows::rows_in_table(items, table);
             if !rows.is_empty() {
                 self.move_table(tx, table, &rows, &mut moved).await?;
             }
@@ -491,15 +490,15 @@ impl Verb for Promoting {
 
         let letters: Vec<Uuid> = moved.letters.values().copied().collect();
         promotion::correct_texts(tx, &letters).await?;
-        let left = self.settle(tx, &letters).await?;
+        let states = self.settle(tx, &letters).await?;
         promotion::check(tx, &letters).await?;
 
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
-        let named = !tx.is_dry_run();
-        let away = moved.letters.keys().copied().collect();
+        let show_id = !tx.is_dry_run();
+        let removed = moved.letters.keys().copied().collect();
         Ok(items
             .iter()
-            .map(|(_, item)| self.outcome(item, &moved, &away, &left, named))
+            .map(|(_, item)| self.outcome(item, &moved, &removed, &states, show_id))
             .collect())
     }
 }
@@ -519,13 +518,14 @@ impl Promoting {
             .flat_map(|named| &named.found)
             .map(|found| (&found.letter, None))
             .collect();
+
         let entry = self.author.entry();
-        let kept = match self.options.fate {
+        let decision = match self.options.fate {
             Fate::Hold => Some((Decision::Hold, Disposition::HOLD_INDEFINITELY)),
             Fate::GiveUp => Some((Decision::GiveUp, Disposition::MARK_PERMANENTLY_FAILED)),
             Fate::Service => None,
         };
-        let settled = match kept {
+        let settled = match decision {
             Some((decision, disposition)) => {
                 dispositions::decide(tx, decision, &letters, disposition, entry).await?
             }
@@ -533,14 +533,11 @@ impl Promoting {
         };
 
         if settled.len() != ids.len() {
-            return Err(Error::new(
-                ExitStatus::Failed,
-                format!(
-                    "could not set the status of every new dead letter; {}",
-                    tx.lost()
-                ),
-            )
-            .hint(format!(
+            let message = format!(
+                "could not set the status of every new dead letter; {}",
+                tx.lost()
+            );
+            return Err(Error::new(ExitStatus::Failed, message).hint(format!(
                 "the service's functions don't behave as this command expects; run {}",
                 command!("doctor")
             )));
@@ -549,14 +546,14 @@ impl Promoting {
         Ok(settled)
     }
 
-    /// Builds the outcome of a row. It includes the dead letter's id only if `named` is set.
+    /// Builds the outcome of a row. It includes the dead letter's id only if `show_id` is set.
     fn outcome(
         &self,
         item: &Planned<WorkRow>,
         moved: &MoveResults,
-        away: &BTreeSet<Uuid>,
-        left: &BTreeMap<Uuid, LetterState>,
-        named: bool,
+        removed: &BTreeSet<Uuid>,
+        states: &BTreeMap<Uuid, LetterState>,
+        show_id: bool,
     ) -> Outcome {
         let Some(row) = item.facts.as_ref() else {
             return changes::moved(item);
@@ -565,66 +562,65 @@ impl Promoting {
             let why = moved
                 .refused
                 .get(&row.message_id)
-                .cloned()
-                .unwrap_or_default();
-            let code = Some("not-moved".to_owned());
-
+                .map_or("", String::as_str);
             return Outcome {
                 result: ItemResult::Failed,
-                code,
+                code: Some("not-moved".to_owned()),
                 ..done(item, why, Value::Null)
             };
         };
-
-        let left = left.get(&letter).map(|left| &left.state);
+        let state = states.get(&letter).map(|written| &written.state);
+        let letter = show_id.then_some(letter);
         let reason = self.reason(row);
-        let mut message = self.effect(row, away);
+
+        let mut message = self.effect(row, removed);
         if self.options.fate == Fate::Service {
-            let recoveries = left
-                .and_then(|left| left["recovery_attempts"].as_i64())
-                .unwrap_or_default();
-            let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
-            let when = match step {
-                PolicyStep::Recover { .. } => "; it is due immediately",
-                PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
-            };
-
-            message.push_str(&format!("; {}{when}", step.sentence(reason)));
+            message = format!("{message}; {}", next_recovery(reason, state));
         }
-
-        let letter = named.then_some(letter);
         if let Some(letter) = letter {
             message = format!("dead letter {letter}, {message}");
         }
+        let message = work_rows::with_notified(&message, moved.notified.get(&row.table));
 
         let mut after = json!({
-            "dead_letter_id": letter, "failure_reason": reason, "generation": self.generation(),
-            "at_most_once": row.at_most_once.is_some(), "left": left,
+            "dead_letter_id": letter,
+            "failure_reason": reason,
+            "generation": self.generation(),
+            "at_most_once": row.at_most_once.is_some(),
+            "left": state,
         });
-        let others = moved
+        let others: Vec<&Value> = moved
             .others
             .iter()
-            .filter(|(message, _)| *message == row.message_id);
-        let others: Vec<&Value> = others.map(|(_, other)| other).collect();
+            .filter(|(message_id, _)| *message_id == row.message_id)
+            .map(|(_, other)| other)
+            .collect();
         if !others.is_empty() {
             after["others"] = json!(others);
         }
-
-        let followers = self.lines.next_waiting(row, away);
+        let followers = self.queues.next_waiting(row, removed);
         if !followers.is_empty() {
             after["followers"] = json!(followers);
         }
-
         moved.progress.record(progress::event_of(row), &mut after);
-        let mut outcome = done(
-            item,
-            work_rows::with_notified(&message, moved.notified.get(&row.table)),
-            after,
-        );
+
+        let mut outcome = done(item, message, after);
         if let Some(target) = &mut outcome.target {
             target.dead_letter_id = letter;
         }
-
         outcome
     }
+}
+
+/// Says what the service will do with a new dead letter in this state, and when.
+fn next_recovery(reason: FailureReason, state: Option<&Value>) -> String {
+    let recoveries = state
+        .and_then(|state| state["recovery_attempts"].as_i64())
+        .unwrap_or_default();
+    let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
+    let when = match step {
+        PolicyStep::Recover { .. } => "; it is due immediately",
+        PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
+    };
+    format!("{}{when}", step.sentence(reason))
 }

@@ -23,7 +23,7 @@ use crate::store::service::writes::{schedules, wakeups};
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct Releasing {
-    lines: Lines,
+    queues: Lines,
     retention: RetentionFlag,
     renewals: Renewals,
     guards: work_rows::Guards,
@@ -35,8 +35,48 @@ impl Releasing {
             retention,
             guards,
             renewals: Renewals::default(),
-            lines: Lines::default(),
+            queues: Lines::default(),
         }
+    }
+
+    /// The new values of the columns that a release changes.
+    fn assigned_values(&self, row: &WorkRow, now: Instant) -> Value {
+        let mut values = json!({"instance_id": null, "lease_expiry": null});
+        if self.renewals.has(row) {
+            values["received_at"] = json!(now);
+        }
+        values
+    }
+
+    /// Clears the leases of the rows of one table, and returns the ids of those that were changed.
+    async fn release(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        rows: &[(i32, &WorkRow)],
+        now: Instant,
+    ) -> Result<BTreeSet<Uuid>> {
+        let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
+        let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
+        images::of_work_rows(tx, table, &ordinals, &ids).await?;
+
+        let assigned: Vec<AssignedValues> = rows
+            .iter()
+            .map(|&(ordinal, row)| AssignedValues {
+                ordinal,
+                message_id: row.message_id,
+                columns: self.assigned_values(row, now),
+            })
+            .collect();
+        let write = async |tx: &mut AuditedTx<'_>| {
+            let released = schedules::release(tx, table, &ids).await?;
+            self.renewals
+                .apply(tx, rows.iter().map(|(_, row)| *row), &released)
+                .await?;
+            Ok(released)
+        };
+        let operation = tx.operation_id();
+        result_check::change_rows(tx, table, operation, assigned, write).await
     }
 }
 
@@ -49,11 +89,11 @@ impl Verb for Releasing {
 
     fn begin(&self, table: Option<WorkTable>) {
         self.guards.only(table);
-        self.lines.forget();
+        self.queues.forget();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guards.given(), self.retention.given()].concat()
+        [self.guards.given(), self.retention.override_flags()].concat()
     }
 
     fn parameters(&self) -> Value {
@@ -66,9 +106,10 @@ impl Verb for Releasing {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.lines.look(tx, &planned).await?;
+        self.queues.look(tx, &planned).await?;
         let retention = retention::of(tx, &planned).await?;
         let now = tx.now();
+
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
                 continue;
@@ -95,7 +136,7 @@ impl Verb for Releasing {
             item.warnings.extend(work_rows::coalesces(row));
 
             let later = row.scheduled_for.filter(|time| *time > now);
-            self.lines.expect(row, later.is_none());
+            self.queues.expect(row, later.is_none());
             if let Some(time) = later {
                 item.warnings.push(match time {
                     Instant::Infinity => "it stays parked".to_owned(),
@@ -110,6 +151,7 @@ impl Verb for Releasing {
 
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
+
             let due = row.scheduled_for;
             self.renewals
                 .check(item, due, retention, now, self.guards.table());
@@ -119,7 +161,7 @@ impl Verb for Releasing {
     }
 
     fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
-        self.lines.warn_of_blockers(planned, overrides);
+        self.queues.warn_of_blockers(planned, overrides);
     }
 
     async fn subjects(
@@ -132,7 +174,7 @@ impl Verb for Releasing {
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.lines).await
+        work_rows::lock(tx, found, &self.queues).await
     }
 
     async fn apply(
@@ -143,57 +185,23 @@ impl Verb for Releasing {
         let mut changed = BTreeSet::new();
         let mut notified = BTreeMap::new();
         let now = tx.now();
-        let given = |row: &WorkRow| {
-            let mut given = json!({"instance_id": null, "lease_expiry": null});
-            if self.renewals.has(row) {
-                given["received_at"] = json!(now);
-            }
-            given
-        };
-
         for table in WorkTable::ALL {
-            let of_table: Vec<(i32, &WorkRow, Uuid)> = items
-                .iter()
-                .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
-                .filter_map(|(ordinal, row)| Some((ordinal, row, row.instance_id?)))
-                .filter(|(_, row, _)| row.table == table)
-                .collect();
-            if of_table.is_empty() {
+            let mut rows = work_rows::rows_in_table(items, table);
+            rows.retain(|(_, row)| row.instance_id.is_some());
+            if rows.is_empty() {
                 continue;
             }
 
-            let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, ..)| *ordinal).collect();
-            let ids: Vec<Uuid> = of_table.iter().map(|(_, row, _)| row.message_id).collect();
-            let streams: Vec<Option<Uuid>> =
-                of_table.iter().map(|(_, row, _)| row.stream_id).collect();
-            images::of_work_rows(tx, table, &ordinals, &ids).await?;
-
-            let item = |&(ordinal, row, _): &(i32, &WorkRow, Uuid)| AssignedValues {
-                ordinal,
-                message_id: row.message_id,
-                columns: given(row),
-            };
-            let items: Vec<AssignedValues> = of_table.iter().map(item).collect();
-            let operation = tx.operation_id();
-
-            let release = async |tx: &mut AuditedTx<'_>| {
-                let released = schedules::release(tx, table, &ids).await?;
-                self.renewals
-                    .apply(tx, of_table.iter().map(|(_, row, _)| *row), &released)
-                    .await?;
-                Ok(released)
-            };
-            changed.extend(result_check::change_rows(tx, table, operation, items, release).await?);
-
+            changed.extend(self.release(tx, table, &rows, now).await?);
+            let streams: Vec<Option<Uuid>> = rows.iter().map(|(_, row)| row.stream_id).collect();
             notified.insert(table, wakeups::work(tx, table, &streams).await?);
         }
 
         let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
-            Some(row) if changed.contains(&row.message_id) => done(
-                item,
-                work_rows::with_notified(&item.effect, notified.get(&row.table)),
-                given(row),
-            ),
+            Some(row) if changed.contains(&row.message_id) => {
+                let message = work_rows::with_notified(&item.effect, notified.get(&row.table));
+                done(item, message, self.assigned_values(row, now))
+            }
             _ => moved(item),
         };
 

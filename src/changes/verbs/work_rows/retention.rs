@@ -45,7 +45,9 @@ pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Dur
 /// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete
 /// them before they run. Planning fills this set.
 #[derive(Debug, Default)]
-pub struct Renewals(RefCell<BTreeSet<Uuid>>);
+pub struct Renewals {
+    ids: RefCell<BTreeSet<Uuid>>,
+}
 
 impl Renewals {
     /// Like [`check`], but renews the row instead if the service would then keep it until `due`.
@@ -59,29 +61,27 @@ impl Renewals {
         now: Instant,
         table: Option<WorkTable>,
     ) {
-        let Some(row) = item
-            .facts
-            .as_ref()
-            .filter(|row| row.table == WorkTable::Inbox)
-        else {
+        let Some(row) = &item.facts else { return };
+        if row.table != WorkTable::Inbox {
             return;
-        };
-
-        let runs = due.map_or(now, |due| due.max(now));
-        let young = row.created_at > runs.saturating_sub(retention / 2);
-        let helps = runs <= now.saturating_add(retention).saturating_sub(MARGIN);
-        if young || !helps {
-            self.0.borrow_mut().remove(&row.message_id);
-            return check(item, due, retention, now, table);
         }
 
-        self.0.borrow_mut().insert(row.message_id);
+        let runs_at = due.map_or(now, |due| due.max(now));
+        let is_recent = row.created_at > runs_at.saturating_sub(retention / 2);
+        let renewal_helps = runs_at <= now.saturating_add(retention).saturating_sub(MARGIN);
+        if is_recent || !renewal_helps {
+            self.ids.borrow_mut().remove(&row.message_id);
+            check(item, due, retention, now, table);
+            return;
+        }
+
+        self.ids.borrow_mut().insert(row.message_id);
         item.effect
             .push_str("; received_at is reset to now so that the service doesn't delete it first");
     }
 
     pub fn has(&self, row: &WorkRow) -> bool {
-        row.table == WorkTable::Inbox && self.0.borrow().contains(&row.message_id)
+        row.table == WorkTable::Inbox && self.ids.borrow().contains(&row.message_id)
     }
 
     /// Sets the new `received_at` on the rows that were `changed`.
@@ -91,11 +91,14 @@ impl Renewals {
         rows: impl Iterator<Item = &WorkRow>,
         changed: &BTreeSet<Uuid>,
     ) -> Result<()> {
-        let rows = rows.filter(|row| self.has(row)).map(|row| row.message_id);
-        let ids: Vec<Uuid> = rows.filter(|id| changed.contains(id)).collect();
+        let ids: Vec<Uuid> = rows
+            .filter(|row| self.has(row) && changed.contains(&row.message_id))
+            .map(|row| row.message_id)
+            .collect();
         if ids.is_empty() {
             return Ok(());
         }
+
         let now = tx.now();
         schedules::renew(tx, &ids, now).await
     }

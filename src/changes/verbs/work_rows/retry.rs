@@ -38,7 +38,7 @@ pub struct Retrying {
     cap: CapFlags,
     guards: work_rows::Guards,
     rerun: RerunGuard,
-    lines: Lines,
+    queues: Lines,
 }
 
 impl Retrying {
@@ -56,7 +56,7 @@ impl Retrying {
             guards,
             rerun,
             renewals: Renewals::default(),
-            lines: Lines::default(),
+            queues: Lines::default(),
         }
     }
 }
@@ -70,13 +70,13 @@ impl Verb for Retrying {
 
     fn begin(&self, table: Option<WorkTable>) {
         self.guards.only(table);
-        self.lines.forget();
+        self.queues.forget();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
         let mut overrides = self.guards.given();
-        overrides.extend(self.rerun.given());
-        overrides.extend(self.retention.given());
+        overrides.extend(self.rerun.override_flags());
+        overrides.extend(self.retention.override_flags());
         overrides.extend(self.cap.given());
         overrides
     }
@@ -95,9 +95,9 @@ impl Verb for Retrying {
         let now = tx.now();
         let at = self.at.fix(now)?;
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.lines.look(tx, &planned).await?;
-
+        self.queues.look(tx, &planned).await?;
         let retention = retention::of(tx, &planned).await?;
+
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
                 continue;
@@ -107,17 +107,16 @@ impl Verb for Retrying {
                 Some(time) => format!("can run from {}", time.rfc3339()),
                 None => "can run now".to_owned(),
             };
-
             if row.state_missing {
                 item.effect
                     .push_str("; its missing wh_inbox_state row is created");
             }
 
-            self.lines.expect(row, at.is_none());
+            self.queues.expect(row, at.is_none());
             item.objections.extend(work_rows::at_most_once(row));
             item.objections.extend(work_rows::coalescing(row));
             if at.is_some() {
-                item.warnings.extend(self.lines.freezes(row));
+                item.warnings.extend(self.queues.freezes(row));
             }
 
             item.warnings
@@ -137,7 +136,7 @@ impl Verb for Retrying {
 
     fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
         if self.at.at().is_none() {
-            self.lines.warn_of_blockers(planned, overrides);
+            self.queues.warn_of_blockers(planned, overrides);
         }
     }
 
@@ -153,7 +152,7 @@ impl Verb for Retrying {
         // Reject a time in the past before waiting for a lock.
         self.at.fix(tx.now())?;
         let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.lines).await
+        work_rows::lock(tx, found, &self.queues).await
     }
 
     async fn apply(
@@ -163,9 +162,7 @@ impl Verb for Retrying {
     ) -> Result<Vec<Outcome>> {
         // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock
         // is behind.
-        work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, |_| {
-            self.at.at()
-        })
-        .await
+        let schedule = |_: &WorkRow| self.at.at();
+        work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
     }
 }

@@ -23,7 +23,7 @@ use crate::store::service::work_rows::parks::{self, Park};
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct Unparking {
-    lines: Lines,
+    queues: Lines,
     cap: CapFlags,
     retention: RetentionFlag,
     renewals: Renewals,
@@ -45,17 +45,20 @@ async fn schedules_before(
     let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
     let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
     let parks = parks::latest(tx, &ids).await?;
-    let now = tx.now();
-    let back = |row: &WorkRow| {
-        let ours = parks.iter().find(|park| park.holds(row));
-        Some((row.message_id, back(row, ours, now)?))
-    };
 
-    Ok(rows.into_iter().filter_map(back).collect())
+    let mut schedules = BTreeMap::new();
+    for row in rows {
+        let park = parks.iter().find(|park| park.holds(row));
+        if let Some(schedule) = restored_schedule(row, park, tx.now()) {
+            schedules.insert(row.message_id, schedule);
+        }
+    }
+    Ok(schedules)
 }
 
-fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSchedule> {
-    match ours {
+/// `park` is the recorded park that holds the row, if whizbang parked it.
+fn restored_schedule(row: &WorkRow, park: Option<&Park>, now: Instant) -> Option<RestoredSchedule> {
+    match park {
         Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
             let scheduled_for = park.scheduled_before;
             let schedule = match scheduled_for {
@@ -68,7 +71,7 @@ fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSche
                 effect: format!("{schedule}, as before {} parked it", park.actor),
             })
         }
-        _ if ours.is_some() || row.parked() => Some(RestoredSchedule {
+        _ if park.is_some() || row.parked() => Some(RestoredSchedule {
             scheduled_for: Some(now),
             effect: "can run now".to_owned(),
         }),
@@ -89,7 +92,7 @@ impl Unparking {
             guards,
             rerun,
             renewals: Renewals::default(),
-            lines: Lines::default(),
+            queues: Lines::default(),
         }
     }
 }
@@ -103,14 +106,14 @@ impl Verb for Unparking {
 
     fn begin(&self, table: Option<WorkTable>) {
         self.guards.only(table);
-        self.lines.forget();
+        self.queues.forget();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
         let mut overrides = self.guards.given();
-        overrides.extend(self.rerun.given());
+        overrides.extend(self.rerun.override_flags());
         overrides.extend(self.cap.given());
-        overrides.extend(self.retention.given());
+        overrides.extend(self.retention.override_flags());
         overrides
     }
 
@@ -124,10 +127,11 @@ impl Verb for Unparking {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.lines.look(tx, &planned).await?;
-        let back = schedules_before(tx, work_rows::rows(planned.iter())).await?;
+        self.queues.look(tx, &planned).await?;
+        let schedules = schedules_before(tx, work_rows::rows(planned.iter())).await?;
         let retention = retention::of(tx, &planned).await?;
         let now = tx.now();
+
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
                 continue;
@@ -135,11 +139,12 @@ impl Verb for Unparking {
 
             item.objections
                 .extend(work_rows::state_missing(row, self.guards.table()));
-            match back.get(&row.message_id) {
-                Some(back) => {
-                    item.effect.clone_from(&back.effect);
-                    self.lines
-                        .expect(row, work_rows::is_due(back.scheduled_for, now));
+            let restored = schedules.get(&row.message_id);
+            match restored {
+                Some(restored) => {
+                    item.effect.clone_from(&restored.effect);
+                    self.queues
+                        .expect(row, work_rows::is_due(restored.scheduled_for, now));
                 }
                 None if row.coalesce_group.is_some() => {
                     item.objections
@@ -159,9 +164,7 @@ impl Verb for Unparking {
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
-            let due = back
-                .get(&row.message_id)
-                .and_then(|back| back.scheduled_for);
+            let due = restored.and_then(|restored| restored.scheduled_for);
             self.renewals
                 .check(item, due, retention, now, self.guards.table());
             self.cap.check(item);
@@ -176,7 +179,7 @@ impl Verb for Unparking {
     }
 
     fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
-        self.lines.warn_of_blockers(planned, overrides);
+        self.queues.warn_of_blockers(planned, overrides);
     }
 
     async fn subjects(
@@ -189,7 +192,7 @@ impl Verb for Unparking {
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         let found = work_rows::locate(tx, ids, &self.guards).await?;
-        work_rows::lock(tx, found, &self.lines).await
+        work_rows::lock(tx, found, &self.queues).await
     }
 
     async fn apply(
@@ -198,11 +201,8 @@ impl Verb for Unparking {
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
         let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
-        let back = schedules_before(tx, rows).await?;
-        let schedule = |row: &WorkRow| {
-            back.get(&row.message_id)
-                .and_then(|back| back.scheduled_for)
-        };
+        let schedules = schedules_before(tx, rows).await?;
+        let schedule = |row: &WorkRow| schedules.get(&row.message_id)?.scheduled_for;
         work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
     }
 }

@@ -1,0 +1,167 @@
+//! Changes the schedules of work rows, for `park`, `unpark` and `retry`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::retention::Renewals;
+use super::{is_due, rows_in_table, with_notified};
+use crate::base::instant::Instant;
+use crate::changes::{done, moved};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::{Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::AuditedTx;
+use crate::store::operator::images;
+use crate::store::service::writes::result_check::{self, AssignedValues};
+use crate::store::service::writes::{schedules, wakeups};
+
+/// Reschedules the rows, clears their leases, applies `renewals` and records them as they were
+/// before.
+///
+/// Wakes the instances that can claim a row immediately.
+pub async fn reschedule(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Planned<WorkRow>)],
+    reset_attempts: bool,
+    renewals: &Renewals,
+    schedule: impl Fn(&WorkRow) -> Option<Instant>,
+) -> Result<Vec<Outcome>> {
+    let change = ScheduleChange {
+        schedule: &schedule,
+        reset_attempts,
+        renewals,
+        now: tx.now(),
+    };
+
+    let mut changed = BTreeSet::new();
+    let mut notified = BTreeMap::new();
+    for table in WorkTable::ALL {
+        let rows = rows_in_table(items, table);
+        if rows.is_empty() {
+            continue;
+        }
+        changed.extend(change.apply(tx, table, &rows).await?);
+
+        let claimable: Vec<Option<Uuid>> = rows
+            .iter()
+            .filter(|(_, row)| changed.contains(&row.message_id) && change.makes_due(row))
+            .map(|(_, row)| row.stream_id)
+            .collect();
+        if !claimable.is_empty() {
+            notified.insert(table, wakeups::work(tx, table, &claimable).await?);
+        }
+    }
+
+    let outcome = |item: &Planned<WorkRow>| match &item.facts {
+        Some(row) if changed.contains(&row.message_id) => {
+            let notified = if change.makes_due(row) {
+                notified.get(&row.table)
+            } else {
+                None
+            };
+            let message = with_notified(&item.effect, notified);
+            done(item, message, change.after(row))
+        }
+        _ => moved(item),
+    };
+    Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+}
+
+struct ScheduleChange<'a> {
+    schedule: &'a dyn Fn(&WorkRow) -> Option<Instant>,
+    reset_attempts: bool,
+    renewals: &'a Renewals,
+    now: Instant,
+}
+
+impl ScheduleChange<'_> {
+    fn scheduled_for(&self, row: &WorkRow) -> Option<Instant> {
+        (self.schedule)(row)
+    }
+
+    fn makes_due(&self, row: &WorkRow) -> bool {
+        is_due(self.scheduled_for(row), self.now)
+    }
+
+    /// The new values of the columns that change.
+    fn assigned_values(&self, row: &WorkRow) -> Value {
+        let mut values = json!({
+            "scheduled_for": self.scheduled_for(row),
+            "instance_id": null,
+            "lease_expiry": null,
+        });
+        if self.reset_attempts {
+            values["attempts"] = json!(0);
+            values["failures"] = json!(row.failures.map(|_| 0));
+        }
+        if self.renewals.has(row) {
+            values["received_at"] = json!(self.now);
+        }
+        values
+    }
+
+    /// Builds a row's `after` value for the audit log.
+    fn after(&self, row: &WorkRow) -> Value {
+        let mut after = self.assigned_values(row);
+        after["scheduled_for_before"] = json!(row.scheduled_for);
+        after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
+        after["at_most_once"] = json!(row.at_most_once.is_some());
+        after
+    }
+
+    /// Saves, changes and verifies the rows of one table. Returns the ids of those that changed.
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        rows: &[(i32, &WorkRow)],
+    ) -> Result<BTreeSet<Uuid>> {
+        let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
+        let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
+        images::of_work_rows(tx, table, &ordinals, &ids).await?;
+
+        let assigned: Vec<AssignedValues> = rows
+            .iter()
+            .map(|&(ordinal, row)| AssignedValues {
+                ordinal,
+                message_id: row.message_id,
+                columns: self.assigned_values(row),
+            })
+            .collect();
+        let operation = tx.operation_id();
+        let write = async |tx: &mut AuditedTx<'_>| self.write(tx, table, rows).await;
+        result_check::change_rows(tx, table, operation, assigned, write).await
+    }
+
+    async fn write(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        rows: &[(i32, &WorkRow)],
+    ) -> Result<BTreeSet<Uuid>> {
+        let rows = || rows.iter().map(|(_, row)| *row);
+        let (stateless, complete): (Vec<&WorkRow>, Vec<&WorkRow>) =
+            rows().partition(|row| row.state_missing);
+
+        let updates = complete
+            .into_iter()
+            .map(|row| (row.message_id, self.assigned_values(row)));
+        let mut changed = schedules::reschedule(tx, table, updates).await?;
+
+        if !stateless.is_empty() {
+            let ids: Vec<Uuid> = stateless.iter().map(|row| row.message_id).collect();
+            let times: Vec<Option<Instant>> = stateless
+                .iter()
+                .map(|row| self.scheduled_for(row))
+                .collect();
+            changed.extend(schedules::give_state(tx, &ids, &times).await?);
+        }
+
+        self.renewals.apply(tx, rows(), &changed).await?;
+        Ok(changed)
+    }
+}
