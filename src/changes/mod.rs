@@ -143,8 +143,8 @@ pub async fn as_part(
         ..whole.clone()
     };
     request.actor.within = Some(whole.operation_id);
-    let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
 
+    let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
     context.store.mutate(&request, Mode::Apply, work).await
 }
 
@@ -177,8 +177,8 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
     let settings = &context.settings;
     let fallback = |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
     let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
-    if reason.is_none() && flags.reason.is_none() && !flags.dry_run && context.console.interactive()
-    {
+    let has_reason = reason.is_some() || flags.reason.is_some();
+    if !has_reason && !flags.dry_run && context.console.interactive() {
         let typed = terminal::ask("Reason", None)?;
         reason = Some(context.typed_reason.get_or_init(|| typed).clone());
     }

@@ -11,6 +11,7 @@ use super::engine::outcome::status;
 use super::{follow_up, report};
 use crate::base::ids::parse_uuid;
 use crate::domain::change::Action;
+use crate::domain::change::Tally;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::request::{CommandParts, Confirmed, Presentation, Reply, Submission};
 use crate::error::{Error, ExitStatus, Result};
@@ -20,12 +21,12 @@ use crate::store::operator::bulk::{Operation, totals};
 use crate::store::operator::requests;
 use crate::store::{ReadTx, Request, Unfinished};
 
-const POLL: Duration = Duration::from_millis(200);
-/// How long to wait in silence.
-const PATIENCE: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// How long to wait for a runner before saying so.
+const QUIET_PERIOD: Duration = Duration::from_secs(5);
 /// How long to wait for a runner to take over a change that has started, as during a rolling
 /// restart.
-const TAKEOVER: Duration = Duration::from_secs(30);
+const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// What the engine has learned that the command line doesn't say.
 #[derive(Default)]
@@ -72,12 +73,13 @@ pub(super) async fn submit(
     request: &Request,
     additions: Additions,
 ) -> Result<Conclusion> {
-    let Route::ToRunner(typed) = &context.route else {
+    let Route::ToRunner(command_line) = &context.route else {
         return Err(Error::bug("a direct change was submitted"));
     };
 
-    let mut parts = typed.clone();
-    let input = complete(&mut parts, request, &additions);
+    let mut parts = command_line.clone();
+    complete_options(&mut parts, request, &additions);
+    let input = complete_positionals(&mut parts, request, &additions);
     let submission = Submission {
         words: parts.words(),
         input,
@@ -95,77 +97,82 @@ pub(super) async fn submit(
         .submit_request(&service, submission)
         .await?
         .ok_or_else(no_runner)?;
+
     let operation = additions.continues.unwrap_or(id);
     context
         .store
         .progress()
         .under_way(Some(Unfinished::Request(operation)));
-
-    let reply = wait(context, id, operation, request.action.name()).await?;
+    let reply = wait_for_reply(context, id, operation, request.action.name()).await?;
     context.store.progress().under_way(None);
-    print(context, reply)
+
+    print_reply(context, reply)
 }
 
-/// Makes the command line independent of this machine, and returns its standard input.
-fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) -> String {
+/// Adds the options that the runner could not learn otherwise: the reason, the ticket, and the
+/// overrides that were granted at the prompt.
+fn complete_options(parts: &mut CommandParts, request: &Request, additions: &Additions) {
     parts
         .options
         .retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
     parts.options.push(format!("--reason={}", request.reason));
+    if let Some(ticket) = &request.ticket {
+        parts.options.push(format!("--ticket={ticket}"));
+    }
 
-    parts.options.extend(
-        request
-            .ticket
-            .iter()
-            .map(|ticket| format!("--ticket={ticket}")),
-    );
-
-    let granted: Vec<&str> = additions
+    let granted: Vec<String> = additions
         .overrides
         .iter()
-        .copied()
         .filter(|flag| !parts.has(flag))
+        .map(|&flag| flag.to_owned())
         .collect();
-    parts.options.extend(granted.into_iter().map(str::to_owned));
+    parts.options.extend(granted);
+}
 
+/// Makes the positional arguments independent of this machine, and returns the command's standard
+/// input.
+fn complete_positionals(
+    parts: &mut CommandParts,
+    request: &Request,
+    additions: &Additions,
+) -> String {
     if let Some(operation) = additions.undoes.or(additions.continues) {
         parts.positionals = vec![operation.to_string()];
     }
 
-    let note = (parts.path == "dlq note")
-        .then(|| parts.positionals.pop())
-        .flatten();
-    let has_list = parts
+    let note = if parts.path == "dlq note" {
+        parts.positionals.pop()
+    } else {
+        None
+    };
+    let reads_id_list = parts
         .positionals
         .iter()
         .any(|word| word == "-" || word.starts_with('@'));
 
-    if has_list {
+    let mut input = String::new();
+    if reads_id_list {
         // A command that takes a single id has already read it.
         parts.positionals = if additions.ids.is_empty() {
             request.named.clone()
         } else {
             vec!["-".to_owned()]
         };
+
+        for id in &additions.ids {
+            // A malformed id must stay one word, and must not look like the heading of a table.
+            let word = if parse_uuid(id).is_ok() {
+                id
+            } else {
+                "malformed"
+            };
+            input.push_str(word);
+            input.push('\n');
+        }
     }
 
     parts.positionals.extend(note);
-
-    // A malformed id must stay one word, and must not look like the heading of a table.
-    let line = |id: &String| {
-        if parse_uuid(id).is_ok() {
-            format!("{id}\n")
-        } else {
-            "malformed\n".to_owned()
-        }
-    };
-
-    additions
-        .ids
-        .iter()
-        .filter(|_| has_list)
-        .map(line)
-        .collect()
+    input
 }
 
 fn presentation(context: &Context<'_>) -> Presentation {
@@ -186,91 +193,168 @@ fn presentation(context: &Context<'_>) -> Presentation {
     }
 }
 
-async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str) -> Result<Reply> {
+/// Shows the progress of request `id` until the runner replies, or until no reply can come.
+async fn wait_for_reply(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: Uuid,
+    action: &str,
+) -> Result<Reply> {
     let progress = context
         .console
         .progress(&format!("{action} on the runner"), None);
-    let check = format!(
-        "check on it with {}",
-        command!("operation show {operation}")
-    );
-    let mut runner_seen = Instant::now();
-    let mut submitted = Some(Instant::now());
-    let mut total = None;
+    let mut pending = PendingRequest::new(id, operation);
+    let submitted_at = Instant::now();
+    let mut wait_announced = false;
+    let mut progress_begun = false;
 
     loop {
-        tokio::time::sleep(POLL).await;
-        let read = async |tx: &mut ReadTx<'_>| {
-            Ok((
-                requests::status(tx, id).await?,
-                requests::runners(tx).await?,
-                totals(tx, operation).await?,
-            ))
-        };
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let snapshot = pending.poll(context).await?;
 
-        let (status, runners, tally) = context
-            .store
-            .read(read)
-            .await
-            .map_err(|error| error.hint(format!("the runner continues; {check}")))?;
-        let status =
-            status.ok_or_else(|| Error::conflict("the request was deleted").hint(check.clone()))?;
-
-        if status.state == "waiting" && submitted.take_if(|at| at.elapsed() > PATIENCE).is_some() {
+        if snapshot.status.state == "waiting"
+            && !wait_announced
+            && submitted_at.elapsed() > QUIET_PERIOD
+        {
+            wait_announced = true;
             context
                 .console
                 .note(&format!("waiting for a runner to start request {id}"));
         }
 
-        if let Some(tally) = tally {
-            if total.replace(tally.matched()).is_none() {
+        if let Some(tally) = snapshot.tally {
+            if !progress_begun {
+                progress_begun = true;
                 progress.begin(tally.matched());
             }
             progress.set(tally.matched() - tally.pending);
         }
 
-        let unavailable = |what: &str| Error::new(ExitStatus::Unavailable, what);
-        match (status.outcome, status.state.as_str()) {
-            (Some(reply), _) => return Ok(reply.0),
-            (None, "cancelled") if tally.is_none() => {
-                return Err(Error::conflict(
-                    "the request was cancelled; nothing was changed",
-                ));
-            }
-            (None, "cancelled") => {
-                return Err(Error::conflict("the request was cancelled").hint(check));
-            }
-            (None, "expired") if tally.is_some() => {
-                return Err(unavailable("no runner could finish the request").hint(check));
-            }
-            // A runner may be claiming an overdue request right now, so only a cancellation is
-            // proof.
-            (None, state)
-                if state == "expired"
-                    || status.is_overdue && context.store.cancel_request(id).await? =>
-            {
-                return Err(unavailable(
-                    "the request expired before a runner could execute it; nothing was changed",
-                )
-                .hint("see the runner's log"));
-            }
-            _ if runners.alive > 0 => runner_seen = Instant::now(),
-            _ if context.store.cancel_request(id).await? => return Err(no_runner()),
-            _ if status.is_abandoned => {
-                return Err(Error::conflict("the request was cancelled").hint(check));
-            }
-            _ if runner_seen.elapsed() > TAKEOVER => {
-                let error = unavailable("the runner stopped during the change");
-                return Err(error
-                    .hint("a runner that starts within 10 minutes will continue it")
-                    .hint(check));
-            }
-            _ => {}
+        if let Some(reply) = snapshot.status.outcome {
+            return Ok(reply.0);
         }
+        pending.check_still_open(context, &snapshot).await?;
+        pending.check_runner(context, &snapshot).await?;
     }
 }
 
-fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
+/// A request that was submitted and has no reply yet.
+struct PendingRequest {
+    id: Uuid,
+    operation: Uuid,
+    /// Tells the user how to check on the operation.
+    status_hint: String,
+    runner_seen_at: Instant,
+}
+
+/// What one poll found out about a request.
+struct RequestSnapshot {
+    status: requests::Status,
+    runner_is_alive: bool,
+    /// `None` until the runner has recorded the operation.
+    tally: Option<Tally>,
+}
+
+impl PendingRequest {
+    fn new(id: Uuid, operation: Uuid) -> Self {
+        Self {
+            id,
+            operation,
+            status_hint: format!(
+                "check on it with {}",
+                command!("operation show {operation}")
+            ),
+            runner_seen_at: Instant::now(),
+        }
+    }
+
+    async fn poll(&self, context: &mut Context<'_>) -> Result<RequestSnapshot> {
+        let read = async |tx: &mut ReadTx<'_>| {
+            let status = requests::status(tx, self.id).await?;
+            let runners = requests::runners(tx).await?;
+            let tally = totals(tx, self.operation).await?;
+            Ok(status.map(|status| RequestSnapshot {
+                status,
+                runner_is_alive: runners.alive > 0,
+                tally,
+            }))
+        };
+
+        context
+            .store
+            .read(read)
+            .await
+            .map_err(|error| error.hint(format!("the runner continues; {}", self.status_hint)))?
+            .ok_or_else(|| Error::conflict("the request was deleted").hint(&self.status_hint))
+    }
+
+    /// Fails if the request was cancelled or has expired. Cancels one that is overdue.
+    async fn check_still_open(
+        &self,
+        context: &mut Context<'_>,
+        snapshot: &RequestSnapshot,
+    ) -> Result<()> {
+        let has_started = snapshot.tally.is_some();
+        match snapshot.status.state.as_str() {
+            "cancelled" if has_started => Err(self.cancelled()),
+            "cancelled" => Err(Error::conflict(
+                "the request was cancelled; nothing was changed",
+            )),
+            "expired" if has_started => {
+                Err(unavailable("no runner could finish the request").hint(&self.status_hint))
+            }
+            "expired" => Err(expired()),
+            _ => {
+                // A runner may be claiming an overdue request right now, so only a cancellation is
+                // proof.
+                if snapshot.status.is_overdue && context.store.cancel_request(self.id).await? {
+                    return Err(expired());
+                }
+                Ok(())
+            }
+        }
+    }
+
+    /// Fails if no runner is alive, unless one may still take over a change that has started.
+    async fn check_runner(
+        &mut self,
+        context: &mut Context<'_>,
+        snapshot: &RequestSnapshot,
+    ) -> Result<()> {
+        if snapshot.runner_is_alive {
+            self.runner_seen_at = Instant::now();
+            return Ok(());
+        }
+
+        if context.store.cancel_request(self.id).await? {
+            return Err(no_runner());
+        }
+        if snapshot.status.is_abandoned {
+            return Err(self.cancelled());
+        }
+        if self.runner_seen_at.elapsed() > TAKEOVER_TIMEOUT {
+            return Err(unavailable("the runner stopped during the change")
+                .hint("a runner that starts within 10 minutes will continue it")
+                .hint(&self.status_hint));
+        }
+        Ok(())
+    }
+
+    fn cancelled(&self) -> Error {
+        Error::conflict("the request was cancelled").hint(&self.status_hint)
+    }
+}
+
+fn unavailable(message: &str) -> Error {
+    Error::new(ExitStatus::Unavailable, message)
+}
+
+fn expired() -> Error {
+    unavailable("the request expired before a runner could execute it; nothing was changed")
+        .hint("see the runner's log")
+}
+
+fn print_reply(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
     let console = &mut *context.console;
     // The runner has no terminal, so its suggestions have a placeholder for the reason.
     let placeholder = if console.interactive() {
@@ -278,31 +362,28 @@ fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
     } else {
         ""
     };
-    let local = |text: &String| text.replace(placeholder, "");
-    reply
-        .warnings
-        .iter()
-        .for_each(|warning| console.warn(&local(warning)));
 
+    for warning in &reply.warnings {
+        console.warn(&warning.replace(placeholder, ""));
+    }
     let printed = console.print(&reply.output);
-    reply
-        .notes
-        .iter()
-        .for_each(|note| console.note(&local(note)));
+    for note in &reply.notes {
+        console.note(&note.replace(placeholder, ""));
+    }
 
-    let known = ExitStatus::ALL
+    let status = ExitStatus::ALL
         .into_iter()
         .map(|(status, _)| status)
-        .find(|status| *status as u8 == reply.exit_code);
-    let status = known.unwrap_or(ExitStatus::Failed);
+        .find(|status| *status as u8 == reply.exit_code)
+        .unwrap_or(ExitStatus::Failed);
     if let Some(message) = &reply.error {
-        let hints = reply
-            .hints
-            .iter()
-            .filter(|hint| *hint != approver::EMERGENCY);
-        return Err(hints
-            .map(local)
-            .fold(Error::new(status, message), Error::hint));
+        let mut error = Error::new(status, message);
+        for hint in &reply.hints {
+            if hint != approver::EMERGENCY {
+                error = error.hint(hint.replace(placeholder, ""));
+            }
+        }
+        return Err(error);
     }
 
     printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
@@ -322,10 +403,9 @@ pub async fn report_earlier_attempt(
     engine(context, async |context| {
         let tally = operation.tally();
         report::report_recorded(context, id, &operation.action, tally).await?;
-        operation
-            .action()
-            .into_iter()
-            .for_each(|action| follow_up(context.console, action, id, tally));
+        if let Some(action) = operation.action() {
+            follow_up(context.console, action, id, tally);
+        }
 
         match operation.state.as_str() {
             "planned" | "awaiting-approval" if is_plan_only => Ok(ExitStatus::Ok.into()),

@@ -120,8 +120,10 @@ impl Filter for WorkFlags {
 
 /// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
 pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
-    unquoted_reason::reason(&context.argv, |word| ids.iter().any(|id| id == word))
-        .map_or(Ok(()), Err)
+    match unquoted_reason::reason(&context.argv, |word| ids.iter().any(|id| id == word)) {
+        Some(error) => Err(error),
+        None => Ok(()),
+    }
 }
 
 // Ids or a filter, with the flags for many items.
@@ -173,13 +175,12 @@ impl<F: Filter> Selection<F> {
         // `--table` alone is not a filter, because it also goes with ids, and a script may have
         // lost those. Nor is `--type '*'`, which may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
-            let what = if filtered {
+            let message = if filtered {
                 "the filter matches everything"
             } else {
                 "nothing is selected"
             };
-
-            return Err(Error::usage(what).hint(
+            return Err(Error::usage(message).hint(
                 "specify ids or a filter such as `--type 'Orders.*'`; `--all` selects everything \
                  (within `--table`, if set)",
             ));
@@ -192,23 +193,14 @@ impl<F: Filter> Selection<F> {
 
             let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
-            return changes::run(
-                context,
-                verb,
-                &Chosen::new(members, selection),
-                change,
-                &bulk,
-            )
-            .await;
+            let matches = Chosen::new(members, selection);
+            return changes::run(context, verb, &matches, change, &bulk).await;
         }
 
         if filtered || all {
-            return Err(
-                Error::usage("ids can't be combined with a filter").hint(format!(
-                    "pipe in the ids from a filtered list: {}",
-                    command!("dlq list --type 'Orders.*' --limit 100 -o ids")
-                )),
-            );
+            let example = command!("dlq list --type 'Orders.*' --limit 100 -o ids");
+            return Err(Error::usage("ids can't be combined with a filter")
+                .hint(format!("pipe in the ids from a filtered list: {example}")));
         }
 
         if filter.tables().len() > 1 {

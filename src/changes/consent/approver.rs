@@ -10,7 +10,7 @@ use crate::store::operator::bulk::Operation;
 
 pub const NEEDED: &str = "approval from another database role";
 pub const EMERGENCY: &str = "in an emergency, `--break-glass` skips the approval; this is \
-                                    recorded permanently in the audit log";
+                             recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
 pub fn missing(operation: Uuid, action: &str) -> Error {
@@ -31,31 +31,33 @@ pub fn missing(operation: Uuid, action: &str) -> Error {
 
 /// The outcome of an item whose plan waits for approval.
 pub fn waiting(id: &Uuid) -> Outcome {
-    let outcome = Outcome::new(id.to_string(), ItemResult::Pending, "waiting for approval");
     Outcome {
         code: Some("awaiting-approval".to_owned()),
-        ..outcome
+        ..Outcome::new(id.to_string(), ItemResult::Pending, "waiting for approval")
     }
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.
 pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
-    if let Some(broken) = operation.glass_broken_at {
-        return Some(format!("the approval was skipped {}", broken.ago(now)));
+    if let Some(bypassed_at) = operation.glass_broken_at {
+        return Some(format!("the approval was skipped {}", bypassed_at.ago(now)));
     }
     let (Some(decision), Some(at)) = (&operation.decision, operation.decided_at) else {
         return operation.awaits.then(|| "waiting for approval".to_owned());
     };
 
-    let by = operation.decided_by.as_deref().unwrap_or("somebody");
+    let approver = operation.decided_by.as_deref().unwrap_or("somebody");
     let why = operation.decided_why.as_deref().unwrap_or_default();
-    let over = if operation.awaits {
+    let validity = if operation.awaits {
         "; this decision is no longer valid"
     } else {
         ""
     };
 
-    Some(format!("{decision} {} by {by}: {why}{over}", at.ago(now)))
+    Some(format!(
+        "{decision} {} by {approver}: {why}{validity}",
+        at.ago(now)
+    ))
 }
 
 /// The error for a change that needs approval but cannot be stored as a plan.

@@ -25,20 +25,30 @@ pub fn agree(
     yes: bool,
     describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
-    let Question {
-        action,
-        service,
-        ready,
-        matched,
-    } = *question;
-
     if matches!(context.route, Route::OnRunner(_)) {
         // The requester has agreed, and has seen the warnings about their own connection.
         return Ok(false);
     }
 
+    warn_about_target(context, question.service);
+    match approval::needed(yes, context.console.interactive(), question.ready) {
+        Approval::Given => Ok(false),
+        Approval::Missing => Err(missing(question.action)),
+        Approval::Ask => {
+            describe_change(context.console);
+            if prompt(context, question)? {
+                Ok(true)
+            } else {
+                Err(terminal::declined())
+            }
+        }
+    }
+}
+
+/// Warns if the target is in production, or replaces a default profile that is.
+fn warn_about_target(context: &mut Context<'_>, service: &str) {
+    let target = &context.settings.target;
     if context.settings.is_production() {
-        let target = &context.settings.target;
         context
             .console
             .warn(&format!("production: {target}, schema {service}"));
@@ -47,35 +57,25 @@ pub fn agree(
         origin,
     }) = &context.settings.overridden_production_profile
     {
-        let target = &context.settings.target;
         context.console.warn(&format!(
             "{origin} overrides the default profile {profile}, including its production \
              environment and schema; using {target}"
         ));
     }
+}
 
-    match approval::needed(yes, context.console.interactive(), ready) {
-        Approval::Given => Ok(false),
-        Approval::Missing => Err(missing(action)),
-        Approval::Ask => {
-            describe_change(context.console);
-            let question = format!("{} {ready} of {matched}?", action.name());
-            let yes = if context.settings.is_production() {
-                let database = context.settings.target.database.value.clone();
-                terminal::type_to_confirm(
-                    &format!("{question} Type the database name ({database})"),
-                    &database,
-                )?
-            } else {
-                terminal::confirm(&question)?
-            };
-
-            if yes {
-                Ok(true)
-            } else {
-                Err(crate::output::terminal::declined())
-            }
-        }
+/// Asks the question. In production, the operator has to answer with the name of the database.
+fn prompt(context: &Context<'_>, question: &Question<'_>) -> Result<bool> {
+    let action = question.action.name();
+    let text = format!("{action} {} of {}?", question.ready, question.matched);
+    if context.settings.is_production() {
+        let database = &context.settings.target.database.value;
+        terminal::type_to_confirm(
+            &format!("{text} Type the database name ({database})"),
+            database,
+        )
+    } else {
+        terminal::confirm(&text)
     }
 }
 

@@ -17,9 +17,12 @@ pub fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<S
     if console.interactive() {
         return Vec::new();
     }
-    let expect =
-        (count > MAX_UNATTENDED_ITEMS && !count_is_optional).then(|| format!("--expect {count}"));
-    ["--yes".to_owned()].into_iter().chain(expect).collect()
+
+    let mut flags = vec!["--yes".to_owned()];
+    if count > MAX_UNATTENDED_ITEMS && !count_is_optional {
+        flags.push(format!("--expect {count}"));
+    }
+    flags
 }
 
 /// Whether the input already fixes the number of items: one operation, one file, or findings that
@@ -49,8 +52,8 @@ pub fn check_count(
         (Some(expected), _) if expected != count => conflict(format!(
             "{count} matched, but --expect is {expected}; nothing was changed"
         )),
-        (_, Some(most)) if count > most => conflict(format!(
-            "{count} matched, but --max-items is {most}; nothing was changed"
+        (_, Some(max)) if count > max => conflict(format!(
+            "{count} matched, but --max-items is {max}; nothing was changed"
         )),
         (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => {
             Err(Error::usage(format!(
@@ -71,7 +74,7 @@ pub fn check_expected(count: u64, expected: Option<u64>) -> Result<()> {
     check_count(count, expected, None, true)
 }
 
-/// Warns about flags that were given in vain. `when` completes "has no effect ..".
+/// Warns about flags that have no effect. `when` completes the sentence "FLAG has no effect ..".
 pub fn warn_of_unused<'f>(
     console: &mut Console,
     flags: impl IntoIterator<Item = &'f str>,
@@ -100,12 +103,11 @@ impl Requirements {
                 .standing(overrides)
                 .map(|objection| objection.flag)
                 .collect();
-
-            if let Some(flags) = flags.filter(|flags| !flags.is_empty()) {
-                *self
-                    .more
-                    .entry(Vec::from_iter(flags).join(" "))
-                    .or_default() += 1;
+            if let Some(flags) = flags
+                && !flags.is_empty()
+            {
+                let key = Vec::from_iter(flags).join(" ");
+                *self.more.entry(key).or_default() += 1;
             }
         }
     }
@@ -114,14 +116,16 @@ impl Requirements {
     /// what it needs besides flags.
     pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
-        let alone = match (self.ready, self.more.len()) {
-            (0, 1) => self.more.first_key_value().map(|(flags, _)| flags.clone()),
-            _ => None,
+        let required_overrides = if self.ready == 0 && self.more.len() == 1 {
+            self.more.keys().next()
+        } else {
+            None
         };
 
         // A preview for people names the flags beside the reasons for skipping.
-        let is_named = self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
-        if alone.is_none() && !is_named {
+        let preview_names_flags =
+            self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
+        if required_overrides.is_none() && !preview_names_flags {
             self.print_override_flags(console);
         }
 
@@ -130,19 +134,25 @@ impl Requirements {
             return;
         }
 
-        let one_of_them =
-            (self.ready == 0 && alone.is_none()).then(|| "some of the flags above".to_owned());
-        let flags = Vec::from_iter(approval.iter().cloned().chain(alone)).join(" ");
-        let needs = [flags.as_str()]
-            .into_iter()
-            .chain(one_of_them.as_deref())
-            .chain(also.iter().copied());
-        let needs: Vec<&str> = needs.filter(|need| !need.is_empty()).collect();
+        let mut flags = approval.to_vec();
+        flags.extend(required_overrides.cloned());
+        let flags = flags.join(" ");
 
-        console.note(&match needs.as_slice() {
-            [] => DRY.to_owned(),
-            needs => format!("{DRY}; the real run would need: {}", needs.join(", ")),
-        });
+        let mut needs = vec![flags.as_str()];
+        if self.ready == 0 && required_overrides.is_none() {
+            needs.push("some of the flags above");
+        }
+        needs.extend(also);
+        needs.retain(|need| !need.is_empty());
+
+        if needs.is_empty() {
+            console.note(DRY);
+        } else {
+            console.note(&format!(
+                "{DRY}; the real run would need: {}",
+                needs.join(", ")
+            ));
+        }
     }
 
     /// Prints which flags would allow more items.

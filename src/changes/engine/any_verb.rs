@@ -103,17 +103,16 @@ impl<V: Verb> AnyVerb for V {
             } else {
                 BTreeMap::new()
             };
+
             LapsedObjections::take_from(&mut planned, terms.overrides, earlier);
             items::object_to_count(&mut planned, terms.expected);
             self.judge_batch(&mut planned, terms.overrides);
 
-            Ok(Forecast {
-                items: planned
-                    .into_iter()
-                    .map(|item| item.map_facts(drop))
-                    .collect(),
-                subjects,
-            })
+            let items = planned
+                .into_iter()
+                .map(|item| item.map_facts(drop))
+                .collect();
+            Ok(Forecast { items, subjects })
         })
     }
 

@@ -11,6 +11,7 @@ use crate::changes::engine::assessment::{Assessment, JudgeOptions};
 use crate::changes::engine::trial::Trial;
 use crate::changes::report;
 use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::request::Confirmed;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::session::context::Context;
@@ -40,10 +41,12 @@ pub(super) enum Confirmation {
 
 impl Change<'_> {
     pub(super) async fn confirm(&self, context: &mut Context<'_>) -> Result<Confirmation> {
-        let proposal = match self.named {
-            _ if self.flags.yes => self.unassessed(context).await?,
-            Some(ids) => self.assess_ids(context, ids, &Trial::default()).await?,
-            None => return self.confirm_matches(context).await,
+        let proposal = if self.flags.yes {
+            self.unassessed(context).await?
+        } else if let Some(ids) = self.named {
+            self.assess_ids(context, ids, &Trial::default()).await?
+        } else {
+            return self.confirm_matches(context).await;
         };
         self.ask(context, &proposal).map(Confirmation::Given)
     }
@@ -83,12 +86,12 @@ impl Change<'_> {
             let expected = self.flags.expect;
             let assessment =
                 Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
-
             Ok(Proposal {
                 service: tx.capabilities().service.clone(),
                 assessment: Some(assessment),
             })
         };
+
         let proposal = context.store.read(assess).await?;
         context.adopt_server_clock();
         Ok(proposal)
@@ -114,7 +117,6 @@ impl Change<'_> {
             for claim in take_all(tx).await? {
                 shown.extend(claim.ids.iter().map(|id| (claim.table, *id)));
             }
-
             Ok(Next::Leave(proposal))
         };
 
@@ -145,56 +147,55 @@ impl Change<'_> {
             ready: assessment.map_or(1, Assessment::with_a_yes),
             matched: assessment.map_or(1, |assessment| assessment.members),
         };
-
         let prompted = agree(context, &question, self.flags.yes, |console| {
-            assessment
-                .into_iter()
-                .for_each(|assessment| report::before(console, action, assessment));
+            if let Some(assessment) = assessment {
+                report::before(console, action, assessment);
+            }
         })?;
+
         let mut consent = Consent {
             overrides: self.verb.overrides(),
             prompted,
             ..Consent::default()
         };
-
         if let Some(assessment) = assessment {
-            consent
-                .overrides
-                .extend(assessment.by_a_yes.iter().filter(|_| prompted));
-
-            let refused = assessment
+            if prompted {
+                consent.overrides.extend(&assessment.by_a_yes);
+            }
+            consent.left_out = assessment
                 .items
                 .iter()
-                .filter(|item| item.result != ItemResult::Done);
-            consent.left_out = refused.cloned().collect();
+                .filter(|item| item.result != ItemResult::Done)
+                .cloned()
+                .collect();
         }
-
         if let Some(confirmed) = &self.confirmed {
-            let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
-            let unseen = self
-                .named
-                .into_iter()
-                .flatten()
-                .filter(|id| !shown.contains(id));
+            consent.left_out = self.left_out_by_requester(confirmed);
+            consent.prompted = true;
+        }
+        Ok(consent)
+    }
 
-            let left_out = |id: &Uuid| {
+    /// The items that the requester saw as refused, and the named ids that they did not see at all.
+    fn left_out_by_requester(&self, confirmed: &Confirmed) -> Vec<Outcome> {
+        let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
+        let unseen = self
+            .named
+            .unwrap_or_default()
+            .iter()
+            .filter(|id| !shown.contains(id));
+
+        confirmed
+            .refused
+            .iter()
+            .chain(unseen)
+            .map(|id| {
                 Outcome::new(
                     id.to_string(),
                     ItemResult::Skipped,
                     "it would not be changed",
                 )
-            };
-
-            consent.left_out = confirmed
-                .refused
-                .iter()
-                .chain(unseen)
-                .map(left_out)
-                .collect();
-
-            consent.prompted = true;
-        }
-
-        Ok(consent)
+            })
+            .collect()
     }
 }

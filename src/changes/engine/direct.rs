@@ -16,13 +16,15 @@ use crate::store::operator::approvals;
 use crate::store::operator::bulk::{Claim, take_all};
 use crate::store::{AuditedTx, Begun, Mode, Next, Settled};
 
+/// The result of trying to apply a change in one transaction.
 pub(super) enum Direct {
     Applied(Settled),
     /// The matches were stored as a plan instead, so that they need not be selected again.
     TooLarge(Box<StoredPlan>),
     /// Other sessions have locked some of the rows.
     RowsLocked,
-    /// Triggers in our schema decide this, once they see the size of the change.
+    /// Triggers in the `whizbang_operator` schema decide this, once they see the size of the
+    /// change.
     NeedsApprover,
 }
 
@@ -57,20 +59,19 @@ impl Change<'_> {
         let progress = self.progress(context);
         let work =
             async |tx: &mut AuditedTx<'_>| self.change_or_plan(tx, consent, glass, &progress).await;
-        Ok(
-            match context
-                .store
-                .operate(&self.request, Mode::Apply, work)
-                .await?
-            {
-                Begun::Done(settled) => Direct::Applied(settled),
-                Begun::Planned(plan, proposal) => {
-                    Direct::TooLarge(Box::new(StoredPlan { plan, proposal }))
-                }
-                Begun::Left(_) => Direct::RowsLocked,
-                Begun::NeedsApprover(_) => Direct::NeedsApprover,
-            },
-        )
+        let result = context
+            .store
+            .operate(&self.request, Mode::Apply, work)
+            .await?;
+
+        Ok(match result {
+            Begun::Done(settled) => Direct::Applied(settled),
+            Begun::Planned(plan, proposal) => {
+                Direct::TooLarge(Box::new(StoredPlan { plan, proposal }))
+            }
+            Begun::Left(_) => Direct::RowsLocked,
+            Begun::NeedsApprover(_) => Direct::NeedsApprover,
+        })
     }
 
     async fn change_or_plan(
@@ -93,7 +94,6 @@ impl Change<'_> {
                 let table = claim.table;
                 claim.retain(|id| shown.contains(&(table, id)));
             }
-
             return self
                 .change_claims(tx, claims, OnLocked::Refuse, consent, glass)
                 .await;
@@ -106,11 +106,8 @@ impl Change<'_> {
                 trial: &Trial::default(),
                 asked: false,
             };
-
-            return self
-                .propose(tx, count, &options, progress)
-                .await
-                .map(Next::Keep);
+            let proposal = self.propose(tx, count, &options, progress).await?;
+            return Ok(Next::Keep(proposal));
         }
 
         let claims = take_all(tx).await?;
@@ -132,7 +129,12 @@ impl Change<'_> {
             approvals::break_glass(tx).await?;
         }
 
-        let expected = self.flags.expect.filter(|_| self.named.is_some());
+        // The number of a filter's matches is checked when they are selected.
+        let expected = if self.named.is_some() {
+            self.flags.expect
+        } else {
+            None
+        };
         let terms = Terms {
             overrides: &consent.overrides,
             expected,
@@ -154,11 +156,8 @@ impl Change<'_> {
         }
 
         outcomes.extend(self.chosen.malformed.iter().map(|word| malformed(word)));
-        ordinals.extend(
-            (0..)
-                .skip(ordinals.len())
-                .take(outcomes.len() - ordinals.len()),
-        );
+        let first_malformed = ordinals.len();
+        ordinals.extend((0..).take(outcomes.len()).skip(first_malformed));
         Ok(Next::Done(ordinals, outcomes))
     }
 }

@@ -10,7 +10,7 @@ use super::outcome::{refused, refused_by_server};
 use super::precedence::LapsedObjections;
 use super::side_effects;
 use crate::changes::Verb;
-use crate::domain::change::{ItemResult, Objection, Outcome, Planned};
+use crate::domain::change::{ItemResult, Objection, Outcome, Planned, Target};
 use crate::error::{Error, Result};
 use crate::store::AuditedTx;
 use crate::store::operator::bulk::Claim;
@@ -20,53 +20,24 @@ pub async fn change<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     claim: &Claim,
-    Terms {
-        overrides,
-        expected,
-        left_out,
-    }: Terms<'_>,
+    terms: Terms<'_>,
     on_locked: OnLocked,
 ) -> Result<Vec<Outcome>> {
-    let Claim {
-        ordinals,
-        ids,
-        table,
-    } = claim;
-
+    let overrides = terms.overrides;
     if verb.action().changes_the_service() {
         tx.require_usable_schema().await?;
     }
 
-    verb.begin(*table);
-    let locks = verb.lock(tx, ids, on_locked).await?;
-    let mut planned = verb.plan(tx, ids).await?;
+    verb.begin(claim.table);
+    let locks = verb.lock(tx, &claim.ids, on_locked).await?;
+    let mut planned = verb.plan(tx, &claim.ids).await?;
     tx.resolve_parameters(verb.parameters());
-
-    for (item, before) in planned.iter_mut().zip(locks.targets) {
-        // Someone else finished or moved the row while we waited. If the id names another row now,
-        // we hold no lock on that row.
-        if before.is_some() && item.target != before {
-            item.target = before;
-            item.objections.insert(
-                0,
-                Objection::new("gone", "another session removed the row in the meantime"),
-            );
-        }
-    }
+    object_to_moved_rows(&mut planned, locks.targets);
 
     // Earlier chunks have been applied, so only the items of this one can lift an objection.
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
-    object_to_left_out(&mut planned, overrides, left_out);
-
-    // Only ready items need their locks, so an item that is refused anyway gets no objection for a
-    // lock.
-    for item in &mut planned {
-        if item.ready(overrides) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
-            item.objections
-                .push(locks::objection("the row is locked by another session"));
-        }
-    }
-
+    object_to_left_out(&mut planned, overrides, terms.left_out);
+    object_to_missing_locks(verb, &mut planned, overrides, &locks.rows);
     let mut deferred = locks::hold_back_followers(&mut planned);
     lapsed.reinstate(&mut planned, overrides);
     if on_locked != OnLocked::Defer {
@@ -75,49 +46,73 @@ pub async fn change<V: Verb>(
 
     // Deferred items belong to a later chunk, so this chunk starts at the first item that is not
     // deferred.
-    if let Some((_, &first)) = ordinals
-        .iter()
-        .enumerate()
-        .find(|(nth, _)| !deferred.contains(nth))
-        && !deferred.is_empty()
+    if !deferred.is_empty()
+        && let Some(first) = (0..claim.ordinals.len()).find(|index| !deferred.contains(index))
     {
-        tx.begin_chunk(first);
+        tx.begin_chunk(claim.ordinals[first]);
     }
 
-    object_to_count(&mut planned, expected);
+    object_to_count(&mut planned, terms.expected);
     verb.judge_batch(&mut planned, overrides);
-    let ready: Vec<(i32, &Planned<V::Facts>)> = ordinals
+
+    let ready: Vec<(i32, &Planned<V::Facts>)> = claim
+        .ordinals
         .iter()
         .copied()
         .zip(&planned)
         .filter(|(_, item)| item.ready(overrides))
         .collect();
+    let precedence = |item: &Planned<V::Facts>| lapsed.of(item, overrides).cloned();
+    let mut applied = apply_ready(tx, verb, &ready, precedence).await?.into_iter();
 
-    let mut changed = apply_each(tx, verb, &ready, |item| lapsed.of(item, overrides).cloned())
-        .await?
-        .into_iter();
     let mut outcomes = Vec::with_capacity(planned.len());
-    for (nth, item) in planned.iter().enumerate() {
-        let outcome = if item.ready(overrides) {
-            changed.next()
+    for (index, item) in planned.iter().enumerate() {
+        let mut outcome = if item.ready(overrides) {
+            applied.next().ok_or_else(|| lost_an_item(verb))?
         } else {
-            Some(refused(item, overrides))
+            refused(item, overrides)
         };
-        let mut outcome = outcome.ok_or_else(|| lost_an_item(verb))?;
-        if deferred.contains(&nth) {
+        if deferred.contains(&index) {
             outcome.result = ItemResult::Pending;
         }
         outcomes.push(outcome);
     }
-
     Ok(outcomes)
+}
+
+/// Objects to the items whose row someone else finished or moved while we waited for its lock. If
+/// the id names another row now, we hold no lock on that row.
+fn object_to_moved_rows<F>(planned: &mut [Planned<F>], locked_targets: Vec<Option<Target>>) {
+    for (item, locked) in planned.iter_mut().zip(locked_targets) {
+        if locked.is_some() && item.target != locked {
+            item.target = locked;
+            let gone = Objection::new("gone", "another session removed the row in the meantime");
+            item.objections.insert(0, gone);
+        }
+    }
+}
+
+/// Objects to the ready items whose rows we could not lock. An item that is refused anyway needs no
+/// locks.
+fn object_to_missing_locks<V: Verb>(
+    verb: &V,
+    planned: &mut [Planned<V::Facts>],
+    overrides: &[&'static str],
+    locked_rows: &BTreeSet<Uuid>,
+) {
+    for item in planned {
+        if item.ready(overrides) && !verb.rows(item).iter().all(|row| locked_rows.contains(row)) {
+            item.objections
+                .push(locks::objection("the row is locked by another session"));
+        }
+    }
 }
 
 /// Applies the items together. If the server refuses that, applies them one by one, so that one bad
 /// item does not stop the rest.
 ///
 /// `precedence` returns the objection to an item that has to wait for another.
-async fn apply_each<V: Verb>(
+async fn apply_ready<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     ready: &[(i32, &Planned<V::Facts>)],
@@ -129,15 +124,26 @@ async fn apply_each<V: Verb>(
     if let Ok(outcomes) = tx.attempt(async |tx| apply(tx, verb, ready).await).await? {
         return Ok(outcomes);
     }
+    apply_one_by_one(tx, verb, ready, precedence).await
+}
 
+/// Applies each item as soon as the one that it waits for has been changed, and refuses those whose
+/// turn never comes.
+async fn apply_one_by_one<V: Verb>(
+    tx: &mut AuditedTx<'_>,
+    verb: &V,
+    ready: &[(i32, &Planned<V::Facts>)],
+    precedence: impl Fn(&Planned<V::Facts>) -> Option<Objection>,
+) -> Result<Vec<Outcome>> {
     let mut outcomes: Vec<Option<Outcome>> = vec![None; ready.len()];
     let mut changed = BTreeSet::new();
     loop {
-        let may_go = |&index: &usize| {
-            let awaited = precedence(ready[index].1).and_then(|objection| objection.lapses_with);
+        let is_next = |&index: &usize| {
+            let (_, item) = ready[index];
+            let awaited = precedence(item).and_then(|objection| objection.lapses_with);
             outcomes[index].is_none() && awaited.is_none_or(|letter| changed.contains(&letter))
         };
-        let next: Vec<usize> = (0..ready.len()).filter(may_go).collect();
+        let next: Vec<usize> = (0..ready.len()).filter(is_next).collect();
         if next.is_empty() {
             break;
         }
@@ -154,28 +160,25 @@ async fn apply_each<V: Verb>(
             if outcome.result == ItemResult::Done {
                 changed.extend(item.dead_letter_id());
             }
-
             outcomes[index] = Some(outcome);
         }
     }
 
-    let held_back = |item: &Planned<V::Facts>| {
-        let objections = precedence(item).into_iter().collect();
-        refused(
-            &Planned::<()> {
-                target: item.target.clone(),
-                objections,
-                ..Planned::unknown(item.named, "")
-            },
-            &[],
-        )
-    };
-
     Ok(outcomes
         .into_iter()
         .zip(ready)
-        .map(|(outcome, (_, item))| outcome.unwrap_or_else(|| held_back(item)))
+        .map(|(outcome, (_, item))| outcome.unwrap_or_else(|| held_back(item, precedence(item))))
         .collect())
+}
+
+/// The outcome of an item that waited for another one in vain.
+fn held_back<F>(item: &Planned<F>, objection: Option<Objection>) -> Outcome {
+    let waiting = Planned::<()> {
+        target: item.target.clone(),
+        objections: Vec::from_iter(objection),
+        ..Planned::unknown(item.named, "")
+    };
+    refused(&waiting, &[])
 }
 
 fn lost_an_item(verb: &impl Verb) -> Error {
@@ -219,14 +222,16 @@ fn object_to_left_out<F>(
 /// Objects to every item if the number of ids that name a row differs from `--expect`.
 pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u64>) {
     let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
-    if let Some(expected) = expected.filter(|&expected| expected != matched) {
+    if let Some(expected) = expected
+        && expected != matched
+    {
         let mismatch = Objection::new(
             "expectation",
             format!("{matched} of the ids matched, but --expect is {expected}"),
         );
-        planned
-            .iter_mut()
-            .for_each(|item| item.objections.insert(0, mismatch.clone()));
+        for item in planned {
+            item.objections.insert(0, mismatch.clone());
+        }
     }
 }
 
@@ -248,7 +253,10 @@ pub async fn change_all(
         .iter()
         .find(|outcome| outcome.result != ItemResult::Done)
     {
-        Some(left) => Err(Error::conflict(format!("{}: {}", left.named, left.message))),
+        Some(unchanged) => Err(Error::conflict(format!(
+            "{}: {}",
+            unchanged.named, unchanged.message
+        ))),
         None => Ok(outcomes),
     }
 }

@@ -59,25 +59,25 @@ pub fn objection(why: &str) -> Objection {
 /// both.
 pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
     let mut held_back = BTreeSet::new();
-    let mut streams = BTreeSet::new();
-    for (place, item) in planned.iter_mut().enumerate() {
+    let mut blocked_streams = BTreeSet::new();
+    for (index, item) in planned.iter_mut().enumerate() {
         let stream = item.target.as_ref().and_then(|target| target.stream_id);
-        let held = item
+        let is_locked = item
             .objections
             .iter()
             .any(|objection| objection.code == LOCKED);
-        if !held && !stream.is_some_and(|stream| streams.contains(&stream)) {
+        let is_follower = stream.is_some_and(|stream| blocked_streams.contains(&stream));
+        if !is_locked && !is_follower {
             continue;
         }
 
-        if !held {
+        if !is_locked {
             item.objections.push(objection(
                 "an earlier row in its stream is locked by another session",
             ));
         }
-
-        held_back.insert(place);
-        streams.extend(stream);
+        held_back.insert(index);
+        blocked_streams.extend(stream);
     }
 
     held_back

@@ -8,12 +8,12 @@
 //! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different
 //! question:
 //!
-//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this step, unless
+//! 1. What does the operator approve ([`assessment`])? `--yes` skips this step, unless
 //!    `--max-drift` needs a baseline. A stored plan then plans only its first member, to resolve
 //!    the options that are recorded.
-//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale
-//!    by now, because a prompt can stay open for any time. Only this plan is applied, so this step
-//!    is never skipped.
+//! 2. What is true under the locks that [`Verb::lock`](super::Verb::lock) took ([`items`])? The
+//!    first answer is stale by then, because a prompt can stay open for any time. Only this plan is
+//!    applied, so this step is never skipped.
 //!
 //! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a
 //! trial, and then step 1.
@@ -60,6 +60,7 @@ use crate::session::context::Context;
 use crate::store::operator::bulk::{Members, choose, count_no_ops, keep_members};
 use crate::store::{AuditedTx, Request, Settled};
 
+/// One run of a verb, with its items and flags.
 struct Change<'a> {
     verb: &'a dyn AnyVerb,
     chosen: &'a Chosen,
@@ -101,21 +102,21 @@ pub async fn run(
 
     // Usage errors are normally reported before a missing approval. But counting and assessing the
     // matches of a filter is slow, so a run that cannot be approved fails first.
-    if change.applies_now && !flags.yes && change.named.is_none() && !context.console.interactive()
-    {
+    let cannot_be_confirmed = !flags.yes && !context.console.interactive();
+    if change.applies_now && change.named.is_none() && cannot_be_confirmed {
         return Err(prompt::missing(change.action()));
     }
 
     change.count_no_ops(context).await?;
 
     requests::engine(context, async |context| {
-        match (context.is_requester(), change.applies_now) {
-            (true, _) if !flags.dry_run => change.request(context).await,
-            (_, true) => change
-                .apply(context)
-                .await
-                .map(|conclusion| change.count_left_out(context, conclusion)),
-            (_, false) => change.preview(context).await,
+        if context.is_requester() && !flags.dry_run {
+            change.request(context).await
+        } else if change.applies_now {
+            let conclusion = change.apply(context).await?;
+            Ok(change.count_left_out(context, conclusion))
+        } else {
+            change.preview(context).await
         }
     })
     .await
@@ -133,32 +134,35 @@ impl<'a> Change<'a> {
         let named = chosen
             .few(bulk.chunk.unwrap_or(CHUNK))
             .filter(|ids| !bulk.plan_only && !bulk.pace.holds_back(ids.len()));
-        let ids = named.iter().copied().flatten().map(Uuid::to_string);
+        let ids = named.unwrap_or_default().iter().map(Uuid::to_string);
+        let parameters = if named.is_some() {
+            verb.parameters()
+        } else {
+            json!({})
+        };
         let request = Request {
             selection: chosen.selection.clone(),
-            parameters: if named.is_some() {
-                verb.parameters()
-            } else {
-                json!({})
-            },
+            parameters,
             named: ids.chain(chosen.malformed.iter().cloned()).collect(),
             ..new_request(context, verb.action(), &reason(context, flags)?)?
         };
 
-        let pace = bulk.pace.pace(verb.action(), &Value::Null);
-        let confirmed = context.confirmed().cloned();
-        Ok(Self {
+        let pace = match bulk.pace.pace(verb.action(), &Value::Null) {
+            Ok(pace) => pace,
             // With a few ids, a pace that makes no sense only draws a warning.
-            pace: if named.is_some() {
-                pace.unwrap_or_default()
-            } else {
-                pace?
-            },
+            Err(_) if named.is_some() => Pace::default(),
+            Err(error) => return Err(error),
+        };
+        let confirmed = context.confirmed().cloned();
+        let count_is_optional = context.console.interactive()
+            || confirmed.is_some()
+            || !applies_now
+            || has_implied_count(verb.action());
+
+        Ok(Self {
+            pace,
             production: context.settings.is_production(),
-            count_is_optional: context.console.interactive()
-                || confirmed.is_some()
-                || !applies_now
-                || has_implied_count(verb.action()),
+            count_is_optional,
             verb,
             chosen,
             flags,
@@ -174,24 +178,22 @@ impl<'a> Change<'a> {
 
     /// Checks what can be checked without the database, and warns about flags that have no effect.
     fn check_flags(&self, context: &mut Context<'_>) -> Result<()> {
-        let Self {
-            flags, bulk, pace, ..
-        } = self;
-        report::check(
-            context.console.layout(),
-            self.named.is_some(),
-            !self.applies_now,
-        )?;
+        let stage = if self.applies_now {
+            Stage::Result
+        } else {
+            Stage::Preview
+        };
+        report::check(context.console.layout(), self.named.is_some(), stage)?;
 
         let Some(ids) = self.named else {
-            pace.warn_of_unused(context.console);
+            self.pace.warn_of_unused(context.console);
             return Ok(());
         };
 
-        let unused = bulk
-            .pace
-            .between_chunks()
-            .chain(bulk.reserve.then_some("--reserve"));
+        let mut unused = Vec::from_iter(self.bulk.pace.between_chunks());
+        if self.bulk.reserve {
+            unused.push("--reserve");
+        }
         warn_of_unused(
             context.console,
             unused,
@@ -200,12 +202,8 @@ impl<'a> Change<'a> {
 
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
-        check_count(
-            count,
-            flags.expect.map(|_| count),
-            bulk.max_items,
-            self.count_is_optional,
-        )?;
+        let expected = self.flags.expect.map(|_| count);
+        check_count(count, expected, self.bulk.max_items, self.count_is_optional)?;
 
         self.require_canary_choice(count)
     }
@@ -221,11 +219,9 @@ impl<'a> Change<'a> {
             .store
             .read(async |tx| count_no_ops(tx, members).await)
             .await?;
-
         for sentence in counts.sentences() {
             context.console.note(&sentence);
         }
-
         self.no_ops = counts.total();
         Ok(())
     }
@@ -280,10 +276,9 @@ impl<'a> Change<'a> {
         if self.production && self.applies_now {
             self.bulk
                 .pace
-                .require_canary_choice(self.action(), &self.pace, count)
-        } else {
-            Ok(())
+                .require_canary_choice(self.action(), &self.pace, count)?;
         }
+        Ok(())
     }
 
     fn progress(&self, context: &mut Context<'_>) -> Progress {
@@ -337,33 +332,27 @@ impl<'a> Change<'a> {
             ..ItemReport::new(self.action(), Stage::Result, settled)
         };
         let conclusion = report.print_or_summarize(context, self.named.is_some())?;
-        let tally = settled.tally();
 
-        Ok(conclusion.with_status(if tally.matched() > 0 {
+        let tally = settled.tally();
+        let exit_status = if tally.matched() > 0 {
             status(tally)
         } else {
             context.status_of_list(0)
-        }))
+        };
+        Ok(conclusion.with_status(exit_status))
     }
 
-    /// An empty list of ids is normal in a pipe, so it is no error and leaves no record.
+    /// An empty list of ids is normal in a pipe, so it is not an error and is not recorded.
     fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let unused = self
-            .flags
-            .expect
-            .filter(|&expected| expected > 0)
-            .map(|_| "--expect");
-        warn_of_unused(context.console, unused, "on an empty list of ids");
+        if self.flags.expect.is_some_and(|expected| expected > 0) {
+            warn_of_unused(context.console, ["--expect"], "on an empty list of ids");
+        }
 
         let nothing = self.settled(Vec::new());
         let overrides = self.verb.overrides();
-        let report = ItemReport::new(self.action(), Stage::of(self.flags), &nothing);
-        let conclusion = ItemReport {
-            overrides: &overrides,
-            ..report
-        }
-        .print(context)?;
-
+        let conclusion = ItemReport::new(self.action(), Stage::of(self.flags), &nothing)
+            .with_overrides(&overrides)
+            .print(context)?;
         Ok(conclusion.with_status(context.status_of_list(0)))
     }
 

@@ -1,5 +1,5 @@
-//! The path of every change that is not a [`Verb`](crate::changes::Verb): reason, `--expect`, dry run,
-//! approver, prompt, report.
+//! The path of every change that is not a [`Verb`](crate::changes::Verb): reason, `--expect`, dry
+//! run, approver, prompt, report.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -32,7 +32,7 @@ pub enum Prompt {
     Never,
 }
 
-enum Items {
+enum OneStepItems {
     /// The predicted outcomes. Those that would be changed are pending.
     Listed(Vec<Outcome>),
     /// The items of a stored operation.
@@ -43,7 +43,7 @@ pub struct OneStep {
     flags: ChangeFlags,
     request: Request,
     service: String,
-    items: Items,
+    items: OneStepItems,
     prompt: Prompt,
     /// `None` if no policy applies to this command.
     needs_approver: Option<bool>,
@@ -52,13 +52,11 @@ pub struct OneStep {
 }
 
 impl OneStep {
-    /// Starts a change of our own schema. Fails without a reason, or if the report lacks a
-    /// requested column.
+    /// Starts a change of the `whizbang_operator` schema. Fails without a reason, or if the report
+    /// lacks a requested column.
     pub fn new(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
-        let step = Self::of(
-            new_request(context, action, &reason(context, flags)?)?,
-            flags,
-        );
+        let request = new_request(context, action, &reason(context, flags)?)?;
+        let step = Self::from_request(request, flags);
         context.console.layout().shown(Stage::of(flags).kind())?;
         Ok(step)
     }
@@ -70,12 +68,13 @@ impl OneStep {
         why: &ActionReason,
         yes: bool,
     ) -> Result<Self> {
-        Ok(Self::of(
+        let flags = ChangeFlags {
+            yes,
+            ..ChangeFlags::default()
+        };
+        Ok(Self::from_request(
             new_request(context, action, why)?,
-            &ChangeFlags {
-                yes,
-                ..ChangeFlags::default()
-            },
+            &flags,
         ))
     }
 
@@ -96,25 +95,24 @@ impl OneStep {
         })?;
 
         context.store.aim_at(&operation.service)?;
-        let parameters = operation.parameters.clone();
         let request = Request {
             operation_id: id,
-            parameters,
+            parameters: operation.parameters.clone(),
             ..new_request(context, action, &why)?
         };
 
         Ok(Self {
-            items: Items::Stored(operation.tally()),
-            ..Self::of(request, flags).service(&operation.service)
+            items: OneStepItems::Stored(operation.tally()),
+            ..Self::from_request(request, flags).service(&operation.service)
         })
     }
 
-    fn of(request: Request, flags: &ChangeFlags) -> Self {
+    fn from_request(request: Request, flags: &ChangeFlags) -> Self {
         Self {
             flags: flags.clone(),
             request,
             service: "whizbang_operator".to_owned(),
-            items: Items::Listed(Vec::new()),
+            items: OneStepItems::Listed(Vec::new()),
             prompt: Prompt::Always,
             needs_approver: None,
             precondition: Ok(()),
@@ -137,7 +135,7 @@ impl OneStep {
     pub fn items(mut self, items: Vec<Outcome>) -> Self {
         self.request.named = items.iter().map(|item| item.named.clone()).collect();
         Self {
-            items: Items::Listed(items),
+            items: OneStepItems::Listed(items),
             ..self
         }
     }
@@ -192,46 +190,46 @@ impl OneStep {
         }
 
         requests::engine(context, async |context| {
-            if !context.is_requester() {
-                self.check_revision(context)?;
-                let request = self.approve(context).await?;
-                return apply(context, &request).await;
+            if context.is_requester() {
+                return self.submit_to_runner(context).await;
             }
 
-            if self.tally().pending == 0 && !self.is_confirmed(context) {
-                // There would be no prompt, and the runner might not refuse what is refused here.
-                let refused = Settled {
-                    operation_id: Uuid::nil(),
-                    outcomes: self.listed().to_vec(),
-                };
-                ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
-                return self.precondition.map(|()| ExitStatus::Conflict.into());
-            }
-
-            let revision = self
-                .revision
-                .clone()
-                .filter(|_| !self.is_confirmed(context));
-            let additions = Additions {
-                continues: matches!(self.items, Items::Stored(_))
-                    .then_some(self.request.operation_id),
-                confirmed: revision.is_some().then(|| Confirmed {
-                    revision,
-                    ..Confirmed::default()
-                }),
-                ..Additions::default()
-            };
-
-            // The runner decides whether the change needs approval.
-            let request = Self {
-                needs_approver: None,
-                ..self
-            }
-            .approve(context)
-            .await?;
-            requests::submit(context, &request, additions).await
+            self.check_revision(context)?;
+            let request = self.approve(context).await?;
+            apply(context, &request).await
         })
         .await
+    }
+
+    async fn submit_to_runner(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let will_prompt = !self.is_confirmed(context);
+        if will_prompt && self.tally().pending == 0 {
+            // There would be nothing to ask about, and the runner might not refuse what is refused
+            // here.
+            let refused = Settled {
+                operation_id: Uuid::nil(),
+                outcomes: self.listed().to_vec(),
+            };
+            ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
+            self.precondition?;
+            return Ok(ExitStatus::Conflict.into());
+        }
+
+        let mut additions = Additions::default();
+        if matches!(self.items, OneStepItems::Stored(_)) {
+            additions.continues = Some(self.request.operation_id);
+        }
+        if will_prompt && self.revision.is_some() {
+            additions.confirmed = Some(Confirmed {
+                revision: self.revision.clone(),
+                ..Confirmed::default()
+            });
+        }
+
+        // The runner decides whether the change needs approval.
+        self.needs_approver = None;
+        let request = self.approve(context).await?;
+        requests::submit(context, &request, additions).await
     }
 
     /// Like [`run`](Self::run), for a `write` that does all items in one transaction. A dry run
@@ -277,47 +275,43 @@ impl OneStep {
 
     fn listed(&self) -> &[Outcome] {
         match &self.items {
-            Items::Listed(items) => items,
-            Items::Stored(_) => &[],
+            OneStepItems::Listed(items) => items,
+            OneStepItems::Stored(_) => &[],
         }
     }
 
     fn tally(&self) -> Tally {
         match &self.items {
-            Items::Listed(items) => Tally::of(items),
-            Items::Stored(tally) => *tally,
+            OneStepItems::Listed(items) => Tally::of(items),
+            OneStepItems::Stored(tally) => *tally,
         }
     }
 
     fn check_flags(&self, context: &mut Context<'_>) -> Result<()> {
-        let unused = [
-            (self.flags.break_glass && self.needs_approver.is_none()).then_some("--break-glass"),
-            (self.flags.allow_unknown_schema && !self.action().changes_the_service())
-                .then_some("--allow-unknown-schema"),
-        ];
-        warn_of_unused(
-            context.console,
-            unused.into_iter().flatten(),
-            "on this command",
-        );
+        let mut unused = Vec::new();
+        if self.flags.break_glass && self.needs_approver.is_none() {
+            unused.push("--break-glass");
+        }
+        if self.flags.allow_unknown_schema && !self.action().changes_the_service() {
+            unused.push("--allow-unknown-schema");
+        }
+        warn_of_unused(context.console, unused, "on this command");
 
         check_expected(self.tally().matched(), self.flags.expect)
     }
 
     fn check_revision(&self, context: &Context<'_>) -> Result<()> {
-        match context
-            .confirmed()
-            .and_then(|confirmed| confirmed.revision.as_ref())
+        if let Some(confirmed) = context.confirmed()
+            && confirmed.revision.is_some()
+            && confirmed.revision != self.revision
         {
-            Some(shown) if Some(shown) != self.revision.as_ref() => {
-                let named = self.request.named.join(", ");
-                Err(Error::conflict(format!(
-                    "{named} has changed since the preview; nothing was changed"
-                ))
-                .hint("run the command again to see its current state"))
-            }
-            _ => Ok(()),
+            let named = self.request.named.join(", ");
+            let message = format!("{named} has changed since the preview; nothing was changed");
+            return Err(
+                Error::conflict(message).hint("run the command again to see its current state")
+            );
         }
+        Ok(())
     }
 
     fn waits_for_approver(&self) -> bool {
@@ -328,7 +322,7 @@ impl OneStep {
     fn is_confirmed(&self, context: &Context<'_>) -> bool {
         self.flags.yes
             || self.tally().matched() == 0
-            || self.prompt != Prompt::Always && !context.console.interactive()
+            || (self.prompt != Prompt::Always && !context.console.interactive())
     }
 
     async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
@@ -337,14 +331,14 @@ impl OneStep {
         let action = self.action();
         let ready = self.tally().pending;
         let conclusion = match &self.items {
-            Items::Listed(items) => {
+            OneStepItems::Listed(items) => {
                 let settled = Settled {
                     operation_id: id,
                     outcomes: items.clone(),
                 };
                 ItemReport::new(action, Stage::Preview, &settled).print(context)?
             }
-            Items::Stored(tally) => {
+            OneStepItems::Stored(tally) => {
                 report::report_recorded(context, id, action.name(), *tally).await?;
                 Previewed::ready(ready).into()
             }
@@ -361,18 +355,19 @@ impl OneStep {
         let flags = if self.is_confirmed(context) {
             Vec::new()
         } else {
-            approval(context.console, ready, true)
+            let count_is_optional = true;
+            approval(context.console, ready, count_is_optional)
         };
-        let also = if self.waits_for_approver() {
-            &[approver::NEEDED][..]
+        let also: &[&str] = if self.waits_for_approver() {
+            &[approver::NEEDED]
         } else {
             &[]
         };
-        Requirements {
+        let requirements = Requirements {
             ready,
             ..Requirements::default()
-        }
-        .print(context.console, &flags, also);
+        };
+        requirements.print(context.console, &flags, also);
 
         Ok(conclusion)
     }
@@ -390,18 +385,15 @@ impl OneStep {
         }
 
         if self.prompt != Prompt::Never {
-            let action = self.action();
             let tally = self.tally();
             let question = Question {
-                action,
+                action: self.action(),
                 service: &self.service,
                 ready: tally.pending,
                 matched: tally.matched(),
             };
-
-            agree(context, &question, self.is_confirmed(context), |console| {
-                self.describe(console)
-            })?;
+            let yes = self.is_confirmed(context);
+            agree(context, &question, yes, |console| self.describe(console))?;
         }
 
         if self.needs_approver == Some(true) {
@@ -416,16 +408,16 @@ impl OneStep {
     }
 
     fn describe(&self, console: &mut Console) {
-        self.listed()
-            .iter()
-            .for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
+        for item in self.listed() {
+            console.note(&format!("{}: {}", item.named, item.message));
+        }
     }
 
     /// An approval, or its bypass, is recorded on a stored plan.
     async fn store_plan(&self, context: &mut Context<'_>) -> Result<()> {
         match self.items {
-            Items::Listed(_) => context.store.propose(&self.request).await.map(drop),
-            Items::Stored(_) => Ok(()),
+            OneStepItems::Listed(_) => context.store.propose(&self.request).await.map(drop),
+            OneStepItems::Stored(_) => Ok(()),
         }
     }
 }

@@ -27,25 +27,21 @@ pub const HANDED_OVER: &str = "handed-over";
 /// not done yet.
 pub fn as_reported(settled: &Settled) -> Settled {
     let mut reported = settled.clone();
-    let handed_over = |outcome: &&mut Outcome| outcome.code.as_deref() == Some(HANDED_OVER);
-    reported
-        .outcomes
-        .iter_mut()
-        .filter(handed_over)
-        .for_each(|outcome| outcome.result = ItemResult::Pending);
+    for outcome in &mut reported.outcomes {
+        if outcome.code.as_deref() == Some(HANDED_OVER) {
+            outcome.result = ItemResult::Pending;
+        }
+    }
     reported
 }
 
 /// The outcome of an item whose row was no longer in the expected state.
 pub fn moved<F>(item: &Planned<F>) -> Outcome {
+    let message = "the row changed in the meantime, so it was skipped";
     Outcome {
         result: ItemResult::Skipped,
         code: Some("moved".to_owned()),
-        ..done(
-            item,
-            "the row changed in the meantime, so it was skipped",
-            Value::Null,
-        )
+        ..done(item, message, Value::Null)
     }
 }
 
@@ -93,9 +89,11 @@ pub fn malformed(word: &str) -> Outcome {
 
 /// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.
 pub fn status(tally: Tally) -> ExitStatus {
-    match (tally.done, tally.matched()) {
-        (done, matched) if done == matched => ExitStatus::Ok,
-        (0, _) => ExitStatus::Conflict,
-        _ => ExitStatus::Partial,
+    if tally.done == tally.matched() {
+        ExitStatus::Ok
+    } else if tally.done == 0 {
+        ExitStatus::Conflict
+    } else {
+        ExitStatus::Partial
     }
 }

@@ -50,14 +50,13 @@ impl Change<'_> {
         context: &mut Context<'_>,
         consent: Option<&Consent>,
     ) -> Result<Conclusion> {
-        let overrides = consent.map_or_else(
-            || self.verb.overrides(),
-            |consent| consent.overrides.clone(),
-        );
+        let overrides = match consent {
+            Some(consent) => consent.overrides.clone(),
+            None => self.verb.overrides(),
+        };
         let plan = self
             .store_plan(context, &overrides, &Trial::default())
             .await?;
-
         self.apply_plan(context, &plan, consent).await
     }
 
@@ -76,10 +75,8 @@ impl Change<'_> {
                 trial,
                 asked: false,
             };
-
-            self.propose(tx, count, &options, &progress)
-                .await
-                .map(Next::Keep)
+            let proposal = self.propose(tx, count, &options, &progress).await?;
+            Ok(Next::Keep(proposal))
         };
 
         let mode = if self.flags.dry_run {
@@ -100,11 +97,12 @@ impl Change<'_> {
         progress: &Progress,
     ) -> Result<Proposal> {
         let service = tx.capabilities().service.clone();
+
         // Chunks know nothing of the preview, so what it showed as refused must stay out of the
         // plan.
         if let Some(confirmed) = &self.confirmed {
-            self.left_out
-                .set(drop_members(tx, &confirmed.refused).await?);
+            let dropped = drop_members(tx, &confirmed.refused).await?;
+            self.left_out.set(dropped);
         }
 
         let count = count - self.left_out.get();
@@ -127,28 +125,26 @@ impl Change<'_> {
             let members = &self.chosen.members;
             let assessment =
                 Assessment::of_members(tx, self.verb, members, canary, options, progress).await?;
-            keep_judgement(
-                tx,
-                assessment.judged.cast_signed(),
-                assessment.ready().cast_signed(),
-            )
-            .await?;
+            let judged = assessment.judged.cast_signed();
+            keep_judgement(tx, judged, assessment.ready().cast_signed()).await?;
             Some(assessment)
         } else {
             assessment::resolve(tx, self.verb).await?;
             None
         };
 
-        let warnings = assessment
-            .iter()
-            .flat_map(|assessment| assessment.warning_lines(true))
-            .collect();
+        let all = true;
+        let warnings = match &assessment {
+            Some(assessment) => assessment.warning_lines(all),
+            None => Vec::new(),
+        };
+        let plan_options = PlanOptions {
+            reserve: self.bulk.reserve,
+            warnings,
+        };
         tx.resolve_parameters(recorded::merge([
             self.verb.parameters(),
-            json!(PlanOptions {
-                reserve: self.bulk.reserve,
-                warnings
-            }),
+            json!(plan_options),
             json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
         ]));
 
@@ -168,7 +164,7 @@ impl Change<'_> {
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
         let request = &self.request;
-        let by = bulk::by(&self.request);
+        let attribution = bulk::by(request);
 
         if plan.members == 0 {
             let consent = Consent {
@@ -194,12 +190,15 @@ impl Change<'_> {
         if consent.is_none()
             && let Err(declined) = self.ask(context, proposal)
         {
-            context.store.cancel_operation(request, &by).await?;
+            context
+                .store
+                .cancel_operation(request, &attribution)
+                .await?;
             return Err(declined);
         }
 
         if plan.awaits {
-            context.store.break_glass(request, &by).await?;
+            context.store.break_glass(request, &attribution).await?;
         }
         if self.bulk.reserve {
             bulk::reserve(context, request).await?;
@@ -217,28 +216,20 @@ impl Change<'_> {
         if self.bulk.reserve {
             context.console.note(RESERVED_LATER);
         }
-        let Some((ids, consent)) = self.named.zip(consent) else {
+
+        let (Some(ids), Some(consent)) = (self.named, consent) else {
             let tally = Tally {
                 pending: plan.members.unsigned_abs(),
                 ..Tally::default()
             };
-
-            return report::report_recorded(
-                context,
-                self.request.operation_id,
-                self.action().name(),
-                tally,
-            )
-            .await;
+            let operation = self.request.operation_id;
+            return report::report_recorded(context, operation, self.action().name(), tally).await;
         };
 
         let waiting = self.settled(ids.iter().map(approver::waiting).collect());
-        let report = ItemReport::new(self.action(), Stage::Result, &waiting);
-        ItemReport {
-            overrides: &consent.overrides,
-            ..report
-        }
-        .print(context)
-        .map(drop)
+        ItemReport::new(self.action(), Stage::Result, &waiting)
+            .with_overrides(&consent.overrides)
+            .print(context)?;
+        Ok(())
     }
 }

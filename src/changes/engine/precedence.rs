@@ -9,7 +9,9 @@ use crate::domain::change::{Objection, Planned};
 /// The objections that have lapsed, by the id of their item. Each holds again if the earlier item
 /// fails.
 #[derive(Default)]
-pub(super) struct LapsedObjections(BTreeMap<Uuid, Objection>);
+pub(super) struct LapsedObjections {
+    by_item: BTreeMap<Uuid, Objection>,
+}
 
 impl LapsedObjections {
     /// Removes the objections that lapse because another item is ready, or is among the dead
@@ -21,21 +23,19 @@ impl LapsedObjections {
     ) -> Self {
         let mut waiting: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
-            for awaited in item
-                .objections
-                .iter()
-                .filter_map(|objection| objection.lapses_with)
-            {
-                waiting.entry(awaited).or_default().push(index);
+            for objection in &item.objections {
+                if let Some(awaited) = objection.lapses_with {
+                    waiting.entry(awaited).or_default().push(index);
+                }
             }
         }
 
-        let mut going: Vec<Uuid> = waiting
+        let mut ready_letters: Vec<Uuid> = waiting
             .keys()
             .copied()
             .filter(|letter| earlier.contains(letter))
             .collect();
-        going.extend(
+        ready_letters.extend(
             planned
                 .iter()
                 .filter(|item| item.ready(overrides))
@@ -43,18 +43,18 @@ impl LapsedObjections {
         );
 
         let mut lapsed = Self::default();
-        while let Some(letter) = going.pop() {
+        while let Some(letter) = ready_letters.pop() {
             for index in waiting.remove(&letter).unwrap_or_default() {
                 let item = &mut planned[index];
                 let removed = item
                     .objections
                     .extract_if(.., |objection| objection.lapses_with == Some(letter));
                 lapsed
-                    .0
+                    .by_item
                     .extend(removed.map(|objection| (item.named, objection)));
 
                 if item.ready(overrides) {
-                    going.extend(item.dead_letter_id());
+                    ready_letters.extend(item.dead_letter_id());
                 }
             }
         }
@@ -65,7 +65,8 @@ impl LapsedObjections {
     /// Puts back the objections of the items whose earlier item is no longer ready.
     pub fn reinstate<F>(&self, planned: &mut [Planned<F>], overrides: &[&'static str]) {
         for item in planned.iter_mut() {
-            item.objections.extend(self.0.get(&item.named).cloned());
+            item.objections
+                .extend(self.by_item.get(&item.named).cloned());
         }
         Self::take_from(planned, overrides, &BTreeSet::new());
     }
@@ -73,7 +74,7 @@ impl LapsedObjections {
     /// The objection to an item that holds again unless the dead letter which it names is changed
     /// first.
     pub fn of<F>(&self, item: &Planned<F>, overrides: &[&'static str]) -> Option<&Objection> {
-        self.0
+        self.by_item
             .get(&item.named)
             .filter(|objection| objection.stands(overrides))
     }

@@ -33,7 +33,7 @@ impl Change<'_> {
             None => match self.store_plan(context, &overrides, &trial).await {
                 Ok(StoredPlan { plan, proposal }) => (Some(plan), proposal),
                 Err(error) if dry_run && cannot_write_plan(&error) => {
-                    return self.count(context, error).await;
+                    return self.preview_counts_only(context, error).await;
                 }
                 Err(error) => return Err(error),
             },
@@ -43,13 +43,14 @@ impl Change<'_> {
         let assessment = proposal
             .assessment
             .ok_or_else(|| Error::bug("a preview has no assessment"))?;
+
         let awaits = plan.as_ref().is_some_and(|plan| plan.awaits);
         let kept = self.bulk.plan_only && assessment.members > 0;
         if kept && self.bulk.reserve {
             if awaits {
-                context.console.note(RESERVED_LATER)
+                context.console.note(RESERVED_LATER);
             } else {
-                bulk::reserve(context, &self.request).await?
+                bulk::reserve(context, &self.request).await?;
             }
         }
 
@@ -149,24 +150,24 @@ impl Change<'_> {
         trial: &Trial,
     ) {
         let count = assessment.members;
-        let counted = has_implied_count(self.verb.action())
+        let count_is_optional = has_implied_count(self.action())
             || self.flags.expect.is_some()
             || self.bulk.max_items.is_some();
-        let mut approval = approval(context.console, count, counted);
-        approval.retain(|flag| flag != "--yes" || !self.flags.yes);
+        let mut approval = approval(context.console, count, count_is_optional);
+        if self.flags.yes {
+            approval.retain(|flag| flag != "--yes");
+        }
 
-        if self.production
-            && self
-                .bulk
-                .pace
-                .require_canary_choice(self.verb.action(), &self.pace, count)
-                .is_err()
-        {
+        let canary_choice = self
+            .bulk
+            .pace
+            .require_canary_choice(self.action(), &self.pace, count);
+        if self.production && canary_choice.is_err() {
             approval.push("--canary 50 or --no-canary".to_owned());
         }
 
-        let also = if awaits && !self.flags.break_glass {
-            &[approver::NEEDED][..]
+        let also: &[&str] = if awaits && !self.flags.break_glass {
+            &[approver::NEEDED]
         } else {
             &[]
         };
@@ -175,7 +176,11 @@ impl Change<'_> {
 
     /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot
     /// write the members of a plan.
-    async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<Conclusion> {
+    async fn preview_counts_only(
+        &self,
+        context: &mut Context<'_>,
+        refusal: Error,
+    ) -> Result<Conclusion> {
         let counted = context
             .store
             .read(async |tx| Assessment::counted(tx, &self.chosen.members).await)
@@ -185,23 +190,22 @@ impl Change<'_> {
         };
 
         context.adopt_server_clock();
-        self.check_matches(assessment.members, true)?;
+        let count_is_optional = true;
+        self.check_matches(assessment.members, count_is_optional)?;
+
         let cause = refusal.with_causes();
         context.console.note(&format!(
             "this dry run shows only read-only counts, because creating the plan failed: {cause}"
         ));
-
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
         }
 
-        let action = self.action();
-        let overrides = &self.verb.overrides();
         let preview = Preview {
-            action,
+            action: self.action(),
             assessment: &assessment,
             named: false,
-            overrides,
+            overrides: &self.verb.overrides(),
             digest: None,
             kept: None,
         };
@@ -214,8 +218,8 @@ impl Change<'_> {
     }
 }
 
-/// Whether a plan could not be written because a privilege or our schema is missing, or the server
-/// is read-only.
+/// Whether a plan could not be written because a privilege or the `whizbang_operator` schema is
+/// missing, or the server is read-only.
 fn cannot_write_plan(error: &Error) -> bool {
     matches!(error.status(), ExitStatus::Forbidden | ExitStatus::Schema)
 }

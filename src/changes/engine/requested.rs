@@ -33,18 +33,16 @@ impl Change<'_> {
         }
 
         if self.applies_now {
-            let (proposal, shown) = match self.named {
-                _ if self.flags.yes || !context.console.interactive() => {
-                    (self.unassessed(context).await?, Vec::new())
-                }
-                Some(ids) => (
-                    self.assess_ids(context, ids, &Trial::default()).await?,
-                    ids.iter().map(|id| (None, *id)).collect(),
-                ),
-                None => self.assess_matches(context).await?,
+            let (proposal, shown) = if self.flags.yes || !context.console.interactive() {
+                (self.unassessed(context).await?, Vec::new())
+            } else if let Some(ids) = self.named {
+                let proposal = self.assess_ids(context, ids, &Trial::default()).await?;
+                (proposal, ids.iter().map(|id| (None, *id)).collect())
+            } else {
+                self.assess_matches(context).await?
             };
-            additions.overrides = self.ask(context, &proposal)?.overrides;
 
+            additions.overrides = self.ask(context, &proposal)?.overrides;
             additions.confirmed = proposal.assessment.map(|assessment| Confirmed {
                 shown,
                 refused: assessment.refused,
@@ -104,15 +102,13 @@ impl Change<'_> {
             let assessment =
                 Assessment::of_matches(tx, self.verb, members, &claims, &options, &progress)
                     .await?;
-
-            Ok((
-                Proposal {
-                    service: tx.capabilities().service.clone(),
-                    assessment: Some(assessment),
-                },
-                ids,
-            ))
+            let proposal = Proposal {
+                service: tx.capabilities().service.clone(),
+                assessment: Some(assessment),
+            };
+            Ok((proposal, ids))
         };
+
         let assessed = context.store.read(assess).await?;
         context.adopt_server_clock();
         Ok(assessed)

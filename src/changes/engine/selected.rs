@@ -33,10 +33,10 @@ impl Chosen {
         }
     }
 
-    /// The given ids, unless there are more than `most`.
-    pub(super) fn few(&self, most: u32) -> Option<&[Uuid]> {
+    /// The given ids, unless there are more than `max`.
+    pub(super) fn few(&self, max: u32) -> Option<&[Uuid]> {
         match &self.members {
-            Members::Ids(ids) if ids.len() <= most as usize => Some(ids),
+            Members::Ids(ids) if ids.len() <= max as usize => Some(ids),
             _ => None,
         }
     }

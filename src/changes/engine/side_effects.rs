@@ -8,6 +8,9 @@ use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::service::writes::table_writes::TableWrites;
 
+/// Recorded instead of the tables if the server doesn't count writes.
+const UNKNOWN: &str = "unknown";
+
 /// Runs `write`, and adds its side effects to the outcomes of the changed items. The server counts
 /// by transaction, so every item gets the side effects of the whole batch.
 pub(super) async fn observe(
@@ -16,6 +19,7 @@ pub(super) async fn observe(
 ) -> Result<Vec<Outcome>> {
     let before = TableWrites::read(tx).await?;
     let mut outcomes = write(tx).await?;
+
     let (recorded, warning) = match TableWrites::read(tx).await?.since(&before) {
         Some(tables) if tables.is_empty() => return Ok(outcomes),
         Some(tables) => {
@@ -43,8 +47,6 @@ pub(super) async fn observe(
 
     Ok(outcomes)
 }
-
-const UNKNOWN: &str = "unknown";
 
 /// The warning for undoing an item with these recorded side effects.
 pub fn not_undone(recorded: &Value) -> Option<String> {

@@ -38,38 +38,26 @@ impl Trial {
     /// Takes the result of an attempt that was rolled back. Fails only if its error would also
     /// prevent a plan.
     pub fn of(attempt: Result<Begun<NotTried>>) -> Result<Self> {
-        let trial = Self::default();
+        let mut trial = Self::default();
         match attempt {
             Ok(Begun::Done(settled)) => {
-                let by_id = settled
+                trial.outcomes = settled
                     .outcomes
                     .into_iter()
-                    .map(|outcome| (outcome.named.clone(), outcome));
-
-                Ok(Self {
-                    outcomes: by_id.collect(),
-                    ..trial
-                })
+                    .map(|outcome| (outcome.named.clone(), outcome))
+                    .collect();
             }
-            Ok(Begun::Left(why) | Begun::Planned(_, why)) => Ok(Self {
-                not_tried: Some(why),
-                ..trial
-            }),
-            Ok(Begun::NeedsApprover(refusal)) => Err(refusal),
-            // A plan can still be made after these errors, including a lock conflict.
-            Err(error)
-                if matches!(
-                    error.status(),
-                    ExitStatus::Schema | ExitStatus::Forbidden | ExitStatus::Conflict
-                ) =>
-            {
-                Ok(Self {
-                    refusal: Some(error),
-                    ..trial
-                })
-            }
-            Err(error) => Err(error),
+            Ok(Begun::Left(why) | Begun::Planned(_, why)) => trial.not_tried = Some(why),
+            Ok(Begun::NeedsApprover(refusal)) => return Err(refusal),
+            Err(error) => match error.status() {
+                // A plan can still be made after these errors, including a lock conflict.
+                ExitStatus::Schema | ExitStatus::Forbidden | ExitStatus::Conflict => {
+                    trial.refusal = Some(error);
+                }
+                _ => return Err(error),
+            },
         }
+        Ok(trial)
     }
 
     pub fn outcome(&self, named: Uuid) -> Option<&Outcome> {

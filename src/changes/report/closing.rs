@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use super::Stage;
 use crate::changes::engine::bulk::pace::lets_run;
 use crate::changes::engine::outcome::HANDED_OVER;
 use crate::domain::change::{Action, NOT_FOUND, Tally};
@@ -20,22 +21,24 @@ pub(super) struct Subtotals {
 impl Subtotals {
     /// Adds up pairs of item code and count.
     pub fn of<'c>(codes: impl Iterator<Item = (Option<&'c str>, u64)>) -> Self {
-        codes.fold(Self::default(), |mut subtotals, (code, count)| {
+        let mut subtotals = Self::default();
+        for (code, count) in codes {
             match code {
                 Some(NOT_FOUND) => subtotals.not_found += count,
                 Some(HANDED_OVER) => subtotals.handed_over += count,
                 _ => {}
             }
-            subtotals
-        })
+        }
+        subtotals
     }
 }
 
 /// `message report` is suggested for up to this many messages.
-const FEW: u64 = 10;
+const MAX_MESSAGES_TO_REPORT: u64 = 10;
 
 /// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
-pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: bool) -> String {
+pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, stage: Stage) -> String {
+    let preview = stage == Stage::Preview;
     let past = action.parse().map_or("done", Action::past);
     let Tally {
         done,
@@ -51,29 +54,29 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: 
         subtotals.handed_over.min(pending)
     };
     let not_found = subtotals.not_found.min(failed);
-    let pending_is = if preview {
+    let pending_label = if preview {
         format!("would be {past}")
     } else {
         "left to do".to_owned()
     };
     let counts = [
-        (done, past),
         (handed_over, "handed to the service"),
-        (pending - handed_over, pending_is.as_str()),
+        (pending - handed_over, pending_label.as_str()),
         (skipped, "skipped"),
         (failed - not_found, "failed"),
         (not_found, "not found"),
     ];
 
-    let counts = counts
-        .iter()
-        .enumerate()
-        .filter(|&(nth, (count, _))| *count > 0 || (nth == 0 && !preview));
-    let counts: String = counts
-        .map(|(_, (count, what))| format!(", {count} {what}"))
-        .collect();
-
-    format!("{action}: {} matched{counts}", tally.matched() - not_found)
+    let mut text = format!("{action}: {} matched", tally.matched() - not_found);
+    if done > 0 || !preview {
+        text += &format!(", {done} {past}");
+    }
+    for (count, label) in counts {
+        if count > 0 {
+            text += &format!(", {count} {label}");
+        }
+    }
+    text
 }
 
 /// Suggests commands to check the change and to undo it. An operation with pending items cannot be
@@ -83,23 +86,25 @@ pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: 
         return;
     }
 
-    let (label, look) = match action {
+    let (label, check) = match action {
         action if lets_run(action) => ("follow:", command!("operation watch {operation}")),
-        Action::Promote if tally.done <= FEW => ("report:", command!("message report {operation}")),
+        Action::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => {
+            ("report:", command!("message report {operation}"))
+        }
         Action::Hold => ("list:  ", command!("dlq list --status held")),
         Action::Unhold | Action::RetryByService | Action::Sweep | Action::ReleaseCohort => {
             ("follow:", command!("dlq due"))
         }
         _ => ("audit: ", command!("audit show {operation}")),
     };
-    console.note(&format!("{label} {}", look.line()));
+    console.note(&format!("{label} {}", check.line()));
 
-    let back = match action {
+    let undo = match action {
         Action::Purge => command!("dlq restore {operation}"),
         action if action.can_be_undone() => command!("undo {operation}"),
         _ => return,
     };
     if tally.pending == 0 {
-        console.note(&format!("undo:   {}", back.line()));
+        console.note(&format!("undo:   {}", undo.line()));
     }
 }

@@ -4,13 +4,19 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use crate::changes::engine::assessment::Group;
-use crate::domain::change::{Action, Outcome};
+use crate::domain::change::{Action, Outcome, Target};
 use crate::output::format::{Cell, Column, Field, Kind, Shape};
 use crate::store::operator::bulk::ResultGroup;
 
 pub struct ItemRow {
     pub(super) action: Action,
     pub(super) outcome: Outcome,
+}
+
+impl ItemRow {
+    fn target(&self) -> Option<&Target> {
+        self.outcome.target.as_ref()
+    }
 }
 
 pub struct PlanRow {
@@ -33,9 +39,7 @@ const COLUMNS: &[Field<ItemRow>] = &[
         .wide()
         .shows(|item| item.action.name().into()),
     Column::new("table", "outbox, inbox, perspective or broker").shows(|item| {
-        item.outcome
-            .target
-            .as_ref()
+        item.target()
             .map(|target| target.source_table.clone())
             .into()
     }),
@@ -52,31 +56,17 @@ const COLUMNS: &[Field<ItemRow>] = &[
         "the message id (event_work_id for a perspective event)",
     )
     .wide()
-    .shows(|item| {
-        item.outcome
-            .target
-            .as_ref()
-            .map(|target| target.message_id)
-            .into()
-    }),
+    .shows(|item| item.target().map(|target| target.message_id).into()),
     Column::new("dead_letter_id", "the dead letter id, if any")
         .wide()
         .shows(|item| {
-            item.outcome
-                .target
-                .as_ref()
+            item.target()
                 .and_then(|target| target.dead_letter_id)
                 .into()
         }),
     Column::new("stream_id", "the stream id")
         .wide()
-        .shows(|item| {
-            item.outcome
-                .target
-                .as_ref()
-                .and_then(|target| target.stream_id)
-                .into()
-        }),
+        .shows(|item| item.target().and_then(|target| target.stream_id).into()),
     Column::new(
         "lost",
         "columns of a replayed row that could not be restored",
@@ -252,9 +242,9 @@ pub static RESULTS: Kind<ResultRow> = Kind {
 
 /// The columns that could not be restored, for verbs that restore rows.
 fn lost(outcome: &Outcome) -> Cell {
-    let names = outcome.after.get("lost").and_then(Value::as_array);
-    let text = |name: &Value| name.as_str().map(str::to_owned);
-    names.map_or(Cell::None, |names| {
-        Cell::List(names.iter().filter_map(text).collect())
-    })
+    let Some(names) = outcome.after.get("lost").and_then(Value::as_array) else {
+        return Cell::None;
+    };
+    let names = names.iter().filter_map(Value::as_str).map(str::to_owned);
+    Cell::List(names.collect())
 }

@@ -38,7 +38,8 @@ pub(super) const FEW: usize = 10;
 /// Whether a preview for people describes each item. That takes several lines for each.
 fn lists_items(assessment: &Assessment, wide: bool) -> bool {
     let count = assessment.items.len();
-    count as u64 == assessment.members && count <= if wide { FEW } else { 2 }
+    let max_items = if wide { FEW } else { 2 };
+    count as u64 == assessment.members && count <= max_items
 }
 
 /// Whether to list the items of a result one by one.
@@ -59,17 +60,16 @@ fn is_for_people(layout: &Layout) -> bool {
 }
 
 /// Rejects output options that the report cannot satisfy, before anything is changed.
-pub(super) fn check(layout: &Layout, named: bool, preview: bool) -> Result<()> {
-    let shown = match (named, preview) {
-        (true, true) => layout.shown(&PREVIEW),
-        (true, false) => layout.shown(&KIND),
-        (false, true) => layout.shown(&PLAN),
-        (false, false) => layout.shown(&RESULTS),
+pub(super) fn check(layout: &Layout, named: bool, stage: Stage) -> Result<()> {
+    match stage {
+        _ if named => layout.shown(stage.kind())?,
+        Stage::Preview => layout.shown(&PLAN)?,
+        Stage::Result => layout.shown(&RESULTS)?,
     };
-    shown.map(drop)
+    Ok(())
 }
 
-fn reason(group: &ResultGroup) -> String {
+fn describe_group(group: &ResultGroup) -> String {
     let ResultGroup { result, count, .. } = group;
     match group.example() {
         Some(example) => format!("{count} {result}: {example}"),
@@ -77,28 +77,37 @@ fn reason(group: &ResultGroup) -> String {
     }
 }
 
+/// Whether the item is, or would be, changed.
+fn is_changed(outcome: &Outcome) -> bool {
+    matches!(outcome.result, ItemResult::Done | ItemResult::Pending)
+}
+
 /// Prints the warnings of the items that are, or would be, changed.
 fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
-    let changed = outcomes
-        .iter()
-        .filter(|outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending));
-    let mut warnings = Warnings::default();
-    changed
-        .clone()
-        .for_each(|outcome| warnings.add(&outcome.named, &outcome.warnings));
+    let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
 
-    match outcomes {
-        // There is no need to say which item is meant.
-        [_] => changed
-            .flat_map(|outcome| &outcome.warnings)
-            .for_each(|warning| console.warn(warning)),
-        _ => warnings.lines().for_each(|line| console.warn(&line)),
+    // With a single item, there is no need to say which one is meant.
+    if outcomes.len() == 1 {
+        for warning in changed.flat_map(|outcome| &outcome.warnings) {
+            console.warn(warning);
+        }
+        return;
+    }
+
+    let mut warnings = Warnings::default();
+    for outcome in changed {
+        warnings.add(&outcome.named, &outcome.warnings);
+    }
+    for line in warnings.lines() {
+        console.warn(&line);
     }
 }
 
 /// Describes the change before the prompt, with the same numbers as the prompt.
 pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessment) {
     let wide = console.layout().wide;
+    let totals = assessment.numbers(action.past());
+
     if lists_items(assessment, wide) {
         for item in &assessment.items {
             let line = format!("{}: {}", item.named, assessment.describe(item));
@@ -107,26 +116,19 @@ pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessm
                 _ => console.warn(&line),
             }
         }
-
         warn_of_items(console, &assessment.items);
+        console.note(&totals);
     } else {
-        assessment
-            .common()
-            .iter()
-            .for_each(|line| console.note(&format!("  {line}")));
-
-        assessment
-            .warning_lines(wide)
-            .iter()
-            .for_each(|line| console.warn(line));
-    }
-
-    console.note(&assessment.numbers(action.past()));
-    if !lists_items(assessment, wide) {
-        assessment
-            .skip_reasons(wide)
-            .iter()
-            .for_each(|line| console.note(&format!("  {line}")));
+        for line in assessment.common() {
+            console.note(&format!("  {line}"));
+        }
+        for line in assessment.warning_lines(wide) {
+            console.warn(&line);
+        }
+        console.note(&totals);
+        for line in assessment.skip_reasons(wide) {
+            console.note(&format!("  {line}"));
+        }
     }
 }
 
@@ -147,10 +149,9 @@ impl Stage {
     }
 
     pub fn kind(self) -> &'static Kind<ItemRow> {
-        if self == Self::Preview {
-            &PREVIEW
-        } else {
-            &KIND
+        match self {
+            Self::Preview => &PREVIEW,
+            Self::Result => &KIND,
         }
     }
 }
@@ -176,111 +177,92 @@ impl<'a> ItemReport<'a> {
         }
     }
 
+    pub fn with_overrides(self, overrides: &'a [&'static str]) -> Self {
+        Self { overrides, ..self }
+    }
+
+    /// A change without items is not recorded, so it has no operation id.
+    fn recorded_operation(&self) -> Option<Uuid> {
+        (!self.settled.outcomes.is_empty()).then_some(self.settled.operation_id)
+    }
+
     /// Prints a result item by item, or in groups if there are many. `named` means that ids
     /// selected the items.
     pub fn print_or_summarize(&self, context: &mut Context<'_>, named: bool) -> Result<Conclusion> {
-        let Self {
-            action, settled, ..
-        } = *self;
-        if one_by_one(context.console.layout(), named, settled.outcomes.len()) {
+        let outcomes = &self.settled.outcomes;
+        let layout = context.console.layout();
+        if one_by_one(layout, named, outcomes.len()) {
             return self.print(context);
         }
 
-        let recorded = (!settled.outcomes.is_empty()).then_some(settled.operation_id);
-        let ended = group_outcomes(&settled.outcomes, is_for_people(context.console.layout()));
         let run = RunResults {
-            action,
-            operation: recorded,
-            ended,
-            tally: settled.tally(),
+            action: self.action,
+            operation: self.recorded_operation(),
+            ended: group_outcomes(outcomes, is_for_people(layout)),
+            tally: self.settled.tally(),
         };
-
-        report_run(context, run, &Warnings::of(&settled.outcomes))
+        report_run(context, run, &Warnings::of(outcomes))
     }
 
     /// If standard output fails, the notes still go to standard error, and the error (74) says
     /// whether the change was made.
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let Self {
-            action,
-            stage,
-            settled,
-            overrides,
-            warn,
-        } = *self;
-        let is_preview = stage == Stage::Preview;
-        let changed = settled.tally();
-        let settled = &as_reported(settled);
-        let touched =
-            |outcome: &&Outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending);
+        let changed = self.settled.tally();
+        let reported = as_reported(self.settled);
+        let outcomes = &reported.outcomes;
 
+        let written = self.emit(context.console, &reported);
+        if self.warn && context.console.layout().is_for_people() {
+            warn_of_items(context.console, outcomes);
+        }
+
+        let subtotals = Subtotals::of(outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
+        let totals = totals(self.action.name(), reported.tally(), subtotals, self.stage);
+        context.console.note(&totals);
+
+        if self.stage == Stage::Preview {
+            written?;
+            let unchanged = changed.skipped + changed.failed;
+            return Ok(previewed(changed.pending, unchanged, outcomes).into());
+        }
+        let Some(operation) = self.recorded_operation() else {
+            return written.map(|()| ExitStatus::Ok.into());
+        };
+
+        follow_up(context.console, self.action, operation, changed);
+        written.map_err(|error| output_error(error, operation, changed))?;
+        Ok(conclusion(operation, changed))
+    }
+
+    /// Writes the rows and the summary to standard output.
+    fn emit(&self, console: &mut Console, reported: &Settled) -> Result<()> {
         // The next command of a pipe must not act on what this one left alone.
-        let only_touched = context.console.layout().format == Format::Ids;
-        let shown = settled
+        let only_changed = console.layout().format == Format::Ids;
+        let rows: Vec<_> = reported
             .outcomes
             .iter()
-            .filter(|outcome| !only_touched || touched(outcome));
-        let rows: Vec<_> = shown
+            .filter(|outcome| !only_changed || is_changed(outcome))
             .map(|outcome| ItemRow {
-                action,
+                action: self.action,
                 outcome: outcome.clone(),
             })
             .collect();
 
-        // A change without items is not recorded, so it has no operation id.
-        let recorded = (!settled.outcomes.is_empty()).then_some(settled.operation_id);
         let mut summary = Summary::new();
-        if !is_preview {
-            summary.insert("operation_id".to_owned(), json!(recorded));
+        if self.stage == Stage::Result {
+            summary.insert("operation_id".to_owned(), json!(self.recorded_operation()));
+        }
+        summary.insert("action".to_owned(), json!(self.action.name()));
+        summary.insert("overrides".to_owned(), json!(self.overrides));
+        for (key, value) in reported.tally().fields() {
+            summary.insert(key.to_owned(), value);
         }
 
-        summary.insert("action".to_owned(), json!(action.name()));
-        summary.insert("overrides".to_owned(), json!(overrides));
-        let tally = settled.tally();
-        summary.extend(
-            tally
-                .fields()
-                .into_iter()
-                .map(|(key, value)| (key.to_owned(), value)),
-        );
-
-        let written = context.console.emit(stage.kind(), &rows, None, &summary);
-        if warn && context.console.layout().is_for_people() {
-            warn_of_items(context.console, &settled.outcomes);
-        }
-
-        let subtotals = Subtotals::of(
-            settled
-                .outcomes
-                .iter()
-                .map(|outcome| (outcome.code.as_deref(), 1)),
-        );
-
-        context
-            .console
-            .note(&totals(action.name(), tally, subtotals, is_preview));
-
-        if is_preview {
-            written?;
-            return Ok(previewed(
-                changed.pending,
-                changed.skipped + changed.failed,
-                &settled.outcomes,
-            )
-            .into());
-        }
-
-        let Some(operation) = recorded else {
-            return written.map(|()| ExitStatus::Ok.into());
-        };
-
-        follow_up(context.console, action, operation, changed);
-        written.map_err(|error| unwritten(error, operation, changed))?;
-        Ok(made(operation, changed))
+        console.emit(self.stage.kind(), &rows, None, &summary)
     }
 }
 
-fn made(operation: Uuid, tally: Tally) -> Conclusion {
+fn conclusion(operation: Uuid, tally: Tally) -> Conclusion {
     Conclusion {
         made: (tally.done > 0).then_some(operation),
         ..status(tally).into()
@@ -288,7 +270,7 @@ fn made(operation: Uuid, tally: Tally) -> Conclusion {
 }
 
 /// Adds to an output error whether the change was made.
-fn unwritten(error: Error, operation: Uuid, tally: Tally) -> Error {
+fn output_error(error: Error, operation: Uuid, tally: Tally) -> Error {
     let what = if tally.done > 0 {
         "the change was made"
     } else {
@@ -324,92 +306,89 @@ pub(super) fn report_run(
     let RunResults {
         action,
         operation,
-        mut ended,
+        ended: mut groups,
         tally: changed,
     } = run;
-    let tally = count_handed_over_as_pending(&mut ended, changed);
-    let subtotals = subtotals(&ended);
+    let tally = count_handed_over_as_pending(&mut groups, changed);
+    let subtotals = subtotals(&groups);
     let for_people = is_for_people(context.console.layout());
-    let left: Vec<ResultGroup> = ended
+    let not_done: Vec<String> = groups
         .iter()
-        .filter(|ended| ended.result != ItemResult::Done.name())
-        .cloned()
+        .filter(|group| group.result != ItemResult::Done.name())
+        .map(describe_group)
         .collect();
 
     let written = if for_people {
         Ok(())
     } else {
-        emit_ended(
+        emit_groups(
             context,
             operation,
             action.name(),
-            ended,
+            groups,
             tally,
             Some(warnings),
         )
     };
 
     // Machine formats have the warnings in the summary.
-    if context.console.layout().is_for_people() {
-        warnings
-            .lines()
-            .for_each(|line| context.console.warn(&line));
+    let console = &mut *context.console;
+    if console.layout().is_for_people() {
+        for line in warnings.lines() {
+            console.warn(&line);
+        }
     }
+    console.note(&totals(action.name(), tally, subtotals, Stage::Result));
 
-    context
-        .console
-        .note(&totals(action.name(), tally, subtotals, false));
     let Some(operation) = operation else {
         return written.map(|()| ExitStatus::Ok.into());
     };
 
     if for_people {
-        left.iter()
-            .for_each(|left| context.console.note(&format!("  {}", reason(left))));
+        for line in not_done {
+            console.note(&format!("  {line}"));
+        }
     }
-
     if tally.skipped + tally.failed > 0 {
-        let which = command!("audit show {operation} --result skipped,failed");
-        context
-            .console
-            .note(&format!("  details: {}", which.line()));
+        let details = command!("audit show {operation} --result skipped,failed");
+        console.note(&format!("  details: {}", details.line()));
     }
+    follow_up(console, action, operation, changed);
 
-    follow_up(context.console, action, operation, changed);
-    written.map_err(|error| unwritten(error, operation, changed))?;
-    Ok(made(operation, changed))
+    written.map_err(|error| output_error(error, operation, changed))?;
+    Ok(conclusion(operation, changed))
 }
 
-/// Prints the results of an operation from its record.
+/// Prints the results of an operation from the audit log.
 pub async fn report_recorded(
     context: &mut Context<'_>,
     operation: Uuid,
     action: &str,
     tally: Tally,
 ) -> Result<()> {
-    let mut ended = context
+    let mut groups = context
         .store
         .read_bare(async |tx| bulk::results(tx, operation).await)
         .await?;
-    let tally = count_handed_over_as_pending(&mut ended, tally);
-    let subtotals = subtotals(&ended);
-    let written = emit_ended(context, Some(operation), action, ended, tally, None);
+    let tally = count_handed_over_as_pending(&mut groups, tally);
+    let subtotals = subtotals(&groups);
+
+    let written = emit_groups(context, Some(operation), action, groups, tally, None);
     context
         .console
-        .note(&totals(action, tally, subtotals, false));
+        .note(&totals(action, tally, subtotals, Stage::Result));
     written
 }
 
 /// Counts the items that were handed to the service as pending, because for the operator they are
 /// not done yet.
-fn count_handed_over_as_pending(ended: &mut [ResultGroup], tally: Tally) -> Tally {
+fn count_handed_over_as_pending(groups: &mut [ResultGroup], tally: Tally) -> Tally {
     let mut handed_over = 0;
-    for ended in ended
-        .iter_mut()
-        .filter(|ended| ended.code.as_deref() == Some(HANDED_OVER))
-    {
-        ended.result = ItemResult::Pending.name().to_owned();
-        handed_over += ended.count.unsigned_abs();
+    for group in groups {
+        if group.code.as_deref() == Some(HANDED_OVER) {
+            group.result = ItemResult::Pending.name().to_owned();
+            handed_over += group.count.unsigned_abs();
+        }
     }
 
     let handed_over = handed_over.min(tally.done);
@@ -420,16 +399,15 @@ fn count_handed_over_as_pending(ended: &mut [ResultGroup], tally: Tally) -> Tall
     }
 }
 
-fn subtotals(ended: &[ResultGroup]) -> Subtotals {
-    Subtotals::of(
-        ended
-            .iter()
-            .map(|ended| (ended.code.as_deref(), ended.count.unsigned_abs())),
-    )
+fn subtotals(groups: &[ResultGroup]) -> Subtotals {
+    let codes = groups
+        .iter()
+        .map(|group| (group.code.as_deref(), group.count.unsigned_abs()));
+    Subtotals::of(codes)
 }
 
-/// Groups outcomes by result and code, in the same order as the record. `by_reason` also groups by
-/// message.
+/// Groups outcomes by result and code, in the same order as the audit log. `by_reason` also groups
+/// by message.
 fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
     let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, Example)> = BTreeMap::new();
     for outcome in outcomes {
@@ -443,11 +421,10 @@ fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
             .entry(key)
             .or_insert_with(|| (0, Example::new(&outcome.message)));
         *count += 1;
-
         example.add(&outcome.message);
     }
 
-    let mut ended: Vec<ResultGroup> = alike
+    let mut groups: Vec<ResultGroup> = alike
         .into_iter()
         .map(|((result, code, _), (count, example))| ResultGroup {
             result: result.to_owned(),
@@ -457,59 +434,53 @@ fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
             is_shared: example.is_shared,
         })
         .collect();
-    ended.sort_by(|one, other| (&one.result, other.count).cmp(&(&other.result, one.count)));
-    ended
+    groups.sort_by(|a, b| a.result.cmp(&b.result).then(b.count.cmp(&a.count)));
+    groups
 }
 
-fn emit_ended(
+fn emit_groups(
     context: &mut Context<'_>,
     operation: Option<Uuid>,
     action: &str,
-    mut ended: Vec<ResultGroup>,
+    mut groups: Vec<ResultGroup>,
     tally: Tally,
     warnings: Option<&Warnings>,
 ) -> Result<()> {
     if context.console.layout().format == Format::Ids {
         // Print the operation id only once.
-        ended.truncate(1);
+        groups.truncate(1);
     }
 
     let for_people = context.console.layout().is_for_people();
-    let rows = ended.into_iter().map(|ended| {
-        let message = ended.example().map(|example| {
+    let mut rows = Vec::with_capacity(groups.len());
+    for mut group in groups {
+        group.message = group.example().map(|example| {
             if for_people {
                 example.to_string()
             } else {
                 example.text
             }
         });
-
-        ResultRow {
+        rows.push(ResultRow {
             operation,
-            ended: ResultGroup { message, ..ended },
-        }
-    });
-    let rows: Vec<_> = rows.collect();
+            ended: group,
+        });
+    }
+
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
     summary.insert("action".to_owned(), json!(action));
+    for (key, value) in tally.fields() {
+        summary.insert(key.to_owned(), value);
+    }
+    let warnings = warnings.map_or(Value::Null, Warnings::value);
+    summary.insert("warnings".to_owned(), warnings);
 
-    summary.extend(
-        tally
-            .fields()
-            .into_iter()
-            .map(|(key, value)| (key.to_owned(), value)),
-    );
-
-    summary.insert(
-        "warnings".to_owned(),
-        warnings.map_or(Value::Null, Warnings::value),
-    );
     context.console.emit(&RESULTS, &rows, None, &summary)
 }
 
-/// `left` counts all items that would not be changed, including unknown ids.
-fn previewed(ready: u64, left: u64, outcomes: &[Outcome]) -> Previewed {
+/// `unchanged` counts all items that would not be changed, including unknown ids.
+fn previewed(ready: u64, unchanged: u64, outcomes: &[Outcome]) -> Previewed {
     let unknown = outcomes
         .iter()
         .filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND))
@@ -517,7 +488,7 @@ fn previewed(ready: u64, left: u64, outcomes: &[Outcome]) -> Previewed {
 
     Previewed {
         ready,
-        skipped: left.saturating_sub(unknown),
+        skipped: unchanged.saturating_sub(unknown),
         unknown,
         last_change: None,
     }

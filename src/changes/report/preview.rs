@@ -7,7 +7,7 @@ use super::kinds::{PLAN, PlanRow};
 use super::{ItemReport, Stage, is_for_people, lists_items, previewed};
 use crate::base::text::escape_terminal;
 use crate::changes::engine::assessment::Assessment;
-use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::domain::change::{Action, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{Format, Summary};
@@ -51,42 +51,35 @@ impl Preview<'_> {
         }
 
         let skipped = judged - self.assessment.ready();
-        let conclusion =
-            Conclusion::from(previewed(members.saturating_sub(skipped), skipped, items));
-        Ok(conclusion.with_status(if self.named {
+        let previewed = previewed(members.saturating_sub(skipped), skipped, items);
+        let status = if self.named {
             ExitStatus::Ok
         } else {
             context.status_of_list(*members)
-        }))
+        };
+        Ok(Conclusion::from(previewed).with_status(status))
     }
 
     fn print_items(&self, context: &mut Context<'_>) -> Result<()> {
         let for_people = is_for_people(context.console.layout());
-        let would_be = |outcome: &Outcome| Outcome {
-            result: match outcome.result {
-                ItemResult::Done => ItemResult::Pending,
-                result => result,
-            },
-            message: if for_people {
-                self.assessment.describe(outcome)
-            } else {
-                outcome.message.clone()
-            },
-            ..outcome.clone()
-        };
-        let outcomes = self.assessment.items.iter().map(would_be).collect();
+        let mut outcomes = self.assessment.items.clone();
+        for outcome in &mut outcomes {
+            if outcome.result == ItemResult::Done {
+                outcome.result = ItemResult::Pending;
+            }
+            if for_people {
+                outcome.message = self.assessment.describe(outcome);
+            }
+        }
+
         let settled = Settled {
             operation_id: Uuid::nil(),
             outcomes,
         };
-        let report = ItemReport::new(self.action, Stage::Preview, &settled);
-
-        ItemReport {
-            overrides: self.overrides,
-            ..report
-        }
-        .print(context)
-        .map(drop)
+        ItemReport::new(self.action, Stage::Preview, &settled)
+            .with_overrides(self.overrides)
+            .print(context)?;
+        Ok(())
     }
 
     /// Prints what the items have in common, the warnings and the objections.
@@ -99,16 +92,13 @@ impl Preview<'_> {
         context.console.print(&text)?;
 
         let wide = context.console.layout().wide;
-        self.assessment
-            .warning_lines(wide)
-            .iter()
-            .for_each(|line| context.console.warn(line));
+        for line in self.assessment.warning_lines(wide) {
+            context.console.warn(&line);
+        }
         context.console.note(&self.totals());
-        self.assessment
-            .skip_reasons(wide)
-            .iter()
-            .for_each(|line| context.console.note(&format!("  {line}")));
-
+        for line in self.assessment.skip_reasons(wide) {
+            context.console.note(&format!("  {line}"));
+        }
         Ok(())
     }
 
@@ -121,14 +111,13 @@ impl Preview<'_> {
             ..
         } = *self;
 
-        // Print the operation id only once. A plan that is not kept has no id.
-        let ids = context.console.layout().format == Format::Ids;
-        let groups = assessment.groups().into_iter().take(if ids {
-            usize::from(kept.is_some())
-        } else {
-            usize::MAX
-        });
+        let mut groups = assessment.groups();
+        if context.console.layout().format == Format::Ids {
+            // Print the operation id only once. A plan that is not kept has no id.
+            groups.truncate(if kept.is_some() { 1 } else { 0 });
+        }
         let rows: Vec<_> = groups
+            .into_iter()
             .map(|group| PlanRow {
                 operation: kept,
                 group,
@@ -142,6 +131,7 @@ impl Preview<'_> {
         summary.insert("digest".to_owned(), json!(digest));
         summary.insert("judged".to_owned(), json!(assessment.judged));
         summary.insert("ready".to_owned(), json!(assessment.ready()));
+
         context.console.emit(&PLAN, &rows, None, &summary)?;
         context.console.note(&self.totals());
         Ok(())
@@ -149,32 +139,24 @@ impl Preview<'_> {
 
     /// How many items would be changed, and how many would not, as a sentence.
     fn totals(&self) -> String {
-        let Self {
-            action, assessment, ..
-        } = *self;
-        let (members, judged, action, past) = (
-            assessment.members,
-            assessment.judged,
-            action.name(),
-            action.past(),
-        );
+        let Assessment {
+            members, judged, ..
+        } = *self.assessment;
+        let action = self.action.name();
         if self.digest.is_none() && !self.named && judged == 0 && members > 0 {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
 
-        let left = match judged - assessment.ready() {
-            0 => String::new(),
-            left => format!(", {left} skipped"),
-        };
-        let so_far = if judged < members {
-            format!(" of the {judged} checked so far")
-        } else {
-            String::new()
-        };
-
-        format!(
-            "{action}: {members} matched, {} would be {past}{left}{so_far}",
-            assessment.ready()
-        )
+        let ready = self.assessment.ready();
+        let past = self.action.past();
+        let mut text = format!("{action}: {members} matched, {ready} would be {past}");
+        let skipped = judged - ready;
+        if skipped > 0 {
+            text += &format!(", {skipped} skipped");
+        }
+        if judged < members {
+            text += &format!(" of the {judged} checked so far");
+        }
+        text
     }
 }

@@ -23,7 +23,6 @@ impl Subject {
             .perspective_name
             .as_ref()
             .unwrap_or(&letter.message_type);
-
         Self {
             name: name.clone(),
             error,
@@ -40,12 +39,12 @@ impl Subject {
 
     /// The type without namespace and assembly, and the first line of the error.
     pub fn describe(&self) -> String {
-        let name = short_type(&self.name);
-        let error =
-            escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
-        let error = truncate_width(short_error(&error), ERROR_WIDTH);
-        let parts = [escape_terminal(name).into_owned(), error.into_owned()];
-        let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        let name = escape_terminal(short_type(&self.name));
+        let error_line = escape_terminal(first_line(self.error.as_deref().unwrap_or_default()));
+        let error = truncate_width(short_error(&error_line), ERROR_WIDTH);
+
+        let mut parts = vec![name, error];
+        parts.retain(|part| !part.is_empty());
         parts.join(", ")
     }
 
@@ -62,7 +61,7 @@ mod tests {
 
     #[test]
     fn a_message_is_described_by_its_type_and_the_first_line_of_its_error() {
-        let of = |name: &str, error: Option<&str>| {
+        let describe = |name: &str, error: Option<&str>| {
             Subject {
                 name: name.to_owned(),
                 error: error.map(str::to_owned),
@@ -72,10 +71,10 @@ mod tests {
 
         let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
         assert_eq!(
-            of("Shop.Orders.OrderPlaced, Shop.Orders", Some(error)),
+            describe("Shop.Orders.OrderPlaced, Shop.Orders", Some(error)),
             "OrderPlaced, TimeoutException: no answer"
         );
-        assert_eq!(of("OrderPlaced", None), "OrderPlaced");
-        assert_eq!(of("", None), "");
+        assert_eq!(describe("OrderPlaced", None), "OrderPlaced");
+        assert_eq!(describe("", None), "");
     }
 }

@@ -11,9 +11,9 @@ use crate::domain::replay::restore::NEW;
 use crate::domain::signature::masked;
 
 /// How many kinds a plan records.
-const KINDS: usize = 8;
+const MAX_RECORDED_KINDS: usize = 8;
 /// How many kinds are printed with a result. People don't read more.
-const PRINTED: usize = 3;
+const MAX_PRINTED_KINDS: usize = 3;
 
 #[derive(Clone, Debug, Default)]
 pub struct Warnings {
@@ -32,20 +32,11 @@ impl Warnings {
     /// Collects the warnings of the items that were changed.
     pub fn of(outcomes: &[Outcome]) -> Self {
         let mut warnings = Self::default();
-        for outcome in outcomes
-            .iter()
-            .filter(|outcome| outcome.result == ItemResult::Done)
-        {
-            let lost = outcome.after["lost"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .filter_map(Value::as_str);
-            let lost: Vec<&str> = lost.filter(|name| !NEW.contains(name)).collect();
-            let lost = (!lost.is_empty())
-                .then(|| format!("it was requeued without its {}", lost.join(", ")));
-
-            warnings.add(&outcome.named, lost.iter().chain(&outcome.warnings));
+        for outcome in outcomes {
+            if outcome.result == ItemResult::Done {
+                warnings.add(&outcome.named, &lost_columns_warning(outcome));
+                warnings.add(&outcome.named, &outcome.warnings);
+            }
         }
         warnings
     }
@@ -65,28 +56,27 @@ impl Warnings {
         }
     }
 
-    pub fn merge(&mut self, more: Self) {
-        for (kind, found) in more.kinds {
-            match self.kinds.get_mut(&kind) {
-                Some(known) => {
-                    known.count += found.count;
-                    known.example.add(&found.example.text);
-                    known.example.is_shared &= found.example.is_shared;
-                }
-                None => drop(self.kinds.insert(kind, found)),
+    pub fn merge(&mut self, other: Self) {
+        for (key, kind) in other.kinds {
+            if let Some(existing) = self.kinds.get_mut(&key) {
+                existing.count += kind.count;
+                existing.example.add(&kind.example.text);
+                existing.example.is_shared &= kind.example.is_shared;
+            } else {
+                self.kinds.insert(key, kind);
             }
         }
     }
 
     /// The most frequent kinds of warnings, each with its count and an example.
     pub fn counted(&self) -> impl Iterator<Item = (u64, String)> {
-        self.kinds()
+        self.most_frequent_first()
             .into_iter()
-            .take(KINDS)
+            .take(MAX_RECORDED_KINDS)
             .map(|kind| (kind.count, kind.example.to_string()))
     }
 
-    fn kinds(&self) -> Vec<&WarningKind> {
+    fn most_frequent_first(&self) -> Vec<&WarningKind> {
         let mut kinds: Vec<&WarningKind> = self.kinds.values().collect();
         kinds.sort_by_key(|kind| std::cmp::Reverse(kind.count));
         kinds
@@ -94,34 +84,54 @@ impl Warnings {
 
     /// One sentence for each kind, the most frequent first.
     pub fn lines(&self) -> impl Iterator<Item = String> {
-        let kinds = self.kinds();
-        let more = kinds.len().saturating_sub(PRINTED);
-        let lines = kinds.into_iter().take(PRINTED).map(
-            |WarningKind {
-                 count,
-                 named,
-                 example,
-             }| match count {
-                1 => format!("{named}: {}", example.text),
-                _ => format!("{count} items, such as {named}: {}", example.text),
-            },
-        );
+        let kinds = self.most_frequent_first();
+        let mut lines: Vec<String> = kinds
+            .iter()
+            .take(MAX_PRINTED_KINDS)
+            .map(|kind| kind.line())
+            .collect();
 
-        lines.chain(
-            (more > 0).then(|| {
-                format!("other warnings not shown: {more} (use `-o json` to see them all)")
-            }),
-        )
+        let more = kinds.len().saturating_sub(MAX_PRINTED_KINDS);
+        if more > 0 {
+            lines.push(format!(
+                "other warnings not shown: {more} (use `-o json` to see them all)"
+            ));
+        }
+        lines.into_iter()
     }
 
     pub fn value(&self) -> Value {
-        let kind = |WarningKind {
-                        count,
-                        named,
-                        example,
-                    }: &WarningKind| json!({"count": count, "id": named, "message": example.text});
-        self.kinds().into_iter().map(kind).collect()
+        self.most_frequent_first()
+            .into_iter()
+            .map(
+                |kind| json!({"count": kind.count, "id": kind.named, "message": kind.example.text}),
+            )
+            .collect()
     }
+}
+
+impl WarningKind {
+    fn line(&self) -> String {
+        let text = &self.example.text;
+        match self.count {
+            1 => format!("{}: {text}", self.named),
+            count => format!("{count} items, such as {}: {text}", self.named),
+        }
+    }
+}
+
+/// Names the columns that a replay could not restore, if there are any.
+fn lost_columns_warning(outcome: &Outcome) -> Option<String> {
+    let lost: Vec<&str> = outcome.after["lost"]
+        .as_array()?
+        .iter()
+        .filter_map(Value::as_str)
+        .filter(|name| !NEW.contains(name))
+        .collect();
+    if lost.is_empty() {
+        return None;
+    }
+    Some(format!("it was requeued without its {}", lost.join(", ")))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ mod summary;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant as Clock};
+use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
@@ -27,16 +27,17 @@ use crate::store::operator::bulk::{self, Claim, Kinds, Members, Span};
 use crate::store::{AuditedTx, ReadTx};
 
 /// The timeout for judging items. After that, counts are reported as "at least".
-const TIME_LIMIT: Duration = Duration::from_secs(3);
-const PORTION: i64 = 500;
-const SAMPLES: usize = 5;
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// How many items are judged at once.
+const BATCH_SIZE: i64 = 500;
+const MAX_SAMPLES: usize = 5;
 
 #[derive(Debug, Default)]
 pub struct Assessment {
     pub members: u64,
     /// How many members were judged individually.
     pub judged: u64,
-    /// The predicted outcomes of all named ids, or of the first portion of a filter's matches.
+    /// The predicted outcomes of all named ids, or of the first batch of a filter's matches.
     pub items: Vec<Outcome>,
     /// All judged items that would not be changed.
     pub refused: Vec<Uuid>,
@@ -63,8 +64,10 @@ pub struct Assessment {
     warnings: Warnings,
     /// The override flags that a yes at the prompt grants.
     pub by_a_yes: BTreeSet<&'static str>,
-    /// How many items need that yes, and the objections to the first of them.
-    with_a_yes: (u64, String),
+    /// How many items need that yes.
+    needs_yes: u64,
+    /// The objections to the first of those items.
+    needs_yes_reason: String,
 }
 
 /// Items that have something in common.
@@ -89,6 +92,11 @@ impl Group {
             at_least: false,
         }
     }
+
+    /// Marks the count as a lower bound if `at_least` is set.
+    fn with_at_least(self, at_least: bool) -> Self {
+        Self { at_least, ..self }
+    }
 }
 
 pub(super) struct JudgeOptions<'a> {
@@ -100,13 +108,24 @@ pub(super) struct JudgeOptions<'a> {
     pub asked: bool,
 }
 
+impl JudgeOptions<'_> {
+    fn terms(&self) -> Terms<'_> {
+        Terms {
+            overrides: self.overrides,
+            ..Terms::default()
+        }
+    }
+}
+
 /// Plans a single member, so that the verb resolves its options before they are recorded.
 pub(super) async fn resolve(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
     let (claim, _) = bulk::page(tx, i32::MIN, 1).await?;
     verb.begin(claim.table);
-    verb.forecast(tx, &claim.ids, Terms::default(), &BTreeSet::new(), false)
-        .await
-        .map(drop)
+
+    let describe = false;
+    verb.forecast(tx, &claim.ids, Terms::default(), &BTreeSet::new(), describe)
+        .await?;
+    Ok(())
 }
 
 impl Assessment {
@@ -115,34 +134,30 @@ impl Assessment {
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         ids: &[Uuid],
-        not_ids: &[String],
+        malformed_ids: &[String],
         options: &JudgeOptions<'_>,
         expected: Option<u64>,
     ) -> Result<Self> {
         let mut assessment = Self {
-            members: (ids.len() + not_ids.len()) as u64,
+            members: (ids.len() + malformed_ids.len()) as u64,
             ..Self::default()
         };
 
+        let terms = Terms {
+            expected,
+            ..options.terms()
+        };
+        let describe = true;
         let forecast = verb
-            .forecast(
-                tx,
-                ids,
-                Terms {
-                    overrides: options.overrides,
-                    expected,
-                    left_out: &[],
-                },
-                &BTreeSet::new(),
-                true,
-            )
+            .forecast(tx, ids, terms, &BTreeSet::new(), describe)
             .await?;
         assessment.judge(forecast, options, usize::MAX);
         assessment.count_subjects();
+
         assessment.judged = assessment.members;
-        assessment
-            .items
-            .extend(not_ids.iter().map(|word| malformed(word)));
+        for word in malformed_ids {
+            assessment.items.push(malformed(word));
+        }
 
         Ok(assessment)
     }
@@ -159,23 +174,17 @@ impl Assessment {
         let size = bulk::size(tx).await?;
         let seen = bulk::seen(tx, members).await?;
         let count = size.members.unsigned_abs();
+
         let mut common = grouped(&seen.kinds, count);
         if canary > 0 {
             common.push(Group::new("canary", "", canary as u64));
         }
-
         common.push(Group::new("streams", "", size.streams.unsigned_abs()));
-        let mut signatures: Vec<(String, i64)> = seen
+        let signatures = seen
             .signatures
             .into_iter()
-            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count))
-            .collect();
-        signatures.sort_by(|a, b| (b.1, &a.0).cmp(&(a.1, &b.0)));
-
-        let signature = |(signature, count): (String, i64)| {
-            Group::new("signature", signature, count.unsigned_abs())
-        };
-        common.extend(signatures.into_iter().map(signature));
+            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count));
+        common.extend(signature_groups(signatures));
 
         let errors = seen
             .errors
@@ -188,45 +197,56 @@ impl Assessment {
             errors,
             ..Self::default()
         };
-
-        progress.begin(count);
-        let begun = Clock::now();
-        let mut from = i32::MIN;
-        while begun.elapsed() <= TIME_LIMIT {
-            let (claim, next) = bulk::page(tx, from, PORTION).await?;
-            if claim.ids.is_empty() {
-                break;
-            }
-
-            from = next;
-            verb.begin(claim.table);
-            let terms = Terms {
-                overrides: options.overrides,
-                ..Terms::default()
-            };
-            let forecast = verb
-                .forecast(
-                    tx,
-                    &claim.ids,
-                    terms,
-                    &assessment.ready_letters,
-                    count <= FEW as u64,
-                )
-                .await?;
-            assessment.judge(forecast, options, PORTION as usize);
-
-            progress.set(assessment.judged);
-        }
+        assessment
+            .judge_stored_members(tx, verb, options, progress)
+            .await?;
 
         if verb.action() == Action::Replay {
             assessment.statuses = bulk::statuses(&seen.kinds, tx.capabilities().recovery());
-            let warnings = bulk::warnings(tx).await?.into_iter();
-            assessment.common_warnings = warnings
-                .map(|(what, count)| (what, count.unsigned_abs()))
+            assessment.common_warnings = bulk::warnings(tx)
+                .await?
+                .into_iter()
+                .map(|(text, count)| (text, count.unsigned_abs()))
                 .collect();
         }
 
         Ok(assessment)
+    }
+
+    /// Judges the members of the current operation in batches, until the timeout.
+    async fn judge_stored_members(
+        &mut self,
+        tx: &mut AuditedTx<'_>,
+        verb: &dyn AnyVerb,
+        options: &JudgeOptions<'_>,
+        progress: &Progress,
+    ) -> Result<()> {
+        let describe = self.members <= FEW as u64;
+        progress.begin(self.members);
+
+        let started_at = Instant::now();
+        let mut from = i32::MIN;
+        while started_at.elapsed() <= TIMEOUT {
+            let (claim, next) = bulk::page(tx, from, BATCH_SIZE).await?;
+            if claim.ids.is_empty() {
+                break;
+            }
+            from = next;
+
+            verb.begin(claim.table);
+            let forecast = verb
+                .forecast(
+                    tx,
+                    &claim.ids,
+                    options.terms(),
+                    &self.ready_letters,
+                    describe,
+                )
+                .await?;
+            self.judge(forecast, options, BATCH_SIZE as usize);
+            progress.set(self.judged);
+        }
+        Ok(())
     }
 
     /// Like [`of_members`](Self::of_members), for matches that were read rather than stored.
@@ -246,25 +266,30 @@ impl Assessment {
         };
         progress.begin(count);
 
-        let begun = Clock::now();
-        let portions = matches.iter().flat_map(|claim| {
+        let started_at = Instant::now();
+        let describe = true;
+        let batches = matches.iter().flat_map(|claim| {
             claim
                 .ids
-                .chunks(PORTION as usize)
+                .chunks(BATCH_SIZE as usize)
                 .map(|ids| (claim.table, ids))
         });
+        for (table, ids) in batches {
+            if started_at.elapsed() > TIMEOUT {
+                break;
+            }
 
-        for (table, ids) in portions.take_while(|_| begun.elapsed() <= TIME_LIMIT) {
             verb.begin(table);
-            let terms = Terms {
-                overrides: options.overrides,
-                ..Terms::default()
-            };
             let forecast = verb
-                .forecast(tx, ids, terms, &assessment.ready_letters, true)
+                .forecast(
+                    tx,
+                    ids,
+                    options.terms(),
+                    &assessment.ready_letters,
+                    describe,
+                )
                 .await?;
-            assessment.judge(forecast, options, PORTION as usize);
-
+            assessment.judge(forecast, options, BATCH_SIZE as usize);
             progress.set(assessment.judged);
         }
 
@@ -309,93 +334,89 @@ impl Assessment {
         for (by, counts) in [("type", types), ("signature", signatures)] {
             let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
             counts.sort_by_key(|(_, count)| Reverse(*count));
-            self.common.extend(
-                counts
-                    .into_iter()
-                    .map(|(value, count)| Group::new(by, value, count)),
-            );
+            for (value, count) in counts {
+                self.common.push(Group::new(by, value, count));
+            }
         }
     }
 
-    /// Adds a batch of items, and keeps up to `most` outcomes in total.
-    fn judge(
-        &mut self,
-        Forecast { items, subjects }: Forecast,
-        options: &JudgeOptions<'_>,
-        most: usize,
-    ) {
-        let JudgeOptions {
-            overrides,
-            trial,
-            asked,
-        } = options;
-        self.subjects.extend(
-            subjects
-                .into_iter()
-                .map(|(id, subject)| (id.to_string(), subject)),
-        );
+    /// Adds a batch of items, and keeps up to `max_outcomes` outcomes in total.
+    fn judge(&mut self, forecast: Forecast, options: &JudgeOptions<'_>, max_outcomes: usize) {
+        for (id, subject) in forecast.subjects {
+            self.subjects.insert(id.to_string(), subject);
+        }
 
-        for item in &items {
+        for item in &forecast.items {
+            let outcome = self.judge_item(item, options);
             self.judged += 1;
-            let tried = trial.outcome(item.named).filter(|_| item.ready(overrides));
-            let granted_by_yes = if *asked {
-                granted_by_yes(item, overrides)
-            } else {
-                Vec::new()
-            };
-            let mut outcome = match tried {
-                Some(tried) => tried.clone(),
-                None if item.ready(overrides) || !granted_by_yes.is_empty() => {
-                    done(item, item.effect.clone(), serde_json::Value::Null)
-                }
-                None => refused(item, overrides),
-            };
-
-            if !granted_by_yes.is_empty() {
-                let against: Vec<String> = item
-                    .standing(overrides)
-                    .map(|found| found.message.clone())
-                    .collect();
-                if self.with_a_yes.0 == 0 {
-                    self.with_a_yes.1 = against.join("; ");
-                }
-
-                self.with_a_yes.0 += 1;
-                self.by_a_yes.extend(granted_by_yes);
-                outcome.warnings.extend(against);
+            if outcome.result != ItemResult::Done {
+                self.refused.push(item.named);
             }
-
-            if outcome.result == ItemResult::Done {
-                self.ready_letters.extend(item.dead_letter_id());
-
-                // An operator who overrides with a flag gets the same explanation as one who is
-                // prompted.
-                let allowed: Vec<String> = item
-                    .overridden(overrides)
-                    .map(|found| found.message.clone())
-                    .collect();
-                self.warnings
-                    .add(item.named, item.warnings.iter().chain(&allowed));
-                outcome.warnings.extend(allowed);
-            }
-
-            if tried.is_some_and(|tried| tried.result != ItemResult::Done) {
-                let code = outcome.code.as_deref().unwrap_or_default();
-                *self
-                    .tried
-                    .entry(format!("{code}: {}", outcome.message))
-                    .or_default() += 1;
-            } else {
-                self.requirements.add(item, overrides);
-                self.count_objections(item, overrides, *asked);
-            }
-
-            self.refused
-                .extend((outcome.result != ItemResult::Done).then_some(item.named));
-            if self.items.len() < most {
+            if self.items.len() < max_outcomes {
                 self.items.push(outcome);
             }
         }
+    }
+
+    /// Predicts the outcome of an item, and counts its objections and warnings.
+    fn judge_item(&mut self, item: &Planned<()>, options: &JudgeOptions<'_>) -> Outcome {
+        let overrides = options.overrides;
+        let is_ready = item.ready(overrides);
+        let tried = if is_ready {
+            options.trial.outcome(item.named)
+        } else {
+            None
+        };
+        let granted = if options.asked {
+            granted_by_yes(item, overrides)
+        } else {
+            Vec::new()
+        };
+
+        let mut outcome = match tried {
+            Some(tried) => tried.clone(),
+            None if is_ready || !granted.is_empty() => {
+                done(item, item.effect.clone(), serde_json::Value::Null)
+            }
+            None => refused(item, overrides),
+        };
+
+        if !granted.is_empty() {
+            let objections: Vec<String> = item
+                .standing(overrides)
+                .map(|objection| objection.message.clone())
+                .collect();
+            if self.needs_yes == 0 {
+                self.needs_yes_reason = objections.join("; ");
+            }
+            self.needs_yes += 1;
+            self.by_a_yes.extend(granted);
+            outcome.warnings.extend(objections);
+        }
+
+        if outcome.result == ItemResult::Done {
+            self.ready_letters.extend(item.dead_letter_id());
+
+            // An operator who overrides with a flag gets the same explanation as one who is
+            // prompted.
+            let overridden: Vec<String> = item
+                .overridden(overrides)
+                .map(|objection| objection.message.clone())
+                .collect();
+            self.warnings
+                .add(item.named, item.warnings.iter().chain(&overridden));
+            outcome.warnings.extend(overridden);
+        }
+
+        if tried.is_some_and(|tried| tried.result != ItemResult::Done) {
+            let code = outcome.code.as_deref().unwrap_or_default();
+            let reason = format!("{code}: {}", outcome.message);
+            *self.tried.entry(reason).or_default() += 1;
+        } else {
+            self.requirements.add(item, overrides);
+            self.count_objections(item, overrides, options.asked);
+        }
+        outcome
     }
 
     fn count_objections<F>(&mut self, item: &Planned<F>, overrides: &[&'static str], asked: bool) {
@@ -411,13 +432,11 @@ impl Assessment {
                 Some(flag) => format!(" ({flag} overrides)"),
                 None => String::new(),
             };
-            let first = || (0, Example::new(&objection.message));
             let (count, example) = self
                 .objections
                 .entry((objection.code, flag))
-                .or_insert_with(first);
+                .or_insert_with(|| (0, Example::new(&objection.message)));
             *count += 1;
-
             example.add(&objection.message);
         }
     }
@@ -434,29 +453,29 @@ impl Assessment {
 
     /// The most items that would be changed if the operator says yes.
     pub fn with_a_yes(&self) -> u64 {
-        self.ready_at_most() + self.with_a_yes.0
+        self.ready_at_most() + self.needs_yes
     }
 
     /// The totals for the prompt: how many items are ready, how many need a yes and why, and how
     /// many stay unchanged.
     pub fn numbers(&self, past: &str) -> String {
-        let (allowed, why) = &self.with_a_yes;
-        let anyway = self.ready_at_most();
-        let left = self.judged - self.ready() - allowed;
-        let allowed = match allowed {
-            0 => String::new(),
-            count => format!("; {count} more if you confirm: {why}"),
-        };
-        let left = match left {
-            0 => String::new(),
-            1 => "; 1 will be skipped".to_owned(),
-            left => format!("; {left} will be skipped"),
-        };
+        let mut text = format!(
+            "{} matched, {} can be {past}",
+            self.members,
+            self.ready_at_most()
+        );
+        if self.needs_yes > 0 {
+            text += &format!(
+                "; {} more if you confirm: {}",
+                self.needs_yes, self.needs_yes_reason
+            );
+        }
 
-        format!(
-            "{} matched, {anyway} can be {past}{allowed}{left}",
-            self.members
-        )
+        let skipped = self.judged - self.ready() - self.needs_yes;
+        if skipped > 0 {
+            text += &format!("; {skipped} will be skipped");
+        }
+        text
     }
 
     /// The message of an item, prefixed with its type and error.
@@ -477,59 +496,47 @@ impl Assessment {
     /// The rows of the `plan` report.
     pub fn groups(&self) -> Vec<Group> {
         let at_least = self.judged < self.members;
-        let judged = |line: Group| Group { at_least, ..line };
-        let mut lines = self.common.clone();
-        let objections = self.objections.iter();
-        lines.extend(objections.map(|((code, flag), (count, _))| {
-            judged(Group::new("objection", format!("{code}{flag}"), *count))
-        }));
-        lines.extend(
-            self.tried
-                .iter()
-                .map(|(what, count)| Group::new("objection", what.clone(), *count)),
-        );
-        lines.extend(self.warnings());
-        lines.push(judged(Group::new("would be done", "", self.ready())));
+        let mut groups = self.common.clone();
+
+        for ((code, flag), (count, _)) in &self.objections {
+            let group = Group::new("objection", format!("{code}{flag}"), *count);
+            groups.push(group.with_at_least(at_least));
+        }
+        for (reason, count) in &self.tried {
+            groups.push(Group::new("objection", reason, *count));
+        }
+        groups.extend(self.warning_groups());
+        groups.push(Group::new("would be done", "", self.ready()).with_at_least(at_least));
 
         let samples = self
             .items
             .iter()
             .filter(|item| item.result == ItemResult::Done)
-            .take(SAMPLES);
-        lines.extend(
-            samples
-                .map(|item| Group::new("sample", format!("{}: {}", item.named, item.message), 1)),
-        );
-
-        lines
+            .take(MAX_SAMPLES);
+        for item in samples {
+            let text = format!("{}: {}", item.named, item.message);
+            groups.push(Group::new("sample", text, 1));
+        }
+        groups
     }
 
-    fn warnings(&self) -> Vec<Group> {
+    fn warning_groups(&self) -> Vec<Group> {
         let at_least = self.judged < self.members;
-        let warning = |what: String, count| Group::new("warning", what, count);
-        let overridden = self.overridden.iter();
-        let overridden = overridden
-            .map(|((code, flag), count)| warning(format!("{code}, overridden by {flag}"), *count));
-        let warnings = self
-            .warnings
-            .counted()
-            .map(|(count, what)| warning(what, count));
-        let exact = self
-            .common_warnings
-            .iter()
-            .map(|(what, count)| warning(what.clone(), *count));
-        let judged: Vec<Group> = warnings.map(|line| Group { at_least, ..line }).collect();
-        let statuses = self
-            .statuses
-            .iter()
-            .map(|(what, count)| warning(what.clone(), count.unsigned_abs()));
-
-        overridden
-            .map(|line| Group { at_least, ..line })
-            .chain(statuses)
-            .chain(exact)
-            .chain(judged)
-            .collect()
+        let mut groups = Vec::new();
+        for ((code, flag), count) in &self.overridden {
+            let text = format!("{code}, overridden by {flag}");
+            groups.push(Group::new("warning", text, *count).with_at_least(at_least));
+        }
+        for (text, count) in &self.statuses {
+            groups.push(Group::new("warning", text, count.unsigned_abs()));
+        }
+        for (text, count) in &self.common_warnings {
+            groups.push(Group::new("warning", text, *count));
+        }
+        for (count, text) in self.warnings.counted() {
+            groups.push(Group::new("warning", text, count).with_at_least(at_least));
+        }
+        groups
     }
 }
 
@@ -539,27 +546,37 @@ fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'sta
         return Vec::new();
     }
 
-    let granted_by_yes: Vec<&'static str> = item
+    let flags: Vec<&'static str> = item
         .standing(overrides)
-        .filter(|found| found.ask)
-        .filter_map(|found| found.flag)
+        .filter(|objection| objection.ask)
+        .filter_map(|objection| objection.flag)
         .collect();
 
-    if item.ready(&[overrides, &granted_by_yes].concat()) {
-        granted_by_yes
+    if item.ready(&[overrides, &flags].concat()) {
+        flags
     } else {
         Vec::new()
     }
 }
 
+/// Makes a group of each signature and its count, the most frequent first.
+fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> Vec<Group> {
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(signature, count)| (Reverse(*count), signature.clone()));
+    counts
+        .into_iter()
+        .map(|(signature, count)| Group::new("signature", signature, count.unsigned_abs()))
+        .collect()
+}
+
 /// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is
 /// only the total `members`.
 fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
+    const KEYS: [&str; 4] = ["all", "table", "reason", "type"];
+
     if kinds.is_empty() {
         return vec![Group::new("all", "", members)];
     }
-
-    const BY: [&str; 4] = ["all", "table", "reason", "type"];
 
     let mut spans: BTreeMap<(usize, String), Span> = BTreeMap::new();
     for (kind, span) in kinds {
@@ -580,12 +597,12 @@ fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
     }
 
     let mut spans: Vec<((usize, String), Span)> = spans.into_iter().collect();
-    spans.sort_by_key(|((by, _), span)| (*by, Reverse(span.count)));
+    spans.sort_by_key(|((key_index, _), span)| (*key_index, Reverse(span.count)));
     spans
         .into_iter()
-        .map(|((by, value), span)| Group {
+        .map(|((key_index, value), span)| Group {
             span,
-            ..Group::new(BY[by], value, 0)
+            ..Group::new(KEYS[key_index], value, 0)
         })
         .collect()
 }

@@ -15,13 +15,14 @@ use crate::domain::change::Tally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
+use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::store::operator::bulk::{Chunk, Claim, Window, results, totals};
 use crate::store::{AuditedTx, Request, Store, Unfinished};
 
-/// How often a chunk that met another session's locks is tried again, and after how long.
-const TRIES: u32 = 10;
-const PAUSE: Duration = Duration::from_millis(300);
+/// How often a chunk that ran into another session's locks is retried.
+const MAX_RETRIES: u32 = 10;
+const RETRY_DELAY: Duration = Duration::from_millis(300);
 
 /// Applies the pending items of an operation. Other sessions may do so at the same time.
 ///
@@ -35,50 +36,17 @@ pub async fn apply(
     pace: Pace,
 ) -> Result<Conclusion> {
     let operation = request.operation_id;
-    let size = match chunk {
-        Some(chunk) => chunk,
-        None if pace.pauses() => CHUNK,
-        None => {
-            context
-                .store
-                .read(async |tx| Ok(verb.chunk(tx.capabilities())))
-                .await?
-        }
-    };
-
     let chunks = Chunks {
         verb,
         request,
-        size,
+        size: chunk_size(context, verb, chunk, pace).await?,
     };
+
     context
         .store
         .progress()
         .under_way(Some(Unfinished::Items(operation)));
-
-    let tally = current_totals(context, operation).await?;
-    let second = SecondConnection::default();
-    let (first, more_warnings) = if verb.is_shared() && pace == Pace::default() {
-        let another = context.store.another();
-        let first = async {
-            let ended = do_chunks(context, &chunks, pace, tally, &second).await;
-            second.end();
-            ended
-        };
-        tokio::join!(first, second.run(another, &chunks, tally))
-    } else {
-        (
-            do_chunks(context, &chunks, pace, tally, &second).await,
-            Warnings::default(),
-        )
-    };
-
-    let Ended {
-        tally,
-        mut warnings,
-        stopped,
-    } = first?;
-    warnings.merge(more_warnings);
+    let summary = apply_on_all_connections(context, &chunks, pace).await?;
     context.store.progress().under_way(None);
     context.adopt_server_clock();
 
@@ -90,38 +58,73 @@ pub async fn apply(
         action: request.action,
         operation: Some(operation),
         ended,
-        tally,
+        tally: summary.tally,
     };
-    let reported = report_run(context, run, &warnings);
+    let reported = report_run(context, run, &summary.warnings);
+    if let Some(stop) = &summary.stopped {
+        report_stop(context.console, operation, stop);
+    }
+    reported
+}
 
-    if let Some(Stop { why, at_canary }) = stopped {
-        let another = if at_canary {
-            "   (starts with a new canary)"
-        } else {
-            ""
-        };
-        context.console.warn(&format!("stopped: {why}"));
-
-        for (what, next, more) in [
-            (
-                "details:",
-                command!("operation show {operation} --outcomes"),
-                "",
-            ),
-            (
-                "resume: ",
-                command!("operation resume {operation}"),
-                another,
-            ),
-            ("cancel: ", command!("operation cancel {operation}"), ""),
-        ] {
+async fn chunk_size(
+    context: &mut Context<'_>,
+    verb: &dyn AnyVerb,
+    requested: Option<u32>,
+    pace: Pace,
+) -> Result<u32> {
+    match requested {
+        Some(size) => Ok(size),
+        None if pace.pauses() => Ok(CHUNK),
+        None => {
             context
-                .console
-                .note(&format!("{what}  {}{more}", next.line()));
+                .store
+                .read(async |tx| Ok(verb.chunk(tx.capabilities())))
+                .await
         }
     }
+}
 
-    reported
+/// Applies the chunks, with the help of a second connection if the verb and the pace allow it.
+async fn apply_on_all_connections(
+    context: &mut Context<'_>,
+    chunks: &Chunks<'_>,
+    pace: Pace,
+) -> Result<ChunkSummary> {
+    let tally = current_totals(context, chunks.request.operation_id).await?;
+    let second = SecondConnection::default();
+    if !chunks.verb.is_shared() || pace != Pace::default() {
+        return apply_chunks(context, chunks, pace, tally, &second).await;
+    }
+
+    let second_store = context.store.another();
+    let first = async {
+        let summary = apply_chunks(context, chunks, pace, tally, &second).await;
+        second.end();
+        summary
+    };
+    let (summary, more_warnings) = tokio::join!(first, second.run(second_store, chunks, tally));
+
+    let mut summary = summary?;
+    summary.warnings.merge(more_warnings);
+    Ok(summary)
+}
+
+/// Says why the pacer stopped the operation, and how to continue.
+fn report_stop(console: &mut Console, operation: Uuid, stop: &Stop) {
+    console.warn(&format!("stopped: {}", stop.why));
+
+    let canary_note = if stop.at_canary {
+        "   (starts with a new canary)"
+    } else {
+        ""
+    };
+    let details = command!("operation show {operation} --outcomes");
+    let resume = command!("operation resume {operation}");
+    let cancel = command!("operation cancel {operation}");
+    console.note(&format!("details:  {}", details.line()));
+    console.note(&format!("resume:   {}{canary_note}", resume.line()));
+    console.note(&format!("cancel:   {}", cancel.line()));
 }
 
 /// The chunks of one operation.
@@ -142,14 +145,14 @@ impl Chunks<'_> {
         warnings: &mut Warnings,
     ) -> Result<Option<Chunk>> {
         let overrides = self.verb.overrides();
-        let mut found = Warnings::default();
+        let mut chunk_warnings = Warnings::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
             let terms = Terms {
                 overrides: &overrides,
                 ..Terms::default()
             };
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
-            found = Warnings::of(&outcomes);
+            chunk_warnings = Warnings::of(&outcomes);
             Ok(outcomes)
         };
 
@@ -157,41 +160,38 @@ impl Chunks<'_> {
             .chunk(self.request, &super::by(self.request), window, work)
             .await?;
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
-            warnings.merge(found);
+            warnings.merge(chunk_warnings);
         }
 
         Ok(chunk)
     }
 }
 
-struct Ended {
+/// The state of an operation after this session has applied all the chunks that it could.
+struct ChunkSummary {
     tally: Tally,
     warnings: Warnings,
     stopped: Option<Stop>,
 }
 
 /// Applies chunks until none is left or the pacer stops.
-async fn do_chunks(
+async fn apply_chunks(
     context: &mut Context<'_>,
     chunks: &Chunks<'_>,
     pace: Pace,
-    mut tally: Tally,
+    tally: Tally,
     second: &SecondConnection,
-) -> Result<Ended> {
+) -> Result<ChunkSummary> {
     let request = chunks.request;
-    let mut warnings = Warnings::default();
-    let operation = request.operation_id;
-    let mut from = i32::MIN;
-    let mut tries = 0;
-    let mut moved = false;
+    let total = tally.pending;
     let mut pacer = Pacer::new(pace, request, context.is_takeover());
-    let all = tally.pending;
-    let progress = context.console.progress(request.action.name(), Some(all));
+    let progress = context.console.progress(request.action.name(), Some(total));
+    let mut scan = ChunkScan::new(request.operation_id, tally);
+    let mut warnings = Warnings::default();
     let mut stopped = None;
-    let mut on_locked = OnLocked::Defer;
 
-    while tally.pending > 0 {
-        let (size, below) = match pacer.next(context, chunks.size, tally).await? {
+    while scan.tally.pending > 0 {
+        let (size, below) = match pacer.next(context, chunks.size, scan.tally).await? {
             Ok(next) => next,
             Err(stop) => {
                 stopped = Some(stop);
@@ -199,70 +199,117 @@ async fn do_chunks(
             }
         };
 
-        match chunks
-            .apply_next(
-                &mut context.store,
-                Window { from, below, size },
-                on_locked,
-                &mut warnings,
-            )
-            .await
-        {
-            Ok(Some(done)) => {
-                from = done.next;
-                if let Some(now) = done.tally {
-                    pacer.advance(tally.pending.saturating_sub(now.pending));
-                    tally = now;
-                    tries = 0;
-                    moved = true;
-                }
+        let window = Window {
+            from: scan.from,
+            below,
+            size,
+        };
+        let result = chunks
+            .apply_next(&mut context.store, window, scan.on_locked, &mut warnings)
+            .await;
+        match result {
+            Ok(Some(chunk)) => scan.advance(&chunk, &mut pacer),
+            Ok(None) if scan.made_progress => scan.start_over(),
+            Ok(None) => {
+                let conflict = Error::new(
+                    ExitStatus::Conflict,
+                    "another session is working on the remaining items",
+                );
+                scan.back_off(context, second, conflict).await?;
             }
-            // Start over, because rows that were locked may be free now.
-            Ok(None) if std::mem::take(&mut moved) => from = i32::MIN,
-            // A deploy may have changed the schema after the chunk had read the catalog. The next
-            // try reads it again.
-            Err(error) if error.status() == ExitStatus::Schema && tries == 0 => tries += 1,
-            other => {
-                from = i32::MIN;
-                let error = match other {
-                    Err(error) if error.status() != ExitStatus::Conflict => {
-                        return Err(with_resume_hints(error, operation));
-                    }
-                    Err(error) => error,
-                    Ok(_) => Error::new(
-                        ExitStatus::Conflict,
-                        "another session is working on the remaining items",
-                    ),
-                };
-
-                // A worker or another operator holds locks. A session that shares the operation may
-                // have finished it.
-                let now = current_totals(context, operation).await?;
-                tries = if now == tally { tries + 1 } else { 0 };
-                tally = now;
-                if tries > TRIES {
-                    return Err(with_resume_hints(error, operation));
-                }
-                if tries == TRIES {
-                    on_locked = OnLocked::Refuse;
-                }
-                if tally.pending > 0 {
-                    second.wait_for_chunk(PAUSE).await;
-                }
-            }
+            Err(error) => match error.status() {
+                // A deploy may have changed the schema after the chunk had read the catalog. The
+                // next try reads it again.
+                ExitStatus::Schema if scan.retries == 0 => scan.retries += 1,
+                ExitStatus::Conflict => scan.back_off(context, second, error).await?,
+                _ => return Err(with_resume_hints(error, request.operation_id)),
+            },
         }
 
-        progress.set(all.saturating_sub(tally.pending));
+        progress.set(total.saturating_sub(scan.tally.pending));
         if let Some(refailed) = pacer.refailed {
             progress.say(&format!("{refailed} failed again"));
         }
     }
 
-    Ok(Ended {
-        tally,
+    Ok(ChunkSummary {
+        tally: scan.tally,
         warnings,
         stopped,
     })
+}
+
+/// The position of the first connection in its passes over the pending items.
+struct ChunkScan {
+    operation: Uuid,
+    tally: Tally,
+    /// The ordinal at which the next chunk starts.
+    from: i32,
+    /// Whether a chunk was committed since the scan last reached the end.
+    made_progress: bool,
+    /// How many tries in a row have changed nothing.
+    retries: u32,
+    on_locked: OnLocked,
+}
+
+impl ChunkScan {
+    fn new(operation: Uuid, tally: Tally) -> Self {
+        Self {
+            operation,
+            tally,
+            from: i32::MIN,
+            made_progress: false,
+            retries: 0,
+            on_locked: OnLocked::Defer,
+        }
+    }
+
+    fn advance(&mut self, chunk: &Chunk, pacer: &mut Pacer) {
+        self.from = chunk.next;
+        if let Some(tally) = chunk.tally {
+            pacer.advance(self.tally.pending.saturating_sub(tally.pending));
+            self.tally = tally;
+            self.retries = 0;
+            self.made_progress = true;
+        }
+    }
+
+    /// Begins another pass, because rows that were locked may be free now.
+    fn start_over(&mut self) {
+        self.from = i32::MIN;
+        self.made_progress = false;
+    }
+
+    /// Waits for a worker or another operator that holds locks. Fails with `conflict` once the
+    /// retries are used up.
+    async fn back_off(
+        &mut self,
+        context: &mut Context<'_>,
+        second: &SecondConnection,
+        conflict: Error,
+    ) -> Result<()> {
+        self.from = i32::MIN;
+
+        // A session that shares the operation may have finished it.
+        let tally = current_totals(context, self.operation).await?;
+        if tally == self.tally {
+            self.retries += 1;
+        } else {
+            self.retries = 0;
+        }
+        self.tally = tally;
+
+        if self.retries > MAX_RETRIES {
+            return Err(with_resume_hints(conflict, self.operation));
+        }
+        if self.retries == MAX_RETRIES {
+            self.on_locked = OnLocked::Refuse;
+        }
+        if tally.pending > 0 {
+            second.wait_for_chunk(RETRY_DELAY).await;
+        }
+        Ok(())
+    }
 }
 
 async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<Tally> {

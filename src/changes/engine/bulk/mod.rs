@@ -37,8 +37,11 @@ pub struct PlanOptions {
 /// Holds the dead letters of a planned operation until their turn comes.
 pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()> {
     let operation = request.operation_id;
-    let held = context.store.reserve(request, &by(request)).await;
-    let held = held.map_err(|error| with_resume_hints(error, operation))?;
+    let held = context
+        .store
+        .reserve(request, &by(request))
+        .await
+        .map_err(|error| with_resume_hints(error, operation))?;
     context.console.note(&format!(
         "dead letters held for this operation, even across deploys: {held}"
     ));
@@ -50,8 +53,11 @@ pub fn by(request: &Request) -> Attribution {
     let actor = &request.actor;
     Attribution {
         record: json!({
-            "actor": actor.name, "os_user": actor.os_user, "host": actor.host,
-            "reason": request.reason, "ticket": request.ticket,
+            "actor": actor.name,
+            "os_user": actor.os_user,
+            "host": actor.host,
+            "reason": request.reason,
+            "ticket": request.ticket,
         }),
     }
 }

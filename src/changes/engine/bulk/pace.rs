@@ -2,7 +2,7 @@
 //!
 //! They are recorded with the plan, so that a resumed operation runs under the same conditions.
 
-use std::time::{Duration, Instant as Clock};
+use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::{Value, json};
@@ -28,9 +28,9 @@ const CANARY_WAIT: Duration = Duration::from_secs(300);
 /// The default of `--stop-on-refailure`, in per cent. It applies only with a canary.
 const DEFAULT_REFAILURE_PERCENT: u32 = 10;
 /// The polling interval while the operation waits.
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How often a running operation checks for messages that failed again.
-const WATCH: Duration = Duration::from_secs(5);
+const REFAILURE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The smallest sample for which a failure rate is meaningful.
 const MIN_SAMPLE: usize = 20;
 
@@ -74,8 +74,11 @@ fn parse_rate(text: &str) -> Result<u32, String> {
 /// Parses a whole percentage, such as `10%`.
 pub fn parse_percent(text: &str) -> Result<u32, String> {
     let number = text.strip_suffix('%').unwrap_or(text);
-    let percent = number.parse().ok().filter(|percent| *percent <= 100);
-    percent.ok_or_else(|| "expected a whole percentage from 0% to 100%".to_owned())
+    number
+        .parse()
+        .ok()
+        .filter(|percent| *percent <= 100)
+        .ok_or_else(|| "expected a whole percentage from 0% to 100%".to_owned())
 }
 
 /// Whether the action lets messages run, so that there are outcomes to watch.
@@ -143,8 +146,8 @@ impl PaceFlags {
     /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded
     /// by mistake.
     pub fn require_canary_choice(&self, action: Action, pace: &Pace, count: u64) -> Result<()> {
-        let many = action == Action::Replay && count > CANARY_IN_PRODUCTION;
-        if !many || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
+        let is_large_replay = action == Action::Replay && count > CANARY_IN_PRODUCTION;
+        if !is_large_replay || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
             return Ok(());
         }
 
@@ -175,17 +178,17 @@ impl Pace {
     }
 
     pub fn warn_of_unused(&self, console: &mut Console) {
-        let unused = self.canary.is_none() && self.canary_wait.is_some();
-        warn_of_unused(
-            console,
-            unused.then_some("--canary-wait"),
-            "without --canary",
-        );
+        if self.canary.is_none() && self.canary_wait.is_some() {
+            warn_of_unused(console, ["--canary-wait"], "without --canary");
+        }
     }
 
     pub fn parameters(&self) -> Value {
         json!({
-            "rate": self.rate, "max_waiting": self.max_waiting, "max_drift": self.max_drift, "canary": self.canary,
+            "rate": self.rate,
+            "max_waiting": self.max_waiting,
+            "max_drift": self.max_drift,
+            "canary": self.canary,
             "canary_wait": self.canary_wait.map(|wait| wait.as_secs()),
             "stop_on_refailure": self.stop_on_refailure,
         })
@@ -214,9 +217,9 @@ impl Pace {
         self.max_drift.is_some()
     }
 
-    fn refailure(&self) -> Option<u32> {
-        self.stop_on_refailure
-            .or(self.canary.map(|_| DEFAULT_REFAILURE_PERCENT))
+    fn max_refailure_percent(&self) -> Option<u32> {
+        let default = self.canary.map(|_| DEFAULT_REFAILURE_PERCENT);
+        self.stop_on_refailure.or(default)
     }
 }
 
@@ -228,7 +231,7 @@ pub struct Stop {
 }
 
 impl Stop {
-    fn of(why: String) -> Self {
+    fn new(why: String) -> Self {
         Self {
             why,
             at_canary: false,
@@ -236,21 +239,36 @@ impl Stop {
     }
 }
 
+enum CanaryStatus {
+    /// The canary has items left, which must go first.
+    Running,
+    Passed,
+    Failed(Stop),
+}
+
+/// The wait for the outcome of a canary.
+struct CanaryWait {
+    timeout: Duration,
+    started_at: Option<Instant>,
+}
+
 /// Keeps the pace of one run of an operation.
 pub struct Pacer {
     pace: Pace,
     request: Request,
     operation: Uuid,
-    begun: Clock,
+    started_at: Instant,
+    /// How many items this run has dealt with.
     done: u64,
-    watched: Clock,
+    /// When the interval until the next check for failures began.
+    checked_at: Instant,
     /// Whether the canary has passed, as far as this run knows.
-    passed: bool,
+    canary_passed: bool,
     /// The current canary is below this ordinal.
     ///
     /// Canaries that failed before this run have higher ordinals. The operator has presumably fixed
     /// something since, and only fresh messages can prove that.
-    below: i32,
+    canary_below: i32,
     /// Whether a new canary runs although the operation has already got past an earlier one.
     repeats_canary: bool,
     /// How many messages had failed again, and how many were no longer waiting, when this run
@@ -268,18 +286,16 @@ pub struct Pacer {
 
 impl Pacer {
     pub fn new(pace: Pace, request: &Request, is_takeover: bool) -> Self {
-        let now = Clock::now();
-        let passed = pace.canary.is_none();
-        let operation = request.operation_id;
+        let now = Instant::now();
         Self {
             pace,
             request: request.clone(),
-            operation,
-            begun: now,
+            operation: request.operation_id,
+            started_at: now,
             done: 0,
-            watched: now,
-            passed,
-            below: 0,
+            checked_at: now,
+            canary_passed: pace.canary.is_none(),
+            canary_below: 0,
             repeats_canary: false,
             baseline: None,
             not_done_before: is_takeover.then_some(0),
@@ -297,13 +313,15 @@ impl Pacer {
         chunk: u32,
         tally: Tally,
     ) -> Result<Result<(u32, Option<i32>), Stop>> {
-        if let Some(stop) = self.drifted(context, tally).await? {
+        if let Some(stop) = self.check_drift(context, tally).await? {
             return Ok(Err(stop));
         }
 
+        // The items of a canary have negative ordinals.
         let below = match self.run_canary(context).await? {
-            Ok(below) => below,
-            Err(stop) => {
+            CanaryStatus::Running => Some(0),
+            CanaryStatus::Passed => None,
+            CanaryStatus::Failed(stop) => {
                 return Ok(Err(Stop {
                     at_canary: true,
                     ..stop
@@ -311,17 +329,16 @@ impl Pacer {
             }
         };
 
-        if let Some(stop) = self.watch(context).await? {
+        if let Some(stop) = self.check_refailures(context).await? {
             return Ok(Err(stop));
         }
-
         self.wait_for_backlog(context).await?;
+
         let Some(rate) = self.pace.rate else {
             return Ok(Ok((chunk, below)));
         };
-
         let due = Duration::from_secs_f64(self.done as f64 / f64::from(rate));
-        tokio::time::sleep(due.saturating_sub(self.begun.elapsed())).await;
+        tokio::time::sleep(due.saturating_sub(self.started_at.elapsed())).await;
         Ok(Ok((chunk.min(rate), below)))
     }
 
@@ -330,204 +347,218 @@ impl Pacer {
     }
 
     /// Stops if the refused items exceed the plan's prediction by more than `--max-drift`.
-    async fn drifted(&mut self, context: &mut Context<'_>, tally: Tally) -> Result<Option<Stop>> {
-        let (Some(most), operation) = (self.pace.max_drift, self.operation) else {
+    async fn check_drift(
+        &mut self,
+        context: &mut Context<'_>,
+        tally: Tally,
+    ) -> Result<Option<Stop>> {
+        let Some(max_percent) = self.pace.max_drift else {
             return Ok(None);
         };
 
-        let found = context
+        let operation = context
             .store
-            .read_bare(async |tx| bulk::operation(tx, operation).await)
+            .read_bare(async |tx| bulk::operation(tx, self.operation).await)
             .await?;
-        let expected = found.as_ref().map_or(0.0, Operation::expected_refusals);
-        let not_done = tally.skipped + tally.failed;
+        let expected = operation.as_ref().map_or(0.0, Operation::expected_refusals);
         let matched = tally.matched();
-        let not_done = not_done - *self.not_done_before.get_or_insert(not_done);
-        let allowed = expected + matched as f64 * f64::from(most) / 100.0;
+        let allowed = expected + matched as f64 * f64::from(max_percent) / 100.0;
 
-        Ok((not_done as f64 > allowed).then(|| {
-            Stop::of(format!(
+        let not_done_in_total = tally.skipped + tally.failed;
+        let not_done = not_done_in_total - *self.not_done_before.get_or_insert(not_done_in_total);
+        if not_done as f64 > allowed {
+            return Ok(Some(Stop::new(format!(
                 "{not_done} of {matched} items could not be changed (the plan expected \
-                 {expected:.0}); more than {most}% changed after planning (--max-drift)"
-            ))
-        }))
+                 {expected:.0}); more than {max_percent}% changed after planning (--max-drift)"
+            ))));
+        }
+        Ok(None)
     }
 
-    /// Lets the canary go first, and waits for its outcome. Returns an ordinal limit for the next
-    /// chunk while the canary has items left, and `None` once it has passed.
-    async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
-        let operation = self.operation;
-        let mut wait = self.pace.canary_wait.unwrap_or(CANARY_WAIT);
-        let mut since = None;
-        while !self.passed {
-            let below = self.below;
+    /// Lets the canary go first, and waits for its outcome.
+    async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<CanaryStatus> {
+        let mut wait = CanaryWait {
+            timeout: self.pace.canary_wait.unwrap_or(CANARY_WAIT),
+            started_at: None,
+        };
+
+        while !self.canary_passed {
             let canary = context
                 .store
-                .read_bare(async |tx| bulk::canary(tx, operation, below).await)
+                .read_bare(async |tx| bulk::canary(tx, self.operation, self.canary_below).await)
                 .await?;
 
-            if std::mem::take(&mut self.pace.new_canary) {
+            if self.pace.new_canary {
+                self.pace.new_canary = false;
                 // After a takeover, the latest canary may be this run's own, so it still has to be
                 // judged.
-                self.below = if self.is_takeover { 0 } else { canary.first };
+                self.canary_below = if self.is_takeover { 0 } else { canary.first };
                 self.repeats_canary = canary.passed;
-                continue;
-            }
-
-            if canary.passed && !self.repeats_canary {
-                self.passed = true;
-                break;
-            }
-
-            if canary.left_to_do > 0 {
-                return Ok(Ok(Some(0)));
-            }
-
-            // Skipped items prove nothing, so others take their place.
-            let wanted = self.pace.canary.unwrap_or_default();
-            let missing = i64::from(wanted).saturating_sub(canary.done);
-            if let Some(missing) = u32::try_from(missing).ok().filter(|missing| *missing > 0)
-                && context.store.choose_canary(&self.request, missing).await? > 0
-            {
-                return Ok(Ok(Some(0)));
-            }
-
-            let became = context
-                .store
-                .read(async |tx| outcomes::of_operation(tx, operation, Some(below)).await)
-                .await?;
-            let refailed = became
-                .iter()
-                .filter(|became| became.fate.refailed())
-                .count();
-            let waiting = became.iter().filter(|became| became.fate.waits()).count();
-            self.refailed = Some(refailed);
-
-            if let Some(stop) = self.too_many(refailed, became.len(), 1) {
-                let Some(first) = became
-                    .first()
-                    .filter(|_| self.done == 0 && !self.is_takeover)
-                else {
-                    return Ok(Err(stop));
-                };
-
-                self.below = first.ordinal;
-                context.console.note(&format!(
-                    "canary: {refailed} of {} messages failed again last time; starting with \
-                     different ones",
-                    became.len()
-                ));
-                continue;
-            }
-
-            // Messages that were handed to the service run only when it gets to them.
-            let handed_over = became
-                .iter()
-                .filter(|became| {
-                    became.fate.waits() && became.evidence == Some(Evidence::DeadLetter)
-                })
-                .count() as u64;
-            if handed_over > 0 && self.pace.canary_wait.is_none() {
-                wait = wait.max(longest_wait(handed_over) + CANARY_WAIT);
-            }
-
-            let begun = *since.get_or_insert_with(|| {
-                context.console.note(&format!(
-                    "canary: running {} first; the rest follow once the canary is processed or \
-                     fails again (timeout: {})",
-                    canary.done,
-                    humantime::format_duration(wait)
-                ));
-                Clock::now()
-            });
-
-            if waiting == 0 {
-                context.console.note(&format!(
-                    "canary: {refailed} of {} messages failed again; continuing with the rest",
-                    became.len()
-                ));
-                self.passed = true;
-            } else if begun.elapsed() >= wait {
-                return Ok(Err(Stop::of(format!(
-                    "{waiting} of {} canary messages still waiting after {}",
-                    became.len(),
-                    humantime::format_duration(wait)
-                ))));
-            } else {
-                tokio::time::sleep(POLL).await;
+            } else if canary.passed && !self.repeats_canary {
+                self.canary_passed = true;
+            } else if canary.left_to_do > 0 || self.top_up_canary(context, canary.done).await? {
+                return Ok(CanaryStatus::Running);
+            } else if let Some(stop) = self.judge_canary(context, canary.done, &mut wait).await? {
+                return Ok(CanaryStatus::Failed(stop));
             }
         }
+        Ok(CanaryStatus::Passed)
+    }
 
-        Ok(Ok(None))
+    /// Adds items to a canary of which too few are `done`, and returns whether there were any to
+    /// add. Skipped items prove nothing, so others take their place.
+    async fn top_up_canary(&self, context: &mut Context<'_>, done: i64) -> Result<bool> {
+        let wanted = self.pace.canary.unwrap_or_default();
+        match u32::try_from(i64::from(wanted).saturating_sub(done)) {
+            Ok(0) | Err(_) => Ok(false),
+            Ok(missing) => Ok(context.store.choose_canary(&self.request, missing).await? > 0),
+        }
+    }
+
+    /// Checks once how the `size` messages of the canary are doing. It may pass the canary, stop
+    /// the operation, move on to another canary, or sleep until the next check.
+    async fn judge_canary(
+        &mut self,
+        context: &mut Context<'_>,
+        size: i64,
+        wait: &mut CanaryWait,
+    ) -> Result<Option<Stop>> {
+        let below = Some(self.canary_below);
+        let messages = context
+            .store
+            .read(async |tx| outcomes::of_operation(tx, self.operation, below).await)
+            .await?;
+        let total = messages.len();
+        let refailed = messages
+            .iter()
+            .filter(|message| message.fate.refailed())
+            .count();
+        let waiting = messages
+            .iter()
+            .filter(|message| message.fate.waits())
+            .count();
+        self.refailed = Some(refailed);
+
+        if let Some(stop) = self.too_many_refailed(refailed, total, 1) {
+            let failed_before_resume = self.done == 0 && !self.is_takeover;
+            if failed_before_resume && let Some(first) = messages.first() {
+                self.canary_below = first.ordinal;
+                context.console.note(&format!(
+                    "canary: {refailed} of {total} messages failed again last time; starting with \
+                     different ones"
+                ));
+                return Ok(None);
+            }
+            return Ok(Some(stop));
+        }
+
+        // Messages that were handed to the service run only when it gets to them.
+        let handed_over = messages
+            .iter()
+            .filter(|message| {
+                message.fate.waits() && message.evidence == Some(Evidence::DeadLetter)
+            })
+            .count() as u64;
+        if handed_over > 0 && self.pace.canary_wait.is_none() {
+            wait.timeout = wait.timeout.max(longest_wait(handed_over) + CANARY_WAIT);
+        }
+
+        let timeout = humantime::format_duration(wait.timeout);
+        let started_at = *wait.started_at.get_or_insert_with(|| {
+            context.console.note(&format!(
+                "canary: running {size} first; the rest follow once the canary is processed or \
+                 fails again (timeout: {timeout})"
+            ));
+            Instant::now()
+        });
+
+        if waiting == 0 {
+            context.console.note(&format!(
+                "canary: {refailed} of {total} messages failed again; continuing with the rest"
+            ));
+            self.canary_passed = true;
+        } else if started_at.elapsed() >= wait.timeout {
+            let why = format!("{waiting} of {total} canary messages still waiting after {timeout}");
+            return Ok(Some(Stop::new(why)));
+        } else {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(None)
     }
 
     /// Periodically checks whether too many messages failed again.
-    async fn watch(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
-        if self.pace.refailure().is_none()
-            || self.baseline.is_some() && self.watched.elapsed() < WATCH
-        {
+    async fn check_refailures(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
+        let checked_recently =
+            self.baseline.is_some() && self.checked_at.elapsed() < REFAILURE_CHECK_INTERVAL;
+        if self.pace.max_refailure_percent().is_none() || checked_recently {
             return Ok(None);
         }
 
-        let operation = self.operation;
-        let begun = Clock::now();
-        let became = context
+        let started_at = Instant::now();
+        let messages = context
             .store
-            .read(async |tx| outcomes::of_operation(tx, operation, None).await)
+            .read(async |tx| outcomes::of_operation(tx, self.operation, None).await)
             .await?;
-
         // The slower the check, the less often it runs.
-        self.watched = Clock::now() + begun.elapsed() * 4;
-        let refailed = became
+        self.checked_at = Instant::now() + started_at.elapsed() * 4;
+
+        let refailed = messages
             .iter()
-            .filter(|became| became.fate.refailed())
+            .filter(|message| message.fate.refailed())
             .count();
-        let settled = became.iter().filter(|became| !became.fate.waits()).count();
+        let settled = messages
+            .iter()
+            .filter(|message| !message.fate.waits())
+            .count();
         self.refailed = Some(refailed);
 
-        let (refailed_before, settled_before) = *self.baseline.get_or_insert(if self.is_takeover {
+        let initial = if self.is_takeover {
             (0, 0)
         } else {
             (refailed, settled)
-        });
-        let refailed = refailed.saturating_sub(refailed_before);
-        Ok(self.too_many(refailed, settled.saturating_sub(settled_before), MIN_SAMPLE))
+        };
+        let (refailed_before, settled_before) = *self.baseline.get_or_insert(initial);
+        Ok(self.too_many_refailed(
+            refailed.saturating_sub(refailed_before),
+            settled.saturating_sub(settled_before),
+            MIN_SAMPLE,
+        ))
     }
 
-    fn too_many(&self, refailed: usize, of: usize, at_least: usize) -> Option<Stop> {
-        let most = self.pace.refailure()? as usize;
-        (of >= at_least && refailed * 100 > of * most).then(|| {
-            Stop::of(format!(
-                "{refailed} of {of} messages failed again, which exceeds {most}% \
-                 (--stop-on-refailure)"
-            ))
-        })
+    fn too_many_refailed(&self, refailed: usize, total: usize, min_sample: usize) -> Option<Stop> {
+        let max_percent = self.pace.max_refailure_percent()? as usize;
+        if total < min_sample || refailed * 100 <= total * max_percent {
+            return None;
+        }
+        Some(Stop::new(format!(
+            "{refailed} of {total} messages failed again, which exceeds {max_percent}% \
+             (--stop-on-refailure)"
+        )))
     }
 
     /// Pauses while the backlog exceeds `--max-waiting`.
     async fn wait_for_backlog(&mut self, context: &mut Context<'_>) -> Result<()> {
-        let Some(most) = self.pace.max_waiting.map(i64::from) else {
+        let Some(max_waiting) = self.pace.max_waiting.map(i64::from) else {
             return Ok(());
         };
 
         loop {
             let waiting = context
                 .store
-                .read(async |tx| bulk::waiting(tx, most + 1).await)
+                .read(async |tx| bulk::waiting(tx, max_waiting + 1).await)
                 .await?;
-
-            if waiting <= most {
+            if waiting <= max_waiting {
                 self.paused = false;
                 return Ok(());
             }
 
-            if !std::mem::replace(&mut self.paused, true) {
+            if !self.paused {
+                self.paused = true;
                 context.console.note(&format!(
-                    "paused: the service has more than {most} messages waiting"
+                    "paused: the service has more than {max_waiting} messages waiting"
                 ));
             }
-
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
@@ -583,19 +614,13 @@ mod tests {
 
     #[test]
     fn percentages_and_rates_parse_with_or_without_a_unit() {
-        assert_eq!(
-            (
-                parse_percent("5%"),
-                parse_percent("0"),
-                parse_rate("200/s"),
-                parse_rate("7")
-            ),
-            (Ok(5), Ok(0), Ok(200), Ok(7))
-        );
-        assert!(
-            parse_percent("101%").is_err()
-                && parse_percent("-1").is_err()
-                && parse_rate("0").is_err()
-        );
+        assert_eq!(parse_percent("5%"), Ok(5));
+        assert_eq!(parse_percent("0"), Ok(0));
+        assert_eq!(parse_rate("200/s"), Ok(200));
+        assert_eq!(parse_rate("7"), Ok(7));
+
+        assert!(parse_percent("101%").is_err());
+        assert!(parse_percent("-1").is_err());
+        assert!(parse_rate("0").is_err());
     }
 }

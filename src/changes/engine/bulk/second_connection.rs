@@ -36,10 +36,10 @@ impl SecondConnection {
         self.ended.notify_one();
     }
 
-    /// Waits until the second connection finishes a chunk, or until `most` has passed.
-    pub async fn wait_for_chunk(&self, most: Duration) {
+    /// Waits until the second connection finishes a chunk, or until `timeout` has passed.
+    pub async fn wait_for_chunk(&self, timeout: Duration) {
         // A timeout is fine, because the caller checks again either way.
-        let _ = tokio::time::timeout(most, self.chunk_done.notified()).await;
+        let _ = tokio::time::timeout(timeout, self.chunk_done.notified()).await;
     }
 
     /// Applies the second half of the pending items.
@@ -60,27 +60,24 @@ impl SecondConnection {
         };
 
         while !self.stopped.get() {
-            let begun = Instant::now();
-            match chunks
+            let started_at = Instant::now();
+            let result = chunks
                 .apply_next(&mut store, window, OnLocked::Defer, &mut warnings)
-                .await
-            {
-                Ok(Some(done)) => window.from = done.next,
-                Ok(None) | Err(_) => break,
-            }
-
+                .await;
+            let Ok(Some(chunk)) = result else { break };
+            window.from = chunk.next;
             self.chunk_done.notify_one();
-            let worked = begun.elapsed();
-            let lately = worked.max(IDLE_AFTER);
 
             // Leave most of the time to the service's workers. On two cores they would otherwise
             // lose a quarter of their throughput.
-            if store
-                .read_bare(async |tx| instances::others_work(tx, lately).await)
+            let chunk_time = started_at.elapsed();
+            let period = chunk_time.max(IDLE_AFTER);
+            let workers_are_busy = store
+                .read_bare(async |tx| instances::others_work(tx, period).await)
                 .await
-                .unwrap_or(true)
-            {
-                let _ = tokio::time::timeout(2 * worked, self.ended.notified()).await;
+                .unwrap_or(true);
+            if workers_are_busy {
+                let _ = tokio::time::timeout(2 * chunk_time, self.ended.notified()).await;
             }
         }
 
