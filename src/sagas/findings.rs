@@ -1,8 +1,6 @@
 //! Records problems with sagas as findings, so that operators see them in one list with those of
 //! the invariants.
 
-use std::time::Duration;
-
 use serde_json::json;
 
 use crate::domain::invariant::{
@@ -23,17 +21,17 @@ pub async fn keep(
     context: &mut Context<'_>,
     definition: &Definition,
     service: &str,
-    what: &str,
+    invariant_name: &str,
     repair: RepairPolicy,
     violations: Vec<Violation>,
 ) -> Result<Vec<Violation>> {
     let invariant = Invariant {
-        name: definition.own_invariant(what),
+        name: definition.own_invariant(invariant_name),
         query: Query::Configured(String::new()),
         severity: Severity::Critical,
         repair,
         saga: Some(definition.name.clone()),
-        timeout: None::<Duration>,
+        timeout: None,
     };
 
     let Some(at) = context.store.server_now() else {
@@ -55,7 +53,7 @@ pub async fn keep(
     } else {
         Verdict::Violated
     };
-    let checked = InvariantCheck {
+    let check = InvariantCheck {
         invariant: &invariant,
         verdict,
         violations: &violations,
@@ -64,7 +62,7 @@ pub async fn keep(
         error: None,
     };
 
-    match context.store.record_check(service, &checked).await {
+    match context.store.record_check(service, &check).await {
         Ok(recorded) => Ok(unsettled(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
             context.console.warn(&format!(
@@ -83,29 +81,34 @@ pub async fn failed_compensations(
     definition: &Definition,
     service: &str,
 ) -> Result<()> {
-    let open = context
+    let recorded = context
         .store
         .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
         .await?;
-    let failed = open
+    let violations = recorded
         .into_iter()
-        .filter(|repair| repair.state == State::CompensationFailed);
-    let violations = failed.map(|failed| Violation {
-        key: failed.saga_id.clone(),
-        saga_id: Some(failed.saga_id),
-        details: json!({
-            "for": failed.invariant, "undone": failed.undone, "remains": failed.remains, "why": failed.why,
-        }),
-    });
+        .filter(|repair| repair.state == State::CompensationFailed)
+        .map(|repair| Violation {
+            key: repair.saga_id.clone(),
+            saga_id: Some(repair.saga_id),
+            details: json!({
+                "for": repair.invariant,
+                "undone": repair.undone,
+                "remains": repair.remains,
+                "why": repair.why,
+            }),
+        })
+        .collect();
 
+    let name = "compensation-failed";
     keep(
         context,
         definition,
         service,
-        "compensation-failed",
+        name,
         RepairPolicy::Human,
-        violations.collect(),
+        violations,
     )
-    .await
-    .map(drop)
+    .await?;
+    Ok(())
 }

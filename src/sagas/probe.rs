@@ -54,10 +54,12 @@ impl Questions {
         }
 
         self.last = Some(Instant::now());
-        let asked = ask(context, probe, saga_id).await?;
+        let reply = run_probe(context, probe, saga_id).await?;
         self.asked += 1;
-        self.unknown += u64::from(asked.answer.why().is_some());
-        Ok(asked)
+        if reply.answer.why().is_some() {
+            self.unknown += 1;
+        }
+        Ok(reply)
     }
 
     /// Asks all participants about one saga.
@@ -79,41 +81,41 @@ impl Questions {
     }
 }
 
-async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Reply> {
-    let begun = Instant::now();
+async fn run_probe(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Reply> {
+    let started_at = Instant::now();
     let (answer, details) = match &probe.call.what {
         Callee::Sql(sql) => {
-            let limit = probe.call.timeout;
-            match context
+            let timeout = probe.call.timeout;
+            let result = context
                 .store
-                .read(async |tx| sagas::ask(tx, &probe.name, sql, saga_id, limit).await)
-                .await
-            {
+                .read(async |tx| sagas::ask(tx, &probe.name, sql, saga_id, timeout).await)
+                .await;
+            match result {
                 Ok(answer) => answer,
                 Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
                 Err(error) => (Answer::Unknown(error.with_causes()), None),
             }
         }
         Callee::Command(command) => match arguments(command, saga_id, &[]) {
-            Ok(command) => of_command(&command, probe.call.timeout, context).await,
-            Err(wrong) => (Answer::Unknown(wrong.to_string()), None),
+            Ok(command) => run_command(&command, probe.call.timeout, context).await,
+            Err(error) => (Answer::Unknown(error.to_string()), None),
         },
     };
 
     Ok(Reply {
         answer,
         details,
-        took: begun.elapsed(),
+        took: started_at.elapsed(),
     })
 }
 
-async fn of_command(
+async fn run_command(
     command: &[String],
-    limit: Duration,
+    timeout: Duration,
     context: &Context<'_>,
 ) -> (Answer, Option<Value>) {
-    let ended = process::run(command, limit, &context.env).await;
-    match (ended.why(), ended.output) {
+    let result = process::run(command, timeout, &context.env).await;
+    match (result.why(), result.output) {
         (None, Ok(output)) => Answer::of_json(&output),
         (why, _) => (Answer::Unknown(why.unwrap_or_default()), None),
     }

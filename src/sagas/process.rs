@@ -12,9 +12,9 @@ use tokio::process::Command;
 use crate::base::text::{escape_terminal, first_line};
 use crate::settings::Env;
 
-const LONGEST_OUTPUT: u64 = 64 * 1024;
+const MAX_STDOUT_BYTES: u64 = 64 * 1024;
 /// Bytes of standard error to keep.
-const LONGEST_COMPLAINT: u64 = 2_000;
+const MAX_STDERR_BYTES: u64 = 2_000;
 
 /// How a command ended, regardless of its output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,15 +34,15 @@ pub struct CommandResult {
     /// says what went wrong.
     pub output: Result<String, String>,
     /// The beginning of standard error.
-    pub complaint: String,
+    pub stderr: String,
 }
 
 /// Runs a command with our environment and an empty standard input. Dropping the future kills it.
-pub async fn run(command: &[String], limit: Duration, env: &Env) -> CommandResult {
-    match tokio::time::timeout(limit, attempt(command, env)).await {
-        Ok(ended) => ended,
+pub async fn run(command: &[String], timeout: Duration, env: &Env) -> CommandResult {
+    match tokio::time::timeout(timeout, run_to_end(command, env)).await {
+        Ok(result) => result,
         Err(_) => {
-            let why = format!("it timed out after {}", humantime::format_duration(limit));
+            let why = format!("it timed out after {}", humantime::format_duration(timeout));
             CommandResult::failure(Termination::Killed, why)
         }
     }
@@ -53,23 +53,23 @@ impl CommandResult {
         Self {
             termination,
             output: Err(why.into()),
-            complaint: String::new(),
+            stderr: String::new(),
         }
     }
 
     /// Describes the failure, including the first line of standard error.
     pub fn why(&self) -> Option<String> {
         let why = self.output.as_ref().err()?;
-        let complaint = escape_terminal(first_line(&self.complaint));
-        Some(if complaint.is_empty() {
+        let stderr = escape_terminal(first_line(&self.stderr));
+        Some(if stderr.is_empty() {
             why.clone()
         } else {
-            format!("{why}: {complaint}")
+            format!("{why}: {stderr}")
         })
     }
 }
 
-async fn attempt(command: &[String], env: &Env) -> CommandResult {
+async fn run_to_end(command: &[String], env: &Env) -> CommandResult {
     let Some((program, arguments)) = command.split_first() else {
         return CommandResult::failure(Termination::NotStarted, "no program is specified");
     };
@@ -92,14 +92,15 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
             );
         }
     };
+
     let group = ProcessGroup(child.id());
-    let output = child.stdout.take();
-    let complaint = child.stderr.take();
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
 
     // Read until both pipes close, because a background child may still write the answer.
-    let (output, complaint, status) = tokio::join!(
-        read_beginning(output, LONGEST_OUTPUT),
-        read_beginning(complaint, LONGEST_COMPLAINT),
+    let (stdout, stderr, status) = tokio::join!(
+        read_beginning(stdout, MAX_STDOUT_BYTES),
+        read_beginning(stderr, MAX_STDERR_BYTES),
         child.wait()
     );
     drop(group);
@@ -113,36 +114,38 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
     let output = match status {
         Err(error) => Err(format!("could not wait for it: {error}")),
         Ok(status) if !status.success() => Err(format!("it failed ({status})")),
-        Ok(_) if output.more => Err(format!("it printed more than {LONGEST_OUTPUT} bytes")),
+        Ok(_) if stdout.is_truncated => {
+            Err(format!("it printed more than {MAX_STDOUT_BYTES} bytes"))
+        }
         Ok(_) => {
-            String::from_utf8(output.bytes).map_err(|_| "its output is not valid UTF-8".to_owned())
+            String::from_utf8(stdout.bytes).map_err(|_| "its output is not valid UTF-8".to_owned())
         }
     };
 
     CommandResult {
         termination,
         output,
-        complaint: String::from_utf8_lossy(&complaint.bytes).trim().to_owned(),
+        stderr: String::from_utf8_lossy(&stderr.bytes).trim().to_owned(),
     }
 }
 
 #[derive(Default)]
 struct CapturedOutput {
     bytes: Vec<u8>,
-    more: bool,
+    is_truncated: bool,
 }
 
 /// Reads the first bytes and discards the rest, so that a full pipe never blocks whizbang.
-async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> CapturedOutput {
+async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, max_bytes: u64) -> CapturedOutput {
     let mut beginning = CapturedOutput::default();
     if let Some(mut pipe) = pipe {
         // After a read error, partial output is better than none.
         let _ = (&mut pipe)
-            .take(most)
+            .take(max_bytes)
             .read_to_end(&mut beginning.bytes)
             .await;
 
-        beginning.more = tokio::io::copy(&mut pipe, &mut tokio::io::sink())
+        beginning.is_truncated = tokio::io::copy(&mut pipe, &mut tokio::io::sink())
             .await
             .is_ok_and(|rest| rest > 0);
     }
@@ -170,7 +173,7 @@ mod tests {
 
     use super::*;
 
-    fn ended(script: &str, limit: Duration) -> CommandResult {
+    fn run_script(script: &str, timeout: Duration) -> CommandResult {
         let env = Env::empty()
             .with("PATH", std::env::var_os("PATH").unwrap())
             .with("WHO", "ann");
@@ -180,7 +183,7 @@ mod tests {
             .build()
             .unwrap();
 
-        runtime.block_on(run(&command, limit, &env))
+        runtime.block_on(run(&command, timeout, &env))
     }
 
     const LONG: Duration = Duration::from_secs(30);
@@ -188,41 +191,43 @@ mod tests {
     #[test]
     fn only_a_successful_command_has_output() {
         assert_eq!(
-            ended("cat; printf %s \"$WHO\"", LONG).output.as_deref(),
+            run_script("cat; printf %s \"$WHO\"", LONG)
+                .output
+                .as_deref(),
             Ok("ann")
         );
 
-        let failed = ended("echo no >&2; echo '{}'; exit 3", LONG);
+        let failed = run_script("echo no >&2; echo '{}'; exit 3", LONG);
         assert_eq!(failed.output.unwrap_err(), "it failed (exit status: 3)");
-        assert_eq!(failed.complaint, "no");
+        assert_eq!(failed.stderr, "no");
 
-        let killed = ended("kill -9 $$", LONG);
+        let killed = run_script("kill -9 $$", LONG);
         assert_eq!(killed.termination, Termination::Killed);
         assert!(killed.output.unwrap_err().contains("signal: 9"));
 
         // The command succeeded, even though its output is too long to use.
-        let talkative = ended("head -c 70000 /dev/zero", LONG);
+        let talkative = run_script("head -c 70000 /dev/zero", LONG);
         assert_eq!(talkative.termination, Termination::Succeeded);
         assert!(talkative.output.unwrap_err().contains("more than"));
     }
 
     #[test]
     fn a_hung_command_is_killed_with_its_children() {
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let folder = tempfile::tempdir().unwrap();
         let mark = folder.path().join("went-on");
         let script = format!("(sleep 2; touch '{}') & sleep 60", mark.display());
-        let late = ended(&script, Duration::from_millis(300));
+        let late = run_script(&script, Duration::from_millis(300));
         assert!(late.output.unwrap_err().contains("timed out after 300ms"));
         assert!(
-            ended("sleep 60 & echo x", Duration::from_millis(300))
+            run_script("sleep 60 & echo x", Duration::from_millis(300))
                 .output
                 .is_err()
         );
-        assert!(begun.elapsed() < Duration::from_secs(10));
+        assert!(started_at.elapsed() < Duration::from_secs(10));
 
         std::thread::sleep(Duration::from_millis(2_500));
-        assert!(!mark.exists(), "what it started went on");
+        assert!(!mark.exists(), "a child of the command kept running");
     }
 
     #[test]
@@ -232,10 +237,10 @@ mod tests {
             .build()
             .unwrap();
         let command = ["/nonexistent/probe".to_owned()];
-        let ended = runtime.block_on(run(&command, LONG, &Env::empty()));
-        assert_eq!(ended.termination, Termination::NotStarted);
+        let result = runtime.block_on(run(&command, LONG, &Env::empty()));
+        assert_eq!(result.termination, Termination::NotStarted);
         assert!(
-            ended
+            result
                 .output
                 .unwrap_err()
                 .starts_with("could not start '/nonexistent/probe'")

@@ -13,12 +13,12 @@ use crate::store::operator::repairs::{Refusal, RepairAttempt};
 /// unreachable.
 pub async fn make(
     context: &mut Context<'_>,
-    begin: RepairAttempt<'_>,
+    attempt: RepairAttempt<'_>,
     call: &Call,
     request: &Request,
 ) -> Result<Result<Effect, Refusal>> {
-    let sql = matches!(call.what, Callee::Sql(_));
-    match context.store.make_repair(request, begin, call).await {
+    let is_sql = matches!(call.what, Callee::Sql(_));
+    match context.store.make_repair(request, attempt, call).await {
         Ok(Ok(())) => {}
         Ok(Err(refusal)) => return Ok(Err(refusal)),
         Err(error) => {
@@ -26,7 +26,7 @@ pub async fn make(
                 ExitStatus::Unavailable => Err(error),
                 // Only the statement's own failure is specific to this saga. Other errors would
                 // block any repair.
-                ExitStatus::Failed if sql => Ok(Ok(Effect::Failed(error.with_causes()))),
+                ExitStatus::Failed if is_sql => Ok(Ok(Effect::Failed(error.with_causes()))),
                 ExitStatus::Conflict => Ok(Err(Refusal::new("moved", error.with_causes()))),
                 _ => Ok(Err(Refusal::new("not-possible", error.with_causes()))),
             };
@@ -37,17 +37,18 @@ pub async fn make(
         return Ok(Ok(Effect::Made));
     };
 
-    let key = begin.key.id().to_string();
-    let version = begin.saga.version.as_deref().unwrap_or_default();
-    let places = [(REPAIR_KEY, key.as_str()), (VERSION, version)];
-    let command = match arguments(command, &begin.key.saga_id, &places) {
+    let key = attempt.key.id().to_string();
+    let version = attempt.saga.version.as_deref().unwrap_or_default();
+    let placeholders = [(REPAIR_KEY, key.as_str()), (VERSION, version)];
+    let command = match arguments(command, &attempt.key.saga_id, &placeholders) {
         Ok(command) => command,
-        Err(wrong) => return Ok(Err(Refusal::new("not-possible", wrong.to_string()))),
+        Err(error) => return Ok(Err(Refusal::new("not-possible", error.to_string()))),
     };
-    let ended = process::run(&command, call.timeout, &context.env).await;
-    let why = ended.why().unwrap_or_default();
 
-    Ok(match ended.termination {
+    let result = process::run(&command, call.timeout, &context.env).await;
+    let why = result.why().unwrap_or_default();
+
+    Ok(match result.termination {
         Termination::NotStarted => Err(Refusal::new("not-possible", why)),
         Termination::Succeeded => Ok(Effect::Made),
         Termination::Failed => Ok(Effect::Failed(why)),

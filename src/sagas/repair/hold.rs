@@ -53,7 +53,7 @@ pub async fn look(
     saga: &Saga,
 ) -> Result<Result<Pending, Refusal>> {
     let refused = |code, why: String| Ok(Err(Refusal::new(code, why)));
-    let Some(of) = &definition.messages else {
+    let Some(queries) = &definition.messages else {
         let why = format!(
             "the saga's messages must be held first, but saga.{} doesn't define them",
             definition.name
@@ -61,7 +61,7 @@ pub async fn look(
         return refused("messages-unknown", why);
     };
 
-    let found = messages::of(tx, of, saga, messages::Items::All).await?;
+    let found = messages::of(tx, queries, saga, messages::Items::All).await?;
     if !found.whole {
         let left_out = found.left_out.first().cloned().unwrap_or_default();
         return refused(
@@ -87,14 +87,16 @@ pub async fn look(
             {
                 pending.letters.push(letter.dead_letter_id);
             }
-            Some(Decoded::Unreadable(odd)) => return refused("messages-unknown", odd.to_string()),
+            Some(Decoded::Unreadable(unreadable)) => {
+                return refused("messages-unknown", unreadable.to_string());
+            }
             Some(Decoded::Read(_)) | None => {}
         }
     }
 
     if tx.capabilities().dead_letters() {
-        let unknown = || "unknown".to_owned();
-        pending.generation = Some(promotion::generation(tx).await?.unwrap_or_else(unknown));
+        let generation = promotion::generation(tx).await?;
+        pending.generation = Some(generation.unwrap_or_else(|| "unknown".to_owned()));
     }
 
     Ok(Ok(pending))
@@ -108,64 +110,94 @@ fn advances_saga(row: &WorkRow) -> bool {
         && !row.state_missing
 }
 
-/// Whether the service may put a dead letter back by itself.
+/// Whether the service may requeue a dead letter by itself.
 fn comes_back(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
     let source = SourceTable::from_wh_name(&letter.source_table);
     source != Some(SourceTable::Perspective) && letter.next(recovery).comes_back()
 }
 
-/// The operations that held something, the last one first, each with its action and ids.
+/// The operations that hold the messages of a saga, the last one first.
 #[derive(Clone, Debug, Default)]
-pub struct Held(Vec<(Uuid, Action, Vec<Uuid>)>);
+pub struct Held {
+    holds: Vec<HoldOperation>,
+}
+
+#[derive(Clone, Debug)]
+struct HoldOperation {
+    operation: Uuid,
+    action: Action,
+    ids: Vec<Uuid>,
+}
 
 /// The messages that an earlier attempt still holds.
 pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held> {
-    let held = context
+    let recorded = context
         .store
         .read(async |tx| repairs::held_by(tx, operation).await)
         .await?;
 
-    let action = |name: &str| {
-        Action::ALL
+    let mut held = Held::default();
+    for hold in recorded {
+        if let Some(&action) = Action::ALL
             .iter()
-            .copied()
-            .find(|action| action.name() == name)
-    };
-
-    Ok(Held(
-        held.into_iter()
-            .filter_map(|one| Some((one.operation_id, action(&one.action)?, one.ids)))
-            .collect(),
-    ))
+            .find(|action| action.name() == hold.action)
+        {
+            held.holds.push(HoldOperation {
+                operation: hold.operation_id,
+                action,
+                ids: hold.ids,
+            });
+        }
+    }
+    Ok(held)
 }
 
 impl Held {
     pub fn operations(&self) -> Vec<Uuid> {
-        self.0.iter().map(|(operation, ..)| *operation).collect()
+        self.holds.iter().map(|hold| hold.operation).collect()
     }
 
     /// Says how many messages each operation holds, and where to see them.
     pub fn warnings(&self) -> Vec<String> {
-        let warning = |(operation, _, ids): &(Uuid, Action, Vec<Uuid>)| {
-            let messages = if ids.len() == 1 {
-                "message"
-            } else {
-                "messages"
-            };
-
-            format!(
-                "held {} saga {messages}; see {}",
-                ids.len(),
-                command!("audit show {operation}")
-            )
+        let warning = |hold: &HoldOperation| {
+            let count = hold.ids.len();
+            let messages = if count == 1 { "message" } else { "messages" };
+            let show = command!("audit show {}", hold.operation);
+            format!("held {count} saga {messages}; see {show}")
         };
-
-        self.0.iter().map(warning).collect()
+        self.holds.iter().map(warning).collect()
     }
 
-    /// Puts all messages back. If that fails, it warns and names the command to do so.
+    /// Runs a verb that holds the messages with these ids, as part of the operation `whole`.
+    async fn add<V: Verb>(
+        &mut self,
+        context: &mut Context<'_>,
+        verb: &V,
+        ids: &[Uuid],
+        whole: &Request,
+    ) -> Result<()> {
+        if ids.is_empty() {
+            return Ok(());
+        }
+
+        let settled = as_part(context, verb, ids.to_vec(), whole).await?;
+        let hold = HoldOperation {
+            operation: settled.operation_id,
+            action: verb.action(),
+            ids: ids.to_vec(),
+        };
+        self.holds.insert(0, hold);
+        Ok(())
+    }
+
+    /// Releases all messages. If that fails, it warns and names the command to do so.
     pub async fn release(self, context: &mut Context<'_>, whole: &Request) {
-        for (operation, action, ids) in self.0 {
+        for HoldOperation {
+            operation,
+            action,
+            ids,
+        } in self.holds
+        {
             let released = match undo::Options::new(operation, action) {
                 Some(options) => {
                     // Undoing the hold must restore these messages even if their streams have
@@ -197,58 +229,15 @@ pub async fn hold(
     held: &mut Held,
     whole: &Request,
 ) -> Result<Option<Refusal>> {
-    let author = || {
-        Author::with_text(
-            context,
-            format!("{}: {}", whole.action.name(), whole.reason),
-        )
+    let note = format!("{}: {}", whole.action.name(), whole.reason);
+    let rows_author = Author::with_text(context, note.clone())?;
+    let letters_author = Author::with_text(context, note)?;
+
+    let result = async {
+        hold_rows(context, pending, held, rows_author, whole).await?;
+        hold_dead_letters(context, pending, held, letters_author, whole).await
     };
-    let rows_author = author()?;
-    let letters_author = author()?;
-
-    let rows = if pending.generation.is_some() {
-        let options = PromoteOptions {
-            generation: pending.generation.clone(),
-            ..PromoteOptions::default()
-        };
-
-        held.add(
-            context,
-            &Promoting::new(rows_author, options, Guards::default()),
-            &pending.rows,
-            whole,
-        )
-        .await
-    } else {
-        // Accept that the service may delete a parked row, because the record keeps a copy of it.
-        let retention = RetentionFlag {
-            accept_deletion: true,
-        };
-        let parking = Parking::new(
-            Moment::none(),
-            retention,
-            ResetFlag::default(),
-            Guards::default(),
-        );
-
-        held.add(context, &parking, &pending.rows, whole).await
-    };
-
-    let letters = Holding {
-        options: HoldOptions {
-            until_deploy: false,
-        },
-        guard: DispositionGuard::default(),
-        handover: Handover::new(HandoverGuard::default(), &context.settings),
-        author: letters_author,
-    };
-
-    let all = match rows {
-        Ok(()) => held.add(context, &letters, &pending.letters, whole).await,
-        failed => failed,
-    };
-
-    match all {
+    match result.await {
         Ok(()) => Ok(None),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         Err(error) => {
@@ -258,20 +247,49 @@ pub async fn hold(
     }
 }
 
-impl Held {
-    async fn add<V: Verb>(
-        &mut self,
-        context: &mut Context<'_>,
-        verb: &V,
-        ids: &[Uuid],
-        whole: &Request,
-    ) -> Result<()> {
-        if ids.is_empty() {
-            return Ok(());
-        }
-        let settled = as_part(context, verb, ids.to_vec(), whole).await?;
-        self.0
-            .insert(0, (settled.operation_id, verb.action(), ids.to_vec()));
-        Ok(())
+async fn hold_rows(
+    context: &mut Context<'_>,
+    pending: &Pending,
+    held: &mut Held,
+    author: Author,
+    whole: &Request,
+) -> Result<()> {
+    if pending.generation.is_some() {
+        let options = PromoteOptions {
+            generation: pending.generation.clone(),
+            ..PromoteOptions::default()
+        };
+        let promote = Promoting::new(author, options, Guards::default());
+        held.add(context, &promote, &pending.rows, whole).await
+    } else {
+        // Accept that the service may delete a parked row, because the audit log keeps a copy.
+        let retention = RetentionFlag {
+            accept_deletion: true,
+        };
+        let park = Parking::new(
+            Moment::none(),
+            retention,
+            ResetFlag::default(),
+            Guards::default(),
+        );
+        held.add(context, &park, &pending.rows, whole).await
     }
+}
+
+async fn hold_dead_letters(
+    context: &mut Context<'_>,
+    pending: &Pending,
+    held: &mut Held,
+    author: Author,
+    whole: &Request,
+) -> Result<()> {
+    let hold = Holding {
+        options: HoldOptions {
+            until_deploy: false,
+        },
+        guard: DispositionGuard::default(),
+        handover: Handover::new(HandoverGuard::default(), &context.settings),
+        author,
+    };
+    held.add(context, &hold, &pending.letters, whole).await
 }

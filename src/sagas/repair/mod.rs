@@ -38,6 +38,9 @@ use crate::store::{Request, Unfinished};
 /// The invariant of a saga that is past its deadline.
 pub const PAST_DEADLINE: &str = "past-deadline";
 
+const LOCKED: &str = "another session is repairing it";
+const INTERRUPTED: &str = "it was interrupted before it took effect";
+
 pub struct Repaired {
     pub operation_id: Uuid,
     /// `None` if the repair was not started.
@@ -68,14 +71,22 @@ impl AttemptResult {
         }
     }
 
+    fn with_refusal(self, refusal: Refusal) -> Self {
+        Self {
+            refusal: Some(refusal),
+            ..self
+        }
+    }
+
     /// `None` if the repair was not started.
     fn state(&self) -> Option<State> {
-        let refused = self
-            .refusal
-            .as_ref()
-            .and(self.tried)
-            .map(|_| State::Refused);
-        self.judged.as_ref().map(|judged| judged.state).or(refused)
+        if let Some(judged) = &self.judged {
+            Some(judged.state)
+        } else if self.refusal.is_some() && self.tried.is_some() {
+            Some(State::Refused)
+        } else {
+            None
+        }
     }
 }
 
@@ -85,38 +96,29 @@ pub async fn run(
     context: &mut Context<'_>,
     task: &Task<'_>,
     why: &ActionReason,
-    questions: &mut Questions,
+    prober: &mut Questions,
 ) -> Result<Repaired> {
     let key = key(context, task).await?;
     let request = request(context, task, &key, why)?;
     let lock = lock(context, &key).await?;
     context.store.begin_operation(&request).await?;
 
+    let this = AttemptContext {
+        key: &key,
+        request: &request,
+        planned: None,
+        revision: None,
+    };
     let attempted = match &lock {
-        Attempt::Held(_) => {
-            match attempt(
-                context,
-                task,
-                AttemptContext {
-                    key: &key,
-                    request: &request,
-                    planned: None,
-                    revision: None,
-                },
-                questions,
-            )
-            .await
-            {
-                Err(error) if error.status() != ExitStatus::Unavailable => {
-                    AttemptResult::refused(Refusal::new("failed", error.with_causes()))
-                }
-                attempted => attempted?,
-            }
-        }
+        Attempt::Held(_) => match attempt(context, task, this, prober).await {
+            Ok(attempted) => attempted,
+            Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
+            Err(error) => AttemptResult::refused(Refusal::new("failed", error.with_causes())),
+        },
         Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
 
-    end(context, task, &key, &request, false, &attempted).await
+    record_result(context, task, this, &attempted).await
 }
 
 /// Carries out a repair that an approver has approved for this `revision` of the saga.
@@ -128,46 +130,43 @@ pub async fn run_planned(
     task: &Task<'_>,
     request: &Request,
     revision: Option<&str>,
-    questions: &mut Questions,
+    prober: &mut Questions,
 ) -> Result<Repaired> {
     let key = key(context, task).await?;
     let lock = lock(context, &key).await?;
-    let by = changes::engine::bulk::by(request);
+
+    let attribution = changes::engine::bulk::by(request);
+    let this = AttemptContext {
+        key: &key,
+        request,
+        planned: Some(&attribution),
+        revision,
+    };
     let attempted = match &lock {
-        Attempt::Held(_) => {
-            attempt(
-                context,
-                task,
-                AttemptContext {
-                    key: &key,
-                    request,
-                    planned: Some(&by),
-                    revision,
-                },
-                questions,
-            )
-            .await?
-        }
+        Attempt::Held(_) => attempt(context, task, this, prober).await?,
         Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
 
-    match &attempted.refusal {
-        Some(refusal) if attempted.tried.is_none() => Err(Error::conflict(format!(
+    if let Some(refusal) = &attempted.refusal
+        && attempted.tried.is_none()
+    {
+        return Err(Error::conflict(format!(
             "nothing was changed: {}",
             refusal.why
-        ))),
-        _ => end(context, task, &key, request, true, &attempted).await,
+        )));
     }
+    record_result(context, task, this, &attempted).await
 }
 
-const LOCKED: &str = "another session is repairing it";
-
 async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
-    let service = context.store.read(async |tx| {
-        tx.capabilities().require_repairs()?;
-        Ok(tx.capabilities().service.clone())
-    });
-    Ok(task.key(service.await?))
+    let service = context
+        .store
+        .read(async |tx| {
+            tx.capabilities().require_repairs()?;
+            Ok(tx.capabilities().service.clone())
+        })
+        .await?;
+    Ok(task.key(service))
 }
 
 /// Locks the saga for the whole repair. This keeps other sessions out, and tells whoever gets the
@@ -177,20 +176,28 @@ async fn lock(context: &mut Context<'_>, key: &Key) -> Result<Attempt> {
     context.store.try_lock(&[name]).await
 }
 
-async fn end(
+async fn record_result(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    key: &Key,
-    request: &Request,
-    planned: bool,
+    this: AttemptContext<'_>,
     attempted: &AttemptResult,
 ) -> Result<Repaired> {
+    let AttemptContext { key, request, .. } = this;
     let outcome = outcome(task, key, attempted);
     let result = attempted.judged.as_ref().zip(attempted.tried);
-    let by = changes::engine::bulk::by(request);
+    let attribution = changes::engine::bulk::by(request);
+    let was_planned = this.planned.is_some();
+
     context
         .store
-        .end_repair(request, key.id(), result, &outcome, &by, planned)
+        .end_repair(
+            request,
+            key.id(),
+            result,
+            &outcome,
+            &attribution,
+            was_planned,
+        )
         .await?;
     context.store.progress().under_way(None);
 
@@ -215,31 +222,25 @@ async fn attempt(
     context: &mut Context<'_>,
     task: &Task<'_>,
     this: AttemptContext<'_>,
-    questions: &mut Questions,
+    prober: &mut Questions,
 ) -> Result<AttemptResult> {
     context.store.progress().under_way(Some(Unfinished::Repair));
-    let AttemptContext {
-        key,
-        request,
-        planned,
-        ..
-    } = this;
+    let AttemptContext { key, request, .. } = this;
+
     let ids = [key.saga_id.clone()];
-    let (mut known, needs_approval) = context
+    let (mut recorded, needs_approval) = context
         .store
         .read(async |tx| {
             let environment = request.actor.environment.as_deref();
             let needs_approval = approvals::needed(tx, request.action, environment).await?;
-            Ok((
-                repairs::of_sagas(tx, &key.saga, Some(&ids)).await?,
-                needs_approval,
-            ))
+            let recorded = repairs::of_sagas(tx, &key.saga, Some(&ids)).await?;
+            Ok((recorded, needs_approval))
         })
         .await?;
 
-    // Check this first. Otherwise our schema would refuse to record an effect that has already
-    // happened.
-    if needs_approval && planned.is_none() {
+    // Check this first. Otherwise the `whizbang_operator` schema would refuse to record an effect
+    // that has already happened.
+    if needs_approval && this.planned.is_none() {
         let why = format!("the policy requires approval for {}", request.action.name());
         return Ok(AttemptResult::refused(Refusal::new(
             "awaiting-approval",
@@ -247,52 +248,63 @@ async fn attempt(
         )));
     }
 
-    let mut held = Held::default();
-    // We got the lock, so the session that began an interrupted repair is gone. Take over the
-    // messages that it held.
-    let mut cut_off = false;
-    if let Some(at) = known.iter().position(RecordedRepair::is_cut_off) {
-        held = take_over_held(context, task, &known[at]).await?;
-        if known[at].key == key.id() {
-            cut_off = true;
-        } else {
-            let other = known.remove(at).key;
-            abandon(
-                context,
-                request,
-                other,
-                State::Refused,
-                CUT_OFF,
-                std::mem::take(&mut held),
-            )
-            .await?;
-        }
-    }
+    let taken_over = take_over_interrupted(context, task, this, &mut recorded).await?;
+    let was_interrupted = taken_over.is_some();
+    let mut held = taken_over.unwrap_or_default();
 
-    let mut attempted = match task.before(&known, key.id()) {
+    let mut attempted = match task.before(&recorded, key.id()) {
         Err(refusal) => AttemptResult::refused(refusal),
-        Ok(Some(begun)) if begun.next() != Next::Make && !task.again() => {
-            return confirm(context, task, begun, questions).await;
+        Ok(Some(earlier)) if earlier.next() != Next::Make && !task.again() => {
+            return confirm(context, task, earlier, prober).await;
         }
-        Ok(begun) => make(context, task, this, begun, &mut held, questions).await?,
+        Ok(earlier) => carry_out(context, task, this, earlier, &mut held, prober).await?,
     };
 
     match &mut attempted.refusal {
-        Some(refusal) if attempted.tried.is_some() || cut_off => {
+        Some(refusal) if attempted.tried.is_some() || was_interrupted => {
             if attempted.tried.is_none() {
-                refusal.why = format!("{CUT_OFF}, and can't run now: {}", refusal.why);
+                refusal.why = format!("{INTERRUPTED}, and can't run now: {}", refusal.why);
             }
-            let before = known.iter().find(|one| one.key == key.id());
-            let left = before.map_or(State::Refused, RecordedRepair::left);
-            abandon(context, request, key.id(), left, &refusal.why, held).await?;
+            let earlier = recorded.iter().find(|repair| repair.key == key.id());
+            let state = earlier.map_or(State::Refused, RecordedRepair::left);
+            abandon(context, request, key.id(), state, &refusal.why, held).await?;
         }
         _ => attempted.held = held,
     }
-
     Ok(attempted)
 }
 
-const CUT_OFF: &str = "it was interrupted before it took effect";
+/// Deals with an interrupted repair of the saga. We hold the lock, so its session is gone.
+///
+/// If it is the same repair, returns the messages that it held. Any other is abandoned and removed
+/// from `recorded`.
+async fn take_over_interrupted(
+    context: &mut Context<'_>,
+    task: &Task<'_>,
+    this: AttemptContext<'_>,
+    recorded: &mut Vec<RecordedRepair>,
+) -> Result<Option<Held>> {
+    let Some(index) = recorded.iter().position(RecordedRepair::is_cut_off) else {
+        return Ok(None);
+    };
+
+    let held = take_over_held(context, task, &recorded[index]).await?;
+    if recorded[index].key == this.key.id() {
+        return Ok(Some(held));
+    }
+
+    let other = recorded.remove(index).key;
+    abandon(
+        context,
+        this.request,
+        other,
+        State::Refused,
+        INTERRUPTED,
+        held,
+    )
+    .await?;
+    Ok(None)
+}
 
 /// The held messages to take over from a repair that was interrupted before its effect.
 ///
@@ -301,9 +313,9 @@ const CUT_OFF: &str = "it was interrupted before it took effect";
 async fn take_over_held(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    cut_off: &RecordedRepair,
+    interrupted: &RecordedRepair,
 ) -> Result<Held> {
-    let held = hold::held_by(context, cut_off.operation_id).await?;
+    let held = hold::held_by(context, interrupted.operation_id).await?;
     let standing = task.definition.standing(task.saga);
     if standing == Standing::Running {
         return Ok(held);
@@ -312,27 +324,27 @@ async fn take_over_held(
     for operation in held.operations() {
         context.console.note(&format!(
             "messages for {} are still held because it is {standing}; run {} to release them",
-            cut_off.saga_id,
+            interrupted.saga_id,
             command!("undo {operation}")
         ));
     }
     Ok(Held::default())
 }
 
-/// Abandons an attempt that had no effect: releases its messages, then resets the repair to the
-/// state `left`.
+/// Abandons an attempt that had no effect: releases its messages, then resets the repair to
+/// `state`.
 async fn abandon(
     context: &mut Context<'_>,
     request: &Request,
     key: Uuid,
-    left: State,
+    state: State,
     why: &str,
     held: Held,
 ) -> Result<()> {
     held.release(context, request).await;
     context
         .store
-        .let_go_of_repair(request, key, left, why)
+        .let_go_of_repair(request, key, state, why)
         .await
 }
 
@@ -340,139 +352,137 @@ async fn abandon(
 async fn confirm(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    begun: &RecordedRepair,
-    questions: &mut Questions,
+    earlier: &RecordedRepair,
+    prober: &mut Questions,
 ) -> Result<AttemptResult> {
     let why = || {
-        begun
+        earlier
             .why
             .clone()
             .unwrap_or_else(|| "can't tell how far the last attempt got".to_owned())
     };
 
-    let effect = match begun.state {
+    let effect = match earlier.state {
         State::Made => Effect::Made,
         State::CompensationFailed | State::Failed => Effect::Failed(why()),
         _ => Effect::Unknown(why()),
     };
-    let attempted = judge_effect(context, task, &effect, begun.started_at, questions).await?;
+    let attempted = judge_effect(context, task, &effect, earlier.started_at, prober).await?;
 
     Ok(AttemptResult {
-        tried: Some(begun.operation_id),
+        tried: Some(earlier.operation_id),
         ..attempted
     })
 }
 
 /// Probes, records the start, and runs the effect. A compensation first holds the pending messages
 /// and probes again. After a refusal the caller must release what is held.
-async fn make(
+async fn carry_out(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    AttemptContext {
-        key,
-        request,
-        planned,
-        revision,
-    }: AttemptContext<'_>,
-    begun: Option<&RecordedRepair>,
+    this: AttemptContext<'_>,
+    earlier: Option<&RecordedRepair>,
     held: &mut Held,
-    questions: &mut Questions,
+    prober: &mut Questions,
 ) -> Result<AttemptResult> {
-    if revision.is_some_and(|approved| approved != task.saga.revision()) {
-        return Ok(AttemptResult::refused(Refusal::new(
-            "moved",
-            "the saga has changed since the repair was planned",
-        )));
+    let AttemptContext { key, request, .. } = this;
+    if this
+        .revision
+        .is_some_and(|approved| approved != task.saga.revision())
+    {
+        let why = "the saga has changed since the repair was planned";
+        return Ok(AttemptResult::refused(Refusal::new("moved", why)));
     }
-
     let call = match task.call() {
         Ok(call) => call,
         Err(refusal) => return Ok(AttemptResult::refused(refusal)),
     };
 
     let mut attempted = AttemptResult {
-        before: questions
+        before: prober
             .ask_all(context, task.definition, &key.saga_id)
             .await?,
         ..AttemptResult::default()
     };
-
-    let begin = RepairAttempt {
+    let repair = RepairAttempt {
         key,
         saga: task.saga,
         definition: task.definition,
-        before: begun,
-        planned,
+        before: earlier,
+        planned: this.planned,
     };
     if task.proposal(&attempted.before) == Some(Proposal::NotUndone) {
-        return record_not_undone(context, task, begin, request, attempted.before).await;
+        return record_not_undone(context, task, repair, request, attempted.before).await;
     }
-
-    let mut pending = Pending::default();
-    attempted.refusal = task.objection(&attempted.before);
-    if attempted.refusal.is_none() && task.repair == Repair::Compensate {
-        match context
-            .store
-            .read(async |tx| hold::look(tx, task.definition, task.saga).await)
-            .await?
-        {
-            Ok(found) => pending = found,
-            Err(refusal) => attempted.refusal = Some(refusal),
-        }
+    if let Some(refusal) = task.objection(&attempted.before) {
+        return Ok(attempted.with_refusal(refusal));
     }
-
-    if attempted.refusal.is_some() {
-        return Ok(attempted);
-    }
+    let pending = match messages_to_hold(context, task).await? {
+        Ok(pending) => pending,
+        Err(refusal) => return Ok(attempted.with_refusal(refusal)),
+    };
 
     // Record the start before holding anything, so that the next attempt finds what a crash leaves
     // behind.
-    attempted.refusal = match context.store.start_repair(request, begin).await {
-        Err(error)
-            if !matches!(
-                error.status(),
-                ExitStatus::Unavailable | ExitStatus::Declined
-            ) =>
-        {
-            Some(Refusal::new("not-possible", error.with_causes()))
-        }
-        started => started?,
-    };
-
-    if attempted.refusal.is_some() {
-        return Ok(attempted);
+    if let Some(refusal) = record_start(context, request, repair).await? {
+        return Ok(attempted.with_refusal(refusal));
     }
-
     attempted.tried = Some(request.operation_id);
     let started_at = context.store.server_now().unwrap_or_else(|| context.now());
+
     if task.repair == Repair::Compensate {
-        attempted.refusal = hold::hold(context, &pending, held, request).await?;
-        if attempted.refusal.is_none() {
-            // Messages that were in flight during the first probe have arrived by now, or are held.
-            attempted.before = questions
-                .ask_all(context, task.definition, &key.saga_id)
-                .await?;
-            attempted.refusal = task.objection(&attempted.before);
+        if let Some(refusal) = hold::hold(context, &pending, held, request).await? {
+            return Ok(attempted.with_refusal(refusal));
         }
 
-        if attempted.refusal.is_some() {
-            return Ok(attempted);
+        // Messages that were in flight during the first probe have arrived by now, or are held.
+        attempted.before = prober
+            .ask_all(context, task.definition, &key.saga_id)
+            .await?;
+        if let Some(refusal) = task.objection(&attempted.before) {
+            return Ok(attempted.with_refusal(refusal));
         }
     }
 
-    match effect::make(context, begin, call, request).await? {
-        Ok(effect) => {
-            let after = judge_effect(context, task, &effect, started_at, questions).await?;
-            Ok(AttemptResult {
-                tried: attempted.tried,
-                before: attempted.before,
-                ..after
-            })
-        }
-        Err(refusal) => Ok(AttemptResult {
-            refusal: Some(refusal),
-            ..attempted
-        }),
+    let effect = match effect::make(context, repair, call, request).await? {
+        Ok(effect) => effect,
+        Err(refusal) => return Ok(attempted.with_refusal(refusal)),
+    };
+    let judged = judge_effect(context, task, &effect, started_at, prober).await?;
+    Ok(AttemptResult {
+        tried: attempted.tried,
+        before: attempted.before,
+        ..judged
+    })
+}
+
+/// Finds the messages that must be held first. Only a compensation has any.
+async fn messages_to_hold(
+    context: &mut Context<'_>,
+    task: &Task<'_>,
+) -> Result<Result<Pending, Refusal>> {
+    if task.repair != Repair::Compensate {
+        return Ok(Ok(Pending::default()));
+    }
+    context
+        .store
+        .read(async |tx| hold::look(tx, task.definition, task.saga).await)
+        .await
+}
+
+/// Records that the repair has started. Fails only if the database is unreachable or an approval is
+/// missing; other errors become a refusal.
+async fn record_start(
+    context: &mut Context<'_>,
+    request: &Request,
+    repair: RepairAttempt<'_>,
+) -> Result<Option<Refusal>> {
+    match context.store.start_repair(request, repair).await {
+        Ok(refusal) => Ok(refusal),
+        Err(error) => match error.status() {
+            ExitStatus::Unavailable | ExitStatus::Declined => Err(error),
+            _ => Ok(Some(Refusal::new("not-possible", error.with_causes()))),
+        },
     }
 }
 
@@ -481,11 +491,11 @@ async fn make(
 async fn record_not_undone(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    begin: RepairAttempt<'_>,
+    repair: RepairAttempt<'_>,
     request: &Request,
     before: Vec<ParticipantAnswer>,
 ) -> Result<AttemptResult> {
-    if let Some(refusal) = context.store.start_repair(request, begin).await? {
+    if let Some(refusal) = context.store.start_repair(request, repair).await? {
         return Ok(AttemptResult {
             refusal: Some(refusal),
             before,
@@ -494,14 +504,10 @@ async fn record_not_undone(
     }
 
     let why = "the service's own compensation did not finish in time".to_owned();
+    let effect = Effect::Failed(why);
     let standing = task.definition.standing(task.saga);
-    let judged = judge(
-        task.repair,
-        &Effect::Failed(why),
-        Some(standing),
-        &before,
-        true,
-    );
+    let late = true;
+    let judged = judge(task.repair, &effect, Some(standing), &before, late);
 
     Ok(AttemptResult {
         judged: Some(judged),
@@ -517,11 +523,12 @@ async fn judge_effect(
     task: &Task<'_>,
     effect: &Effect,
     started_at: Instant,
-    questions: &mut Questions,
+    prober: &mut Questions,
 ) -> Result<AttemptResult> {
-    let replies = questions
+    let replies = prober
         .ask_all(context, task.definition, &task.saga.saga_id)
         .await?;
+
     let ids = [task.saga.saga_id.clone()];
     let found = context
         .store
@@ -532,6 +539,7 @@ async fn judge_effect(
         Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
         found => found.ok(),
     };
+
     let (standing, version) = match found.as_deref() {
         Some([saga, ..]) => (Some(task.definition.standing(saga)), saga.version.clone()),
         // A saga that no longer exists has ended.

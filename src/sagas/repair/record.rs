@@ -124,10 +124,16 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
         message,
         warnings: attempted.held.warnings(),
         after: json!({
-            "saga": key.saga, "saga_id": key.saga_id, "invariant": key.invariant, "repair_key": key.id(),
-            "state": state.map(State::name), "version": attempted.version, "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
+            "saga": key.saga,
+            "saga_id": key.saga_id,
+            "invariant": key.invariant,
+            "repair_key": key.id(),
+            "state": state.map(State::name),
+            "version": attempted.version,
+            "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
             "undone": attempted.judged.as_ref().map(|judged| &judged.undone),
-            "remains": attempted.judged.as_ref().map(|judged| &judged.remains), "held_by": attempted.held.operations(),
+            "remains": attempted.judged.as_ref().map(|judged| &judged.remains),
+            "held_by": attempted.held.operations(),
         }),
     }
 }
@@ -160,16 +166,14 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
 /// were skipped.
 pub fn status(results: &[ItemResult]) -> ExitStatus {
     let any = |wanted| results.contains(&wanted);
-    match (
-        any(ItemResult::Failed),
-        any(ItemResult::Pending),
-        any(ItemResult::Done),
-        any(ItemResult::Skipped),
-    ) {
-        (true, ..) => ExitStatus::Failed,
-        (false, true, ..) | (false, false, true, true) => ExitStatus::Partial,
-        (false, false, false, true) => ExitStatus::Conflict,
-        _ => ExitStatus::Ok,
+    if any(ItemResult::Failed) {
+        ExitStatus::Failed
+    } else if any(ItemResult::Pending) || (any(ItemResult::Skipped) && any(ItemResult::Done)) {
+        ExitStatus::Partial
+    } else if any(ItemResult::Skipped) {
+        ExitStatus::Conflict
+    } else {
+        ExitStatus::Ok
     }
 }
 

@@ -106,13 +106,13 @@ impl Task<'_> {
             return Some(Refusal::new("not-configured", why));
         }
 
-        if let Some((silent, why)) = replies
+        if let Some((reply, why)) = replies
             .iter()
             .find_map(|reply| Some((reply, reply.answer.why()?)))
         {
             return Some(Refusal::new(
                 "not-proved",
-                format!("{} is inconclusive: {why}", silent.probe),
+                format!("{} is inconclusive: {why}", reply.probe),
             ));
         }
 
@@ -147,12 +147,12 @@ impl Task<'_> {
     /// started before.
     pub fn before<'k>(
         &self,
-        known: &'k [RecordedRepair],
+        recorded: &'k [RecordedRepair],
         key: Uuid,
     ) -> Result<Option<&'k RecordedRepair>, Refusal> {
         let refused = |code, why: String| Err(Refusal::new(code, why));
         let (own, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
-            known.iter().partition(|one| one.key == key);
+            recorded.iter().partition(|repair| repair.key == key);
 
         // An interrupted repair is no obstacle, because the holder of the lock abandons it.
         if let Some(other) = others
@@ -168,9 +168,12 @@ impl Task<'_> {
             );
         }
 
-        let same =
-            |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
-        if let Some(other) = others.iter().find(same).filter(|_| !self.again()) {
+        let same = others
+            .iter()
+            .find(|other| other.repair == self.repair && other.state == State::Done);
+        if !self.again()
+            && let Some(other) = same
+        {
             let actor = &other.actor;
             let invariant = &other.invariant;
             let why = format!(
