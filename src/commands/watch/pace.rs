@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-/// The database may be busy with our reads for one part in this many, at most.
+/// The interval is at least this many times as long as our reads take.
 const IDLE_FACTOR: u32 = 5;
 /// Reads that together take less than this never delay the next sample.
-const CHEAP: Duration = Duration::from_millis(250);
+const CHEAP_READ: Duration = Duration::from_millis(250);
 
 pub struct Pace {
     every: Duration,
@@ -44,7 +44,10 @@ impl Pace {
     }
 
     fn interval(&self) -> Duration {
-        let stretch = self.busy.div_duration_f64(self.sample.max(CHEAP)).max(1.0);
+        let stretch = self
+            .busy
+            .div_duration_f64(self.sample.max(CHEAP_READ))
+            .max(1.0);
         let stretched = Duration::try_from_secs_f64(self.every.as_secs_f64() * stretch)
             .unwrap_or(Duration::MAX);
         stretched.max(self.busy.saturating_mul(IDLE_FACTOR))

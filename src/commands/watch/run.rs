@@ -30,7 +30,12 @@ pub struct Watch {
     #[arg(long, value_name = "N", value_parser = at_least(1_u64))]
     samples: Option<u64>,
     /// Number of attempts at which a message counts as repeatedly failing
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = DEFAULT_MAX_ATTEMPTS,
+        value_parser = at_least(0_i32)
+    )]
     min_attempts: i32,
     /// Turn off all keys and commands that make changes
     #[arg(long)]
@@ -59,10 +64,10 @@ impl Watch {
     }
 
     async fn fetch(self, context: &mut Context<'_>) -> Result<(Sample, Pace)> {
-        let begun = Instant::now();
+        let started = Instant::now();
         let options = self.options(context);
         let sample = Sample::fetch(&mut context.store, &options).await?;
-        Ok((sample, Pace::new(self.every, begun)))
+        Ok((sample, Pace::new(self.every, started)))
     }
 
     fn options(self, context: &Context<'_>) -> CheckOptions {
@@ -75,7 +80,8 @@ impl Watch {
 
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
-        let mut before = None::<Sample>;
+
+        let mut previous: Option<Sample> = None;
         let mut count = 0;
         let mut warned = false;
         loop {
@@ -95,16 +101,21 @@ impl Watch {
                 }
                 fetched => fetched?,
             };
-            let sample = sample.after(before.as_ref());
-            let mut line = context.console.report(&KIND)?;
-            line.row(&KIND, &sample).map_err(output_failure)?;
-            line.finish(None, &sample::summary(1))
+
+            let sample = sample.after(previous.as_ref());
+            let mut writer = context.console.report(&KIND)?;
+            writer.row(&KIND, &sample).map_err(output_failure)?;
+            writer
+                .finish(None, &sample::summary(1))
                 .map_err(output_failure)?;
-            before = Some(sample);
+            previous = Some(sample);
 
             // The warning about partial counts is normally printed when the command ends, which an
             // endless run never does.
-            warned = warned || (self.samples.is_none() && partial_reads::warn(context));
+            if !warned && self.samples.is_none() {
+                warned = partial_reads::warn(context);
+            }
+
             count += 1;
             if self.samples.is_some_and(|samples| count >= samples) {
                 return Ok(ExitStatus::Ok);
@@ -116,6 +127,7 @@ impl Watch {
 
     async fn report(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
+
         let mut rows = Vec::new();
         let samples = self.samples.unwrap_or(1);
         loop {
@@ -132,26 +144,18 @@ impl Watch {
         if !context.console.on_terminal()
             || context.env.var("TERM").is_none_or(|term| term == "dumb")
         {
-            return Err(
-                Error::usage("the triage screen needs a terminal").hint(format!(
-                    "use `-o ndjson` for one line per sample, or {} for a single snapshot",
-                    command!("overview")
-                )),
+            let hint = format!(
+                "use `-o ndjson` for one line per sample, or {} for a single snapshot",
+                command!("overview")
             );
+            return Err(Error::usage("the triage screen needs a terminal").hint(hint));
         }
-
-        let Self {
-            every,
-            samples,
-            read_only,
-            ..
-        } = self;
 
         let options = triage::Options {
             checks: self.options(context),
-            every,
-            samples,
-            read_only,
+            every: self.every,
+            samples: self.samples,
+            read_only: self.read_only,
         };
         Box::pin(triage::run(context, options)).await
     }

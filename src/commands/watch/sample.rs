@@ -34,7 +34,7 @@ pub struct Sample {
 
 /// Rows inserted and deleted between two samples, according to the server's counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Flow {
+struct TableFlow {
     pub stored: i64,
     pub taken: i64,
 }
@@ -76,16 +76,11 @@ impl Sample {
 
     /// A table's flow since the previous sample. `None` for the first sample, or if the counters
     /// were reset in between.
-    fn flow(&self, table: &str) -> Option<Flow> {
-        let of = |counters: &[Counter]| {
-            counters
-                .iter()
-                .find(|counter| counter.table_name == table)
-                .cloned()
-        };
-        let now = of(&self.counters)?;
-        let then = of(&self.previous_counters)?;
-        let flow = Flow {
+    fn flow(&self, table: &str) -> Option<TableFlow> {
+        let is_table = |counter: &&Counter| counter.table_name == table;
+        let now = self.counters.iter().find(is_table)?;
+        let then = self.previous_counters.iter().find(is_table)?;
+        let flow = TableFlow {
             stored: now.stored - then.stored,
             taken: now.taken - then.taken,
         };
@@ -94,46 +89,47 @@ impl Sample {
     }
 
     fn tables(&self) -> Option<Rows> {
-        let row = |table: WorkTable| TableRow {
+        self.vitals.states.as_ref()?;
+
+        let rows = WorkTable::ALL.map(|table| WorkTableSample {
             table,
             counts: self.vitals.table(table),
             flow: self.flow(table.wh_name()),
-        };
-
-        self.vitals
-            .states
-            .is_some()
-            .then(|| Rows::of(TABLES, WorkTable::ALL.map(row)))
+        });
+        Some(Rows::of(TABLES, rows))
     }
 
-    fn died(&self) -> Option<i64> {
-        self.vitals
-            .dead_letters
-            .as_ref()
-            .and(self.flow("wh_dead_letters"))
-            .map(|flow| flow.stored)
+    fn new_dead_letters(&self) -> Option<i64> {
+        self.vitals.dead_letters.as_ref()?;
+        Some(self.flow("wh_dead_letters")?.stored)
     }
 
     pub(super) fn dead_letters_per_minute(&self) -> Option<i64> {
         let millis = i64::try_from(self.vitals.now.since(self.since?)?.as_millis()).ok()?;
-        (self.died()? * 60_000).checked_div(millis)
+        (self.new_dead_letters()? * 60_000).checked_div(millis)
     }
 
     fn reasons(&self) -> Option<Rows> {
-        Some(Rows::of(
-            REASONS,
-            self.vitals.dead_letters.as_ref()?.unrecovered_by_reason(),
-        ))
+        let counts = self.vitals.dead_letters.as_ref()?.unrecovered_by_reason();
+        Some(Rows::of(REASONS, counts))
+    }
+
+    fn is_partial(&self) -> bool {
+        self.vitals.survey().is_none_or(|survey| survey.partial)
+    }
+
+    fn operation_rows(&self) -> Option<Rows> {
+        Some(Rows::of(OPERATIONS, self.operations.as_ref()?))
     }
 }
 
-struct TableRow {
+struct WorkTableSample {
     table: WorkTable,
     counts: Option<WorkCounts>,
-    flow: Option<Flow>,
+    flow: Option<TableFlow>,
 }
 
-impl TableRow {
+impl WorkTableSample {
     fn count(&self, state: WorkState) -> Option<i64> {
         Some(self.counts?.rows(state))
     }
@@ -146,12 +142,10 @@ fn table_of(lane: &Blocked) -> String {
 }
 
 pub(super) fn summary(samples: u64) -> Summary {
-    [("samples".to_owned(), json!(samples))]
-        .into_iter()
-        .collect()
+    Summary::from_iter([("samples".to_owned(), json!(samples))])
 }
 
-const TABLES: &[Field<TableRow>] = &[
+const TABLES: &[Field<WorkTableSample>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
     Column::new(
         "waiting",
@@ -279,7 +273,7 @@ pub static KIND: Kind<Sample> = Kind {
             "dead letters added since the previous sample, from the server's statistics; null if \
              unknown",
         )
-        .shows(|sample| sample.died().into()),
+        .shows(|sample| sample.new_dead_letters().into()),
         Column::nested(
             "reasons",
             "dead letters by reason, most frequent first; null if the service doesn't keep dead \
@@ -298,13 +292,7 @@ pub static KIND: Kind<Sample> = Kind {
             "partial",
             "whether the stream scan was incomplete, so there may be more",
         )
-        .shows(|sample| {
-            sample
-                .vitals
-                .survey()
-                .is_none_or(|survey| survey.partial)
-                .into()
-        }),
+        .shows(|sample| sample.is_partial().into()),
         Column::nested(
             "worst_streams",
             "the ten blocked or stalled streams with the oldest heads",
@@ -324,13 +312,7 @@ pub static KIND: Kind<Sample> = Kind {
              log",
             &OPERATIONS,
         )
-        .shows(|sample| {
-            sample
-                .operations
-                .as_ref()
-                .map(|open| Rows::of(OPERATIONS, open))
-                .into()
-        }),
+        .shows(|sample| sample.operation_rows().into()),
     ],
     id: "service",
     shape: Shape::Record,

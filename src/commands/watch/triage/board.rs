@@ -16,7 +16,7 @@ use crate::invocation::catalog::{self, Effect};
 use crate::invocation::suggest::{Command, NAMES};
 
 /// How far Page Up and Page Down move.
-const PAGE: isize = 10;
+const PAGE_LINES: isize = 10;
 
 /// What the caller must do after a key.
 #[derive(Clone, Debug, PartialEq)]
@@ -80,23 +80,20 @@ pub struct Board {
 
 impl Board {
     pub fn new(title: String, vitals: Vitals) -> Self {
-        let (first, opened, mode, input, reason, report, notice, trouble) = Default::default();
-        let is_production = false;
-        let read_only = false;
         Self {
             title,
-            is_production,
-            read_only,
+            is_production: false,
+            read_only: false,
             vitals,
-            first,
-            opened,
-            mode,
-            input,
-            reason,
-            report,
+            first: Page::default(),
+            opened: Vec::new(),
+            mode: Mode::List,
+            input: Input::default(),
+            reason: String::new(),
+            report: None,
             hidden_details: 0,
-            notice,
-            trouble,
+            notice: None,
+            trouble: None,
         }
     }
 
@@ -106,6 +103,13 @@ impl Board {
 
     pub fn page_mut(&mut self) -> &mut Page {
         self.opened.last_mut().unwrap_or(&mut self.first)
+    }
+
+    /// The sections of all pages.
+    pub fn sections_mut(&mut self) -> impl Iterator<Item = &mut Section> {
+        std::iter::once(&mut self.first)
+            .chain(&mut self.opened)
+            .flat_map(|page| &mut page.sections)
     }
 
     pub fn chosen(&self) -> Chosen<'_> {
@@ -148,12 +152,12 @@ impl Board {
             return;
         };
 
-        for row in log
-            .rows
-            .iter_mut()
-            .filter(|row| undone.is_some_and(|id| row.target == Target::Change(id)))
-        {
-            row.target = Target::Nothing;
+        if let Some(id) = undone {
+            for row in &mut log.rows {
+                if row.target == Target::Change(id) {
+                    row.target = Target::Nothing;
+                }
+            }
         }
 
         self.notice = Some(entry.text.clone());
@@ -163,12 +167,11 @@ impl Board {
         });
     }
 
-    /// Makes all lists and details be read again.
+    /// Marks all lists as stale, so that they are read again.
     pub fn expire(&mut self) {
-        let pages = std::iter::once(&mut self.first).chain(&mut self.opened);
-        pages
-            .flat_map(|page| &mut page.sections)
-            .for_each(|section| section.is_current = false);
+        for section in self.sections_mut() {
+            section.is_current = false;
+        }
     }
 
     pub fn press(&mut self, key: KeyEvent) -> Action {
@@ -187,18 +190,21 @@ impl Board {
             }
             (Mode::Help, _) | (Mode::Filter, KeyCode::Enter) => self.mode = Mode::List,
             (Mode::Command | Mode::Reason(_) | Mode::Details(_), KeyCode::Esc) => {
-                self.mode = Mode::List
+                self.mode = Mode::List;
             }
             (Mode::Command, KeyCode::Enter) => {
-                return self.start(self.input.value().to_owned().as_str());
+                let line = self.input.value().to_owned();
+                return self.start(&line);
             }
-            (Mode::Reason(words), KeyCode::Enter) => return self.give_reason(words),
+            (Mode::Reason(words), KeyCode::Enter) => return self.submit_reason(words),
             (Mode::Filter, _) => {
                 self.input.handle_event(&Event::Key(key));
                 let filter = self.input.value().to_owned();
                 self.page_mut().set_filter(&filter);
             }
-            (Mode::Command | Mode::Reason(_), _) => drop(self.input.handle_event(&Event::Key(key))),
+            (Mode::Command | Mode::Reason(_), _) => {
+                self.input.handle_event(&Event::Key(key));
+            }
             (Mode::Details(_), KeyCode::Tab) => self.mode = Mode::List,
             // Ctrl-D and the like must not be taken for their letters.
             _ if key
@@ -225,7 +231,7 @@ impl Board {
                 match page.selection().and_then(|line| Page::of(line.row())) {
                     Some(opened) => self.opened.push(opened),
                     None if page.selection().is_some_and(|line| line.row.is_none()) => {
-                        page.toggle_expanded()
+                        page.toggle_expanded();
                     }
                     None => self.mode = Mode::Details(0),
                 }
@@ -233,7 +239,7 @@ impl Board {
             KeyCode::Esc if !page.marked().is_empty() => page.clear_marks(),
             KeyCode::Esc if !page.filter().is_empty() => page.set_filter(""),
             KeyCode::Esc | KeyCode::Left | KeyCode::Backspace | KeyCode::Char('h') => {
-                drop(self.opened.pop())
+                self.opened.pop();
             }
             KeyCode::Char(' ') if !page.toggle_mark() => {
                 self.notice =
@@ -246,7 +252,8 @@ impl Board {
                 self.mode = Mode::Filter;
             }
             KeyCode::Char(':') => {
-                (self.input, self.mode) = (self.chosen().default_command().into(), Mode::Command)
+                self.input = self.chosen().default_command().into();
+                self.mode = Mode::Command;
             }
             KeyCode::Char('?') => self.mode = Mode::Help,
             KeyCode::Char('q') => return Action::Quit,
@@ -262,19 +269,14 @@ impl Board {
             return Action::Nothing;
         };
 
-        match (binding.offer)(&self.chosen()) {
-            Some(offer) => self.start(&Command::new(offer.command).arguments()),
-            None if self.page().selection().is_some_and(|line| line.row().gone) => {
-                self.refuse("This row is no longer listed.")
-            }
-            None if self
-                .page()
-                .selection()
-                .is_some_and(|line| line.section.is_loading()) =>
-            {
-                self.refuse("This list is still loading.")
-            }
-            None => self.refuse(&format!("`{key}` works on {}.", binding.works_on)),
+        if let Some(offer) = (binding.offer)(&self.chosen()) {
+            return self.start(&Command::new(offer.command).arguments());
+        }
+
+        match self.page().selection() {
+            Some(line) if line.row().gone => self.refuse("This row is no longer listed."),
+            Some(line) if line.section.is_loading() => self.refuse("This list is still loading."),
+            _ => self.refuse(&format!("`{key}` works on {}.", binding.works_on)),
         }
     }
 
@@ -307,19 +309,17 @@ impl Board {
                 .iter()
                 .any(|word| word.split('=').next() == Some(flag))
         };
-
-        if (command.effect == Effect::Changes || has("--ack"))
-            && !has("--reason")
-            && !has("--dry-run")
-        {
-            (self.input, self.mode) = (Input::default(), Mode::Reason(words));
+        let is_change = command.effect == Effect::Changes || has("--ack");
+        if is_change && !has("--reason") && !has("--dry-run") {
+            self.input = Input::default();
+            self.mode = Mode::Reason(words);
             return Action::Nothing;
         }
 
         Action::Run(words)
     }
 
-    fn give_reason(&mut self, mut words: Vec<String>) -> Action {
+    fn submit_reason(&mut self, mut words: Vec<String>) -> Action {
         let typed = self.input.value().trim();
         if !typed.is_empty() {
             typed.clone_into(&mut self.reason);
@@ -348,8 +348,8 @@ fn movement(key: KeyCode) -> Option<isize> {
     Some(match key {
         KeyCode::Up | KeyCode::Char('k') => -1,
         KeyCode::Down | KeyCode::Char('j') => 1,
-        KeyCode::PageUp => -PAGE,
-        KeyCode::PageDown => PAGE,
+        KeyCode::PageUp => -PAGE_LINES,
+        KeyCode::PageDown => PAGE_LINES,
         KeyCode::Home | KeyCode::Char('g') => isize::MIN,
         KeyCode::End | KeyCode::Char('G') => isize::MAX,
         _ => return None,

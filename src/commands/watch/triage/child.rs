@@ -18,6 +18,7 @@ use crate::output::terminal::DISCARD_TYPEAHEAD;
 use crate::session::child_process::{self, ChildGuard};
 use crate::session::context::Context;
 use crate::store::operator::audit::Operation;
+use crate::store::operator::undo::undone_operation;
 
 /// Starts commands on the same database as the screen.
 pub struct Launcher {
@@ -27,13 +28,13 @@ pub struct Launcher {
 impl Launcher {
     pub fn of(context: &Context<'_>) -> Self {
         let no_color = context.globals.output.no_color.then(|| "1".to_owned());
-        let own = [
+        let variables = [
             (DISCARD_TYPEAHEAD, Some("1".to_owned())),
             ("NO_COLOR", no_color),
         ];
 
         Self {
-            environment: child_process::environment(context, own),
+            environment: child_process::environment(context, variables),
         }
     }
 
@@ -72,55 +73,60 @@ impl Finished {
     /// it reverted.
     pub fn entry(&self, operations: &[Operation]) -> (Row, Option<Uuid>) {
         let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
-        // A repair also records an operation for holding the saga's messages.
-        let own = operations
+        let title = match self.words.iter().skip_while(|word| *word != "--ack").nth(1) {
+            Some(check) => format!("acknowledge {check}"),
+            None => name.to_owned(),
+        };
+
+        // A repair also records an operation for holding the saga's messages, which is not shown.
+        let repair = operations
             .iter()
-            .find(|one| name.strip_prefix("saga ") == Some(one.action.as_str()));
-        let result = match (own.map_or(operations, std::slice::from_ref), self.exit) {
+            .find(|operation| name.strip_prefix("saga ") == Some(operation.action.as_str()));
+        let listed = repair.map_or(operations, std::slice::from_ref);
+        let mut details = vec![format!("$ {}", shown(&self.words))];
+        for operation in listed {
+            let show = format!("audit show {}", operation.operation_id);
+            details.push(suggest::Command::new(show).line());
+        }
+
+        let mut target = Target::Nothing;
+        let mut undone = None;
+        if let [change] = operations
+            && change.done > 0
+            && change.pending == 0
+        {
+            if change.action.parse().is_ok_and(Action::can_be_undone)
+                && change.action != Action::Undo.name()
+            {
+                target = Target::Change(change.operation_id);
+            }
+            undone = undone_operation(&change.parameters);
+        }
+
+        let row = Row {
+            text: format!("{title}: {}", self.result(listed)),
+            at: Some(operations.first().map_or(self.since, Operation::ran_at)),
+            target,
+            details: Details::Text(details),
+            ..Row::default()
+        };
+        (row, undone)
+    }
+
+    /// How the command ended, by its operations or else by its exit code.
+    fn result(&self, operations: &[Operation]) -> String {
+        match (operations, self.exit) {
             ([], Some(0)) => "done".to_owned(),
             ([], Some(5)) => "not confirmed".to_owned(),
             ([], Some(130) | None) => "interrupted".to_owned(),
             ([], Some(code)) => format!("failed with exit code {code}"),
-            ([one], _) if one.state == "settled" || one.state == "refused" => counts(one),
-            ([one], _) => one.state.replace('-', " "),
+            ([only], _) if only.state == "settled" || only.state == "refused" => counts(only),
+            ([only], _) => only.state.replace('-', " "),
             (several, _) => {
                 let done: i64 = several.iter().map(|operation| operation.done).sum();
-                format!(
-                    "{done} of {} succeeded",
-                    counted(several.len(), "operation", "operations")
-                )
+                let total = counted(several.len(), "operation", "operations");
+                format!("{done} of {total} succeeded")
             }
-        };
-
-        let changed = match operations {
-            [one] if one.done > 0 && one.pending == 0 => Some(one),
-            _ => None,
-        };
-        let can_be_undone = |one: &&Operation| one.action.parse().is_ok_and(Action::can_be_undone);
-        let undoable = changed
-            .filter(can_be_undone)
-            .filter(|one| one.action != Action::Undo.name());
-        let undone = changed.and_then(|one| one.parameters["operation"].as_str()?.parse().ok());
-        let records = own
-            .map_or(operations, std::slice::from_ref)
-            .iter()
-            .map(|one| suggest::Command::new(format!("audit show {}", one.operation_id)).line());
-        let acknowledged = self.words.iter().skip_while(|word| *word != "--ack").nth(1);
-        let title =
-            acknowledged.map_or_else(|| name.to_owned(), |check| format!("acknowledge {check}"));
-        let row = Row {
-            text: format!("{title}: {result}"),
-            at: Some(operations.first().map_or(self.since, |one| one.ran_at())),
-            target: undoable.map_or(Target::Nothing, |one| Target::Change(one.operation_id)),
-            details: Details::Text(
-                [format!("$ {}", shown(&self.words))]
-                    .into_iter()
-                    .chain(records)
-                    .collect(),
-            ),
-            ..Row::default()
-        };
-
-        (row, undone)
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! The event loop, which decides what to read next and when. Keys never wait for the database.
 
-use std::collections::BTreeSet;
-use std::time::{Duration, Instant as Clock};
+use std::collections::{BTreeSet, VecDeque};
+use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
@@ -43,7 +43,7 @@ pub struct Options {
 
 pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStatus> {
     // Take the first sample before opening the screen, so that an error is printed normally.
-    let begun = Clock::now();
+    let started = Instant::now();
     let sample = Sample::fetch(&mut context.store, &options.checks).await?;
     context.store.forbid_prompts();
 
@@ -52,23 +52,23 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
     let launcher = Launcher::of(context);
     let progress = context.store.progress();
 
-    let mut session = Session {
+    let mut session = TriageSession {
         background: Background::new(context.hand_over(&mut console), options.checks),
-        pace: Pace::new(options.every, begun),
+        pace: Pace::new(options.every, started),
         board: &mut board,
         launcher,
         sample,
         samples_left: options.samples.map(|samples| samples - 1),
-        sampled_at: Clock::now(),
-        listed_at: Clock::now(),
-        pressed_at: begun,
+        sampled_at: Instant::now(),
+        listed_at: Instant::now(),
+        pressed_at: started,
         finished: Vec::new(),
         logged: BTreeSet::new(),
     };
     session.show_sample();
 
     let ended = session.run(context.console).await;
-    let Session {
+    let TriageSession {
         background,
         finished: unlogged,
         ..
@@ -81,16 +81,16 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
         None => cancel(&progress, CANCEL_TIMEOUT, &progress.backends()).await,
     }
 
-    unlogged
-        .iter()
-        .for_each(|finished| board.record(finished.entry(&[]).0, None));
+    for finished in &unlogged {
+        let (entry, _) = finished.entry(&[]);
+        board.record(entry, None);
+    }
     context.console.print(&summary(&board))?;
     ended
 }
 
 fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
     let settings = &context.settings;
-    let now = sample.vitals.now;
     let environment = settings
         .environment_name()
         .map(|name| format!(" ({name})"))
@@ -99,27 +99,21 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
         "{} on {}{environment}",
         sample.vitals.service, settings.target.database.value
     );
-    let (instances, table, is_complete, trend) = Default::default();
+    let vitals = Vitals {
+        now: sample.vitals.now,
+        instances: String::new(),
+        table: Vec::new(),
+        is_complete: false,
+        trend: VecDeque::new(),
+    };
 
-    Board {
-        is_production: settings.is_production(),
-        read_only,
-        reason: settings
-            .reason
-            .as_ref()
-            .map(|reason| reason.value.clone())
-            .unwrap_or_default(),
-        ..Board::new(
-            title,
-            Vitals {
-                now,
-                instances,
-                table,
-                is_complete,
-                trend,
-            },
-        )
+    let mut board = Board::new(title, vitals);
+    board.is_production = settings.is_production();
+    board.read_only = read_only;
+    if let Some(reason) = &settings.reason {
+        board.reason = reason.value.clone();
     }
+    board
 }
 
 /// The log and the postponed work, for the terminal's history and the next shift.
@@ -130,11 +124,9 @@ fn summary(board: &Board) -> String {
             continue;
         };
 
-        text.push_str(if index == 0 {
-            "Commands that you ran:\n"
-        } else {
-            ""
-        });
+        if index == 0 {
+            text.push_str("Commands that you ran:\n");
+        }
         text.push_str(&format!("  {}\n", row.text));
         text.extend(lines.iter().take(2).map(|line| format!("    {line}\n")));
     }
@@ -148,22 +140,22 @@ fn summary(board: &Board) -> String {
     text
 }
 
-struct Session<'s, 'c> {
+struct TriageSession<'s, 'c> {
     board: &'s mut Board,
     background: Background<'c>,
     launcher: Launcher,
     pace: Pace,
     sample: Sample,
     samples_left: Option<u64>,
-    sampled_at: Clock,
-    listed_at: Clock,
-    pressed_at: Clock,
+    sampled_at: Instant,
+    listed_at: Instant,
+    pressed_at: Instant,
     /// The commands whose operations have not been looked up yet, oldest first.
     finished: Vec<Finished>,
     logged: BTreeSet<Uuid>,
 }
 
-impl Session<'_, '_> {
+impl TriageSession<'_, '_> {
     async fn run(&mut self, console: &mut Console) -> Result<ExitStatus> {
         let mut screen = Screen::open(console.layout().colour)?;
         while self.samples_left != Some(0) {
@@ -187,7 +179,7 @@ impl Session<'_, '_> {
             };
             let Some(key) = key else { continue };
 
-            self.pressed_at = Clock::now();
+            self.pressed_at = Instant::now();
             match self.board.press(key) {
                 Action::Nothing => {}
                 Action::Quit => break,
@@ -214,9 +206,8 @@ impl Session<'_, '_> {
         let exit = {
             let command = async {
                 let exit = self.launcher.run(&words).await?;
-                Screen::pause("\nPress Enter to return to the list ")
-                    .await
-                    .map(|()| exit)
+                Screen::pause("\nPress Enter to return to the list ").await?;
+                Ok::<_, Error>(exit)
             };
             tokio::pin!(command);
 
@@ -228,9 +219,9 @@ impl Session<'_, '_> {
             }
         };
 
-        answered
-            .into_iter()
-            .for_each(|(answer, took)| self.accept(answer, took));
+        if let Some((answer, took)) = answered {
+            self.accept(answer, took);
+        }
 
         // After a cancelled command, the same key must act on the same rows, not on the one under
         // the cursor.
@@ -254,8 +245,9 @@ impl Session<'_, '_> {
         let stale = page
             .sections
             .iter()
-            .filter(|section| !section.is_current && !section.heading.gone);
-        if let Some(listing) = stale.filter_map(|section| section.listing.clone()).next() {
+            .filter(|section| !section.is_current && !section.heading.gone)
+            .find_map(|section| section.listing.clone());
+        if let Some(listing) = stale {
             return Some(Request::List(listing));
         }
 
@@ -288,19 +280,11 @@ impl Session<'_, '_> {
             }
             Answer::List(listing, rows) => {
                 self.pace.spent(took);
-                let sections = self.board.first.sections.iter_mut();
-                let sections = sections.chain(
-                    self.board
-                        .opened
-                        .iter_mut()
-                        .flat_map(|page| &mut page.sections),
-                );
-
-                for section in sections.filter(|section| {
-                    section.listing.as_ref() == Some(&listing) && !section.heading.gone
-                }) {
-                    section.update_rows(rows.clone());
-                    section.is_current = true;
+                for section in self.board.sections_mut() {
+                    if section.listing.as_ref() == Some(&listing) && !section.heading.gone {
+                        section.update_rows(rows.clone());
+                        section.is_current = true;
+                    }
                 }
             }
             Answer::Details(details, lines) => self.board.report = Some((details, lines)),
@@ -323,34 +307,39 @@ impl Session<'_, '_> {
         let service = &sample.vitals;
 
         if board.trouble.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
-            self.listed_at = Clock::now();
+            self.listed_at = Instant::now();
             board.expire();
         }
 
-        self.sampled_at = Clock::now();
+        self.sampled_at = Instant::now();
         board.first.update(outline::sections(sample));
+
         let vitals = &mut board.vitals;
-        (vitals.now, vitals.is_complete) = (service.now, service.is_complete());
-        (vitals.instances, vitals.table) = (
-            overview::live_instances(service),
-            overview::table(service, service.now),
-        );
+        vitals.now = service.now;
+        vitals.is_complete = service.is_complete();
+        vitals.instances = overview::live_instances(service);
+        vitals.table = overview::table(service, service.now);
 
-        let states = [
-            WorkState::Waiting,
-            WorkState::Retrying,
-            WorkState::Scheduled,
-        ];
-        let rows = WorkTable::ALL
-            .into_iter()
-            .flat_map(|table| states.map(|state| service.rows(table, state)));
-        vitals.trend.extend(
-            rows.sum::<Option<i64>>()
-                .map(|backlog| (backlog, sample.dead_letters_per_minute())),
-        );
-
-        vitals
-            .trend
-            .drain(..vitals.trend.len().saturating_sub(HISTORY));
+        if let Some(backlog) = backlog(sample) {
+            vitals
+                .trend
+                .push_back((backlog, sample.dead_letters_per_minute()));
+        }
+        while vitals.trend.len() > HISTORY {
+            vitals.trend.pop_front();
+        }
     }
+}
+
+/// The rows that have yet to run, if all tables could be counted.
+fn backlog(sample: &Sample) -> Option<i64> {
+    let states = [
+        WorkState::Waiting,
+        WorkState::Retrying,
+        WorkState::Scheduled,
+    ];
+    WorkTable::ALL
+        .into_iter()
+        .flat_map(|table| states.map(|state| sample.vitals.rows(table, state)))
+        .sum()
 }

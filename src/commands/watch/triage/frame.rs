@@ -13,7 +13,7 @@ use unicode_width::UnicodeWidthStr;
 use super::board::{Board, Mode, is_read_only};
 use super::keys::BINDINGS;
 use super::page::{Line, Page};
-use super::row::{Band, Details};
+use super::row::{Band, Details, Row};
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 use crate::base::text::{escape_terminal, truncate_width};
@@ -26,8 +26,8 @@ use crate::output::format::{sparkline, wrap};
 const TALL: u16 = 36;
 /// From this width on, rows show their extra facts.
 const WIDE: u16 = 110;
-/// How many samples the charts show.
-const CHARTED: usize = 16;
+/// The maximum number of bars in a chart.
+const CHART_BARS: usize = 16;
 
 const NAVIGATION: [(&str, &str); 8] = [
     (
@@ -58,9 +58,10 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     };
     let footer = footer(board, usize::from(area.width));
     let height = |lines: usize| Constraint::Length(u16::try_from(lines).unwrap_or(u16::MAX));
+    let trouble_lines = if board.trouble.is_some() { 1 } else { 0 };
     let [top, trouble, list, figures, details, bottom] = area.layout(&Layout::vertical([
         height(1),
-        height(usize::from(board.trouble.is_some())),
+        height(trouble_lines),
         Constraint::Fill(3),
         height(table.len() + 1),
         Constraint::Fill(2),
@@ -86,8 +87,10 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     }
 
     frame.render_widget(Paragraph::new(footer), bottom);
-    if let Some(prompt) = prompt(board).filter(|_| !bottom.is_empty()) {
-        let (_, column) = typed(board, &prompt, usize::from(bottom.width));
+    if let Some(prompt) = prompt(board)
+        && !bottom.is_empty()
+    {
+        let (_, column) = input_line(board, &prompt, usize::from(bottom.width));
         frame.set_cursor_position((
             u16::try_from(column).unwrap_or_default(),
             bottom.bottom() - 1,
@@ -106,14 +109,12 @@ fn plain(text: &str) -> Text<'static> {
 fn left_and_right(left: &str, right: &str, width: u16) -> String {
     let left = escape_terminal(left);
     let right = escape_terminal(right);
-    let room = usize::from(width).saturating_sub(right.width() + usize::from(!right.is_empty()));
-    let left = truncate_width(&left, room);
+    let width = usize::from(width);
+    let gap = if right.is_empty() { 0 } else { 1 };
+    let left = truncate_width(&left, width.saturating_sub(right.width() + gap));
 
-    format!(
-        "{left}{:1$}{right}",
-        "",
-        usize::from(width).saturating_sub(left.width() + right.width())
-    )
+    let padding = width.saturating_sub(left.width() + right.width());
+    format!("{left}{:padding$}{right}", "")
 }
 
 fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
@@ -167,7 +168,8 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
     }
 
     for (index, line) in lines.iter().enumerate() {
-        if band.replace(line.section.band) != Some(line.section.band) {
+        if band != Some(line.section.band) {
+            band = Some(line.section.band);
             texts.extend(title(line.section.band));
         }
 
@@ -176,12 +178,12 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
             selected = texts.len();
         }
 
-        let folded = page.count(line.section) + 1
-            - lines
-                .iter()
-                .filter(|other| std::ptr::eq(other.section, line.section))
-                .count();
-
+        // The shown lines include the heading.
+        let shown = lines
+            .iter()
+            .filter(|other| std::ptr::eq(other.section, line.section))
+            .count();
+        let folded = page.count(line.section) + 1 - shown;
         texts.push(row(
             *line,
             is_selected,
@@ -191,17 +193,24 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
         ));
     }
 
-    let height = usize::from(area.height);
+    scroll_to(selected, texts, usize::from(area.height))
+}
+
+/// The `height` lines around line `selected`. The last one says if more follow.
+fn scroll_to(selected: usize, texts: Vec<Text<'static>>, height: usize) -> Vec<Text<'static>> {
     let top = selected
         .saturating_sub(height / 2)
         .min(texts.len().saturating_sub(height));
     let below = texts.len().saturating_sub(top + height);
-    let mut texts: Vec<Text<'_>> = texts.into_iter().skip(top).take(height).collect();
-    if let (Some(last), true) = (texts.last_mut(), below > 0 && height > 2) {
+
+    let mut visible: Vec<Text<'_>> = texts.into_iter().skip(top).take(height).collect();
+    if below > 0
+        && height > 2
+        && let Some(last) = visible.last_mut()
+    {
         *last = plain(&format!("  ↓ {} more lines", below + 1)).dim();
     }
-
-    texts
+    visible
 }
 
 fn title(band: Band) -> Option<Text<'static>> {
@@ -226,41 +235,24 @@ fn row(
 ) -> Text<'static> {
     let row = line.row();
     let section = line.section;
-    let indent = match (line.row, row.marked) {
-        (None, _) => "",
-        (Some(_), true) => "* ",
-        (Some(_), false) => "  ",
+    let cursor = if is_selected { '>' } else { ' ' };
+    let indent = match line.row {
+        None => "",
+        Some(row) if row.marked => "* ",
+        Some(_) => "  ",
     };
-    let left = format!(
-        "{} {indent}{}",
-        if is_selected { '>' } else { ' ' },
-        row.text
-    );
-    let age = row
-        .at
-        .and_then(|at| now.since(at))
-        .map(|age| format!("{:>7}", coarse(age)));
+    let left = format!("{cursor} {indent}{}", row.text);
     let right = match line.row {
         _ if row.gone => "no longer listed".to_owned(),
         None if section.is_loading() => "loading…".to_owned(),
         None if folded > 0 => format!("Enter shows {folded} more"),
-        _ => {
-            let extra = Some(row.extra.clone()).filter(|_| width >= WIDE);
-            let parts = [extra, Some(row.facts.clone()), age]
-                .into_iter()
-                .flatten()
-                .filter(|part| !part.is_empty());
-            parts.collect::<Vec<_>>().join("  ")
-        }
+        _ => facts(row, now, width),
     };
 
     let style = match (line.row, section.band) {
         _ if row.gone => Style::new().dim(),
-        (None, Band::Attention) => Style::new().fg(if section.critical {
-            Color::Red
-        } else {
-            Color::Yellow
-        }),
+        (None, Band::Attention) if section.critical => Style::new().fg(Color::Red),
+        (None, Band::Attention) => Style::new().fg(Color::Yellow),
         (None, Band::Opened) => Style::new().bold(),
         (_, Band::Automatic) => Style::new().dim(),
         _ => Style::new(),
@@ -272,42 +264,41 @@ fn row(
     )
 }
 
+/// The right edge of a row.
+fn facts(row: &Row, now: Instant, width: u16) -> String {
+    let mut parts = Vec::new();
+    if width >= WIDE {
+        parts.push(row.extra.clone());
+    }
+    parts.push(row.facts.clone());
+    if let Some(age) = row.at.and_then(|at| now.since(at)) {
+        parts.push(format!("{:>7}", coarse(age)));
+    }
+
+    parts.retain(|part| !part.is_empty());
+    parts.join("  ")
+}
+
 fn trend(board: &Board) -> Text<'static> {
     let trend = &board.vitals.trend;
-    // Each bar is the peak of a group of samples, so that the charts cover the whole history.
-    let peaks = |values: Vec<i64>| -> Vec<i64> {
-        let groups = values.rchunks(values.len().div_ceil(CHARTED).max(1)).rev();
-        groups
-            .map(|group| group.iter().copied().max().unwrap_or_default())
-            .collect()
-    };
+    let backlog: Vec<i64> = trend.iter().map(|(backlog, _)| *backlog).collect();
+    let rates: Vec<i64> = trend.iter().filter_map(|(_, rate)| *rate).collect();
 
-    let chart = |label: &str, values: Vec<i64>, unit: &str| {
-        let latest = *values.last()?;
-        Some(format!(
-            "{label} {latest}{unit} {}",
-            sparkline(&peaks(values))
-        ))
-    };
+    let mut charts = Vec::new();
+    charts.extend(chart("Backlog", &backlog, ""));
+    charts.extend(chart("New dead letters", &rates, "/min"));
+    plain(&charts.join("   "))
+}
 
-    let backlog = chart(
-        "Backlog",
-        trend.iter().map(|(backlog, _)| *backlog).collect(),
-        "",
-    );
-    let failures = chart(
-        "New dead letters",
-        trend.iter().filter_map(|(_, rate)| *rate).collect(),
-        "/min",
-    );
-
-    plain(
-        &backlog
-            .into_iter()
-            .chain(failures)
-            .collect::<Vec<_>>()
-            .join("   "),
-    )
+/// Each bar is the peak of a group of samples, so that the chart covers the whole history.
+fn chart(label: &str, values: &[i64], unit: &str) -> Option<String> {
+    let latest = values.last()?;
+    let peaks: Vec<i64> = values
+        .rchunks(values.len().div_ceil(CHART_BARS))
+        .rev()
+        .map(|group| group.iter().copied().max().unwrap_or_default())
+        .collect();
+    Some(format!("{label} {latest}{unit} {}", sparkline(&peaks)))
 }
 
 /// The details of the selected row, and how many of their lines don't fit.
@@ -319,7 +310,11 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
 
     let lines = match (&row.details, &board.report) {
         _ if row.gone => vec!["This row is no longer listed. Select another one.".to_owned()],
-        (Details::Text(lines), _) => lines.iter().cloned().chain(choices(board, page)).collect(),
+        (Details::Text(lines), _) => lines
+            .iter()
+            .cloned()
+            .chain(key_hints(board, page))
+            .collect(),
         (details, Some((read, lines))) if details == read => lines.clone(),
         _ => vec!["Loading…".to_owned()],
     };
@@ -346,14 +341,16 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
     };
     let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
     let hint = match board.mode {
-        Mode::Details(_) => Some(" j/k scroll, Tab go back "),
-        _ => (hidden > 0).then_some(" Tab for more "),
+        Mode::Details(_) => " j/k scroll, Tab go back ",
+        _ if hidden > 0 => " Tab for more ",
+        _ => "",
     };
+
     let block = Block::new()
         .borders(Borders::TOP)
         .border_style(style)
-        .title(Span::styled(title, style));
-    let block = block.title(Text::styled(hint.unwrap_or_default(), style).right_aligned());
+        .title(Span::styled(title, style))
+        .title(Text::styled(hint, style).right_aligned());
     let shown: Vec<Text<'_>> = lines
         .into_iter()
         .skip(top)
@@ -364,18 +361,22 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
 }
 
 /// Says what the keys do on a heading, where they act on all of its rows.
-fn choices(board: &Board, page: &Page) -> Vec<String> {
+fn key_hints(board: &Board, page: &Page) -> Vec<String> {
     let chosen = page.chosen();
-    let lines = chosen
-        .offers()
-        .map(|(key, offer)| format!("{key}  {}", offer.description()));
-    let scope = (chosen.targets.len() > 1 && chosen.offers().any(|(key, _)| !"au".contains(key)))
-        .then(|| "Select a row below, or act on all of them:".to_owned());
-    if chosen.is_heading && !board.read_only {
-        scope.into_iter().chain(lines).collect()
-    } else {
-        Vec::new()
+    if !chosen.is_heading || board.read_only {
+        return Vec::new();
     }
+
+    let mut lines = Vec::new();
+    // Acknowledging and undoing don't act on the rows.
+    let acts_on_rows = chosen.offers().any(|(key, _)| !matches!(key, 'a' | 'u'));
+    if chosen.targets.len() > 1 && acts_on_rows {
+        lines.push("Select a row below, or act on all of them:".to_owned());
+    }
+    for (key, offer) in chosen.offers() {
+        lines.push(format!("{key}  {}", offer.description()));
+    }
+    lines
 }
 
 fn help() -> Vec<Text<'static>> {
@@ -403,7 +404,7 @@ fn prompt(board: &Board) -> Option<String> {
 }
 
 /// The line with the prompt and the visible part of the input, and the column of the cursor.
-fn typed(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
+fn input_line(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
     let hidden = board
         .input
         .visual_scroll(width.saturating_sub(prompt.width() + 1).max(1));
@@ -431,61 +432,68 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
         }
 
         let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
-        lines.push(
-            plain(&truncate_width(
-                &format!("$ {} {}", program(), words.join(" ")),
-                width,
-            ))
-            .bold(),
-        );
+        let command = format!("$ {} {}", program(), words.join(" "));
+        lines.push(plain(&truncate_width(&command, width)).bold());
     }
 
-    if let Some(prompt) = prompt(board) {
-        lines.push(typed(board, &prompt, width).0);
-        return lines;
-    }
-
-    let page = board.page();
-    let chosen = board.chosen();
-    let offers = chosen
-        .offers()
-        .filter(|(_, offer)| !board.read_only || is_read_only(&offer.command));
-    let mut keys: Vec<(String, String)> = offers
-        .map(|(key, offer)| (key.to_string(), offer.label.to_owned()))
-        .collect();
-    let back = match (page.marked().len(), page.filter()) {
-        (0, "") => (!board.opened.is_empty()).then(|| "back".to_owned()),
-        (0, filter) => Some(format!("clear /{filter}")),
-        (marked, _) => Some(format!("unmark {marked}")),
+    let last_line = match prompt(board) {
+        Some(prompt) => input_line(board, &prompt, width).0,
+        None => key_bar(board, width),
     };
-    keys.extend(back.map(|what| ("Esc".to_owned(), what)));
+    lines.push(last_line);
+    lines
+}
 
-    let opens = page
-        .selection()
-        .is_some_and(|line| line.row().opens.is_some())
-        .then_some(("Enter", "open"));
-    let general = opens.into_iter().chain([
-        ("Tab", "details"),
-        ("Space", "mark"),
-        ("/", "filter"),
-        (":", "command"),
-    ]);
-    keys.extend(general.map(|(key, what)| (key.to_owned(), what.to_owned())));
-
+/// As many of the available keys as fit, always followed by those for help and quitting.
+fn key_bar(board: &Board, width: usize) -> Text<'static> {
+    let mut keys = available_keys(board);
     let always =
         [("?", "help"), ("q", "quit")].map(|(key, what)| (key.to_owned(), what.to_owned()));
-    let length = |keys: &[(String, String)]| {
+    let length = |keys: &[(String, String)]| -> usize {
         keys.iter()
             .map(|(key, what)| key.width() + what.width() + 3)
-            .sum::<usize>()
+            .sum()
     };
+    while !keys.is_empty() && length(&keys) + length(&always) > width + 2 {
+        keys.pop();
+    }
 
-    while length(&keys) + length(&always) > width + 2 && keys.pop().is_some() {}
-
-    let spans = keys
-        .into_iter()
+    keys.into_iter()
         .chain(always)
-        .flat_map(|(key, what)| [key.bold(), format!(" {}  ", escape_terminal(&what)).into()]);
-    lines.push(spans.collect());
-    lines
+        .flat_map(|(key, what)| [key.bold(), format!(" {}  ", escape_terminal(&what)).into()])
+        .collect()
+}
+
+/// The keys and their labels, most important first.
+fn available_keys(board: &Board) -> Vec<(String, String)> {
+    let page = board.page();
+    let mut keys = Vec::new();
+    let mut add = |key: &str, what: &str| keys.push((key.to_owned(), what.to_owned()));
+
+    for (key, offer) in board.chosen().offers() {
+        if !board.read_only || is_read_only(&offer.command) {
+            add(&key.to_string(), offer.label);
+        }
+    }
+
+    let marked = page.marked().len();
+    if marked > 0 {
+        add("Esc", &format!("unmark {marked}"));
+    } else if !page.filter().is_empty() {
+        add("Esc", &format!("clear /{}", page.filter()));
+    } else if !board.opened.is_empty() {
+        add("Esc", "back");
+    }
+
+    if page
+        .selection()
+        .is_some_and(|line| line.row().opens.is_some())
+    {
+        add("Enter", "open");
+    }
+    add("Tab", "details");
+    add("Space", "mark");
+    add("/", "filter");
+    add(":", "command");
+    keys
 }

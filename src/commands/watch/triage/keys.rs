@@ -59,18 +59,7 @@ pub const BINDINGS: [Binding; 9] = [
         help: "replay dead letters, retry messages now, or resume an operation",
         works_on: "dead letters, messages and operations",
         remedy: Some("retry"),
-        offer: |chosen| {
-            let resume = || match chosen.operation()? {
-                (id, "planned") => Some(offer("apply", format!("operation apply {id}"))),
-                (id, "running") => Some(offer("resume", format!("operation resume {id}"))),
-                _ => None,
-            };
-
-            chosen
-                .dead_letters("replay", "replay")
-                .or_else(|| chosen.messages("retry"))
-                .or_else(resume)
-        },
+        offer: |chosen| chosen.run_again(),
     },
     Binding {
         key: 'd',
@@ -84,95 +73,49 @@ pub const BINDINGS: [Binding; 9] = [
         help: "hold dead letters, or park messages",
         works_on: "dead letters and messages",
         remedy: Some("park"),
-        offer: |chosen| {
-            chosen
-                .dead_letters("hold", "dlq hold")
-                .or_else(|| chosen.messages("park"))
-        },
+        offer: |chosen| chosen.pause(),
     },
     Binding {
         key: 'x',
         help: "give up on dead letters, or cancel an operation",
         works_on: "dead letters and operations",
         remedy: None,
-        offer: |chosen| {
-            let cancel = || {
-                chosen
-                    .operation()
-                    .map(|(id, _)| offer("cancel", format!("operation cancel {id}")))
-            };
-
-            chosen
-                .dead_letters("give up", "dlq give-up")
-                .or_else(cancel)
-        },
+        offer: |chosen| chosen.abandon(),
     },
     Binding {
         key: 'c',
         help: "compensate a saga; on the heading, repair all stuck sagas",
         works_on: "configured sagas",
         remedy: None,
-        offer: |chosen| match chosen.targets.first()? {
-            Target::Saga {
-                name,
-                compensation_failed: false,
-                ..
-            } if chosen.is_heading => Some(offer(
-                "reconcile",
-                format!("reconcile {} --apply", quote(name)),
-            )),
-            Target::Saga { name, id, .. } if !chosen.is_heading => Some(offer(
-                "compensate",
-                format!("saga compensate {} --saga {}", quote(id), quote(name)),
-            )),
-            _ => None,
-        },
+        offer: |chosen| chosen.repair(),
     },
     Binding {
         key: 'A',
         help: "approve another person's operation",
         works_on: "operations that are waiting for approval",
         remedy: None,
-        offer: |chosen| match chosen.operation()? {
-            (id, "awaiting-approval") => Some(offer("approve", format!("operation approve {id}"))),
-            _ => None,
-        },
+        offer: |chosen| chosen.approve(),
     },
     Binding {
         key: 'a',
         help: "acknowledge a problem for 4 hours, unless it gets worse",
         works_on: "the problems that need attention",
         remedy: None,
-        offer: |chosen| {
-            Some(offer(
-                "acknowledge",
-                format!("check --ack {} --until +4h", chosen.check?),
-            ))
-        },
+        offer: |chosen| chosen.acknowledge(),
     },
     Binding {
         key: 'm',
         help: "print a message report for a ticket",
         works_on: "a single message or dead letter",
         remedy: None,
-        offer: |chosen| match chosen.targets[..] {
-            [Target::Message { id, .. } | Target::DeadLetter(id)] if !chosen.is_heading => {
-                Some(offer("report", format!("message report {id}")))
-            }
-            _ => None,
-        },
+        offer: |chosen| chosen.report(),
     },
     Binding {
         key: 'u',
         help: "undo the selected change in the log, or the last one",
         works_on: "changes that you made on this screen",
         remedy: None,
-        offer: |chosen| match (&chosen.targets[..], chosen.last_change) {
-            (&[&Target::Change(id)], _) | (_, Some(id)) => {
-                Some(offer("undo", format!("undo {id}")))
-            }
-            _ => None,
-        },
+        offer: |chosen| chosen.undo(),
     },
 ];
 
@@ -202,6 +145,78 @@ impl Chosen<'_> {
         }
     }
 
+    fn run_again(&self) -> Option<Offer> {
+        match self.operation() {
+            Some((id, "planned")) => Some(offer("apply", format!("operation apply {id}"))),
+            Some((id, "running")) => Some(offer("resume", format!("operation resume {id}"))),
+            _ => self
+                .dead_letters("replay", "replay")
+                .or_else(|| self.messages("retry")),
+        }
+    }
+
+    fn pause(&self) -> Option<Offer> {
+        self.dead_letters("hold", "dlq hold")
+            .or_else(|| self.messages("park"))
+    }
+
+    fn abandon(&self) -> Option<Offer> {
+        match self.operation() {
+            Some((id, _)) => Some(offer("cancel", format!("operation cancel {id}"))),
+            None => self.dead_letters("give up", "dlq give-up"),
+        }
+    }
+
+    fn repair(&self) -> Option<Offer> {
+        let Target::Saga {
+            name,
+            id,
+            compensation_failed,
+        } = self.targets.first()?
+        else {
+            return None;
+        };
+
+        let name = quote(name);
+        if !self.is_heading {
+            let command = format!("saga compensate {} --saga {name}", quote(id));
+            Some(offer("compensate", command))
+        } else if *compensation_failed {
+            None
+        } else {
+            Some(offer("reconcile", format!("reconcile {name} --apply")))
+        }
+    }
+
+    fn approve(&self) -> Option<Offer> {
+        match self.operation()? {
+            (id, "awaiting-approval") => Some(offer("approve", format!("operation approve {id}"))),
+            _ => None,
+        }
+    }
+
+    fn acknowledge(&self) -> Option<Offer> {
+        let command = format!("check --ack {} --until +4h", self.check?);
+        Some(offer("acknowledge", command))
+    }
+
+    fn report(&self) -> Option<Offer> {
+        match self.targets[..] {
+            [Target::Message { id, .. } | Target::DeadLetter(id)] if !self.is_heading => {
+                Some(offer("report", format!("message report {id}")))
+            }
+            _ => None,
+        }
+    }
+
+    fn undo(&self) -> Option<Offer> {
+        let id = match self.targets[..] {
+            [&Target::Change(id)] => id,
+            _ => self.last_change?,
+        };
+        Some(offer("undo", format!("undo {id}")))
+    }
+
     /// What `part` takes from each target, or `None` if one of them is of another kind.
     fn each<'t, T>(&'t self, part: impl Fn(&'t Target) -> Option<T>) -> Option<Vec<T>> {
         self.targets
@@ -229,20 +244,13 @@ impl Chosen<'_> {
     }
 
     fn dead_letters(&self, label: &'static str, verb: &str) -> Option<Offer> {
-        let ids = self.each(|target| {
-            if let Target::DeadLetter(id) = target {
-                Some(id.as_str())
-            } else {
-                None
-            }
+        let ids = self.each(|target| match target {
+            Target::DeadLetter(id) => Some(id.as_str()),
+            _ => None,
         });
-
-        let groups = self.each(|target| {
-            if let Target::Group(group) = target {
-                Some(group)
-            } else {
-                None
-            }
+        let groups = self.each(|target| match target {
+            Target::Group(group) => Some(group),
+            _ => None,
         });
         let selection = ids.map(|ids| ids.join(" ")).or_else(|| filter(&groups?))?;
 

@@ -94,7 +94,7 @@ impl Listing {
         let data = report["data"].as_array().map_or(&[][..], Vec::as_slice);
         let mut rows: Vec<Row> = data
             .iter()
-            .map(|row| self.row(Fields(row), read_at))
+            .map(|row| self.row(JsonFields(row), read_at))
             .collect();
 
         if report["page"]["next"].is_string()
@@ -105,71 +105,17 @@ impl Listing {
         rows
     }
 
-    fn row(&self, row: Fields<'_>, read_at: Instant) -> Row {
+    fn row(&self, row: JsonFields<'_>, read_at: Instant) -> Row {
         match self {
-            Self::Streams { .. } => Row {
-                text: format!("{}: {}", row.name(), row.text("cause").replace('-', " ")),
-                facts: row.0["followers"]
-                    .as_i64()
-                    .map(|count| format!("{count} waiting"))
-                    .unwrap_or_default(),
-                at: row.time("since"),
-                opens: Some(Self::Stream(row.text("message_id").to_owned())),
-                ..message(row)
-            },
-            Self::Stream(_) => {
-                let listed = if row.0["dead_letter_id"].is_string() {
-                    dead_letter(row)
-                } else {
-                    message(row)
-                };
-                let target = if row.text("state") == "done" {
-                    Target::Nothing
-                } else {
-                    listed.target
-                };
-
-                Row {
-                    facts: row.text("state").replace('-', " "),
-                    at: row.time("at"),
-                    target,
-                    ..listed
-                }
-            }
-            Self::Groups(status) => {
-                let signature = row.0["signature"].as_str().unwrap_or("none");
-                let count = row.0["count"].as_u64().unwrap_or_default();
-                let condition = format!("--signature {signature}");
-                Row {
-                    text: format!("{count:>2}  {}", row.error().unwrap_or("no error text")),
-                    facts: if row.0["new"] == true { "new" } else { "" }.to_owned(),
-                    extra: format!("{}  {signature}", row.text("verdict")),
-                    at: row.time("last_seen"),
-                    details: Details::Report(format!("dlq show {}", row.text("sample_id"))),
-                    ..group(Group {
-                        status,
-                        condition,
-                        count,
-                        counted_at: read_at,
-                    })
-                }
-            }
+            Self::Streams { .. } => blocked_stream(row),
+            Self::Stream(_) => stream_entry(row),
+            Self::Groups(status) => error_group(row, status, read_at),
             Self::DeadLetters(_) => Row {
                 at: row.time("dead_lettered_at"),
                 extra: row.text("next").to_owned(),
                 ..dead_letter(row)
             },
-            Self::FailingMessages => Row {
-                facts: format!(
-                    "{} attempts",
-                    row.0["failures"]
-                        .as_i64()
-                        .or(row.0["attempts"].as_i64())
-                        .unwrap_or_default()
-                ),
-                at: row.time("created_at"),
-                ..message(row)
-            },
+            Self::FailingMessages => failing_message(row),
             Self::FailedCompensations | Self::StuckSagas => {
                 saga(row, *self == Self::FailedCompensations)
             }
@@ -179,15 +125,7 @@ impl Listing {
                 target: Target::Nothing,
                 ..saga(row, false)
             },
-            Self::Findings => Row {
-                id: row.text("finding_id").to_owned(),
-                text: format!("{}: {}", row.text("invariant"), row.text("key")),
-                facts: row.text("severity").to_owned(),
-                at: row.time("first_seen_at"),
-                target: Target::Finding(row.text("finding_id").to_owned()),
-                details: Details::Report(format!("finding show {}", row.text("finding_id"))),
-                ..Row::default()
-            },
+            Self::Findings => finding(row),
         }
     }
 }
@@ -203,12 +141,12 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
         format!(
             "{:>4}  {}",
             row["count"],
-            Fields(row).error().unwrap_or_default()
+            JsonFields(row).error().unwrap_or_default()
         )
     });
 
-    let about = "These errors look transient, so a replay may succeed once the outage is over. The \
-                 count includes dead letters that the service would retry later.";
+    let about = "These errors look transient, so a replay may succeed once the outage is over. \
+                 The count includes dead letters that the service would retry later.";
     Some(Row {
         text: format!("After an outage: replay {count} with a transient error"),
         details: Details::Text([about.to_owned()].into_iter().chain(errors).collect()),
@@ -231,6 +169,74 @@ pub fn note(text: String) -> Row {
     }
 }
 
+fn blocked_stream(row: JsonFields<'_>) -> Row {
+    let followers = row.0["followers"].as_i64();
+    Row {
+        text: format!("{}: {}", row.name(), row.text("cause").replace('-', " ")),
+        facts: followers
+            .map(|count| format!("{count} waiting"))
+            .unwrap_or_default(),
+        at: row.time("since"),
+        opens: Some(Listing::Stream(row.text("message_id").to_owned())),
+        ..message(row)
+    }
+}
+
+fn stream_entry(row: JsonFields<'_>) -> Row {
+    let mut entry = if row.0["dead_letter_id"].is_string() {
+        dead_letter(row)
+    } else {
+        message(row)
+    };
+    entry.facts = row.text("state").replace('-', " ");
+    entry.at = row.time("at");
+    if row.text("state") == "done" {
+        entry.target = Target::Nothing;
+    }
+    entry
+}
+
+fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> Row {
+    let signature = row.0["signature"].as_str().unwrap_or("none");
+    let count = row.0["count"].as_u64().unwrap_or_default();
+    let facts = if row.0["new"] == true { "new" } else { "" };
+    Row {
+        text: format!("{count:>2}  {}", row.error().unwrap_or("no error text")),
+        facts: facts.to_owned(),
+        extra: format!("{}  {signature}", row.text("verdict")),
+        at: row.time("last_seen"),
+        details: Details::Report(format!("dlq show {}", row.text("sample_id"))),
+        ..group(Group {
+            status,
+            condition: format!("--signature {signature}"),
+            count,
+            counted_at: read_at,
+        })
+    }
+}
+
+fn failing_message(row: JsonFields<'_>) -> Row {
+    let attempts = row.0["failures"].as_i64().or(row.0["attempts"].as_i64());
+    Row {
+        facts: format!("{} attempts", attempts.unwrap_or_default()),
+        at: row.time("created_at"),
+        ..message(row)
+    }
+}
+
+fn finding(row: JsonFields<'_>) -> Row {
+    let id = row.text("finding_id");
+    Row {
+        id: id.to_owned(),
+        text: format!("{}: {}", row.text("invariant"), row.text("key")),
+        facts: row.text("severity").to_owned(),
+        at: row.time("first_seen_at"),
+        target: Target::Finding(id.to_owned()),
+        details: Details::Report(format!("finding show {id}")),
+        ..Row::default()
+    }
+}
+
 fn group(group: Group) -> Row {
     Row {
         id: group.condition.clone(),
@@ -243,7 +249,7 @@ fn group(group: Group) -> Row {
     }
 }
 
-fn message(row: Fields<'_>) -> Row {
+fn message(row: JsonFields<'_>) -> Row {
     let id = row.text("message_id").to_owned();
     let table = row.text("table").to_owned();
     Row {
@@ -256,7 +262,7 @@ fn message(row: Fields<'_>) -> Row {
     }
 }
 
-fn dead_letter(row: Fields<'_>) -> Row {
+fn dead_letter(row: JsonFields<'_>) -> Row {
     let id = row.text("dead_letter_id").to_owned();
     Row {
         id: id.clone(),
@@ -267,7 +273,7 @@ fn dead_letter(row: Fields<'_>) -> Row {
     }
 }
 
-fn saga(row: Fields<'_>, compensation_failed: bool) -> Row {
+fn saga(row: JsonFields<'_>, compensation_failed: bool) -> Row {
     let name = row.text("saga").to_owned();
     let id = row.text("saga_id").to_owned();
     Row {
@@ -289,9 +295,9 @@ fn saga(row: Fields<'_>, compensation_failed: bool) -> Row {
 
 /// One row of a report.
 #[derive(Clone, Copy)]
-struct Fields<'r>(&'r Value);
+struct JsonFields<'r>(&'r Value);
 
-impl<'r> Fields<'r> {
+impl<'r> JsonFields<'r> {
     fn text(self, key: &str) -> &'r str {
         self.0[key].as_str().unwrap_or_default()
     }
@@ -313,9 +319,9 @@ impl<'r> Fields<'r> {
     }
 
     fn summary(self) -> String {
-        self.error().map_or_else(
-            || self.name().to_owned(),
-            |error| format!("{}: {error}", self.name()),
-        )
+        match self.error() {
+            Some(error) => format!("{}: {error}", self.name()),
+            None => self.name().to_owned(),
+        }
     }
 }

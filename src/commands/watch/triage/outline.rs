@@ -13,11 +13,11 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         .iter()
         .map(problem)
         .collect();
+
     let notes = vitals
         .circumstances
         .iter()
-        .flat_map(|around| around.service_notes(&vitals.service));
-
+        .flat_map(|circumstances| circumstances.service_notes(&vitals.service));
     for (index, note) in notes.enumerate() {
         sections.push(Section::new(
             Band::Attention,
@@ -33,13 +33,9 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         )
     }));
 
-    sections.extend(
-        sample
-            .operations
-            .iter()
-            .flatten()
-            .map(|one| Section::new(Band::InProgress, operation(one))),
-    );
+    for open in sample.operations.iter().flatten() {
+        sections.push(Section::new(Band::InProgress, operation(open)));
+    }
 
     for postponed in attention::postponed(vitals) {
         let about = [
@@ -99,30 +95,23 @@ fn problem(need: &attention::Need<'_>) -> Section {
     } else {
         message
     };
-    let about = [
-        Some(format!("{}: {summary}", state.name())),
-        need.remedy.map(str::to_owned),
-    ];
-    let mut heading = heading(
-        (*name).to_owned(),
-        need.text.to_owned(),
-        about.into_iter().flatten(),
-    );
-
-    match (&mut heading.details, need.command.words()) {
-        (_, words)
-            if listing.is_none()
-                && need.remedy.is_none()
-                && words.starts_with("stream blocked") =>
-        {
+    let words = need.command.words();
+    let details =
+        if listing.is_none() && need.remedy.is_none() && words.starts_with("stream blocked") {
             // A diagnosis would offer keys, but this heading has no message for them to act on.
-            heading.details = Details::Report(words.to_owned());
-        }
-        (Details::Text(about), _) => {
-            about.push(format!("On the command line, start with {}.", need.command))
-        }
-        _ => {}
-    }
+            Details::Report(words.to_owned())
+        } else {
+            let mut lines = vec![format!("{}: {summary}", state.name())];
+            lines.extend(need.remedy.map(str::to_owned));
+            lines.push(format!("On the command line, start with {}.", need.command));
+            Details::Text(lines)
+        };
+    let heading = Row {
+        id: (*name).to_owned(),
+        text: need.text.to_owned(),
+        details,
+        ..Row::default()
+    };
 
     Section {
         critical: *state == State::Critical,
@@ -132,7 +121,7 @@ fn problem(need: &attention::Need<'_>) -> Section {
     }
 }
 
-fn operation(one: &OpenOperation) -> Row {
+fn operation(open: &OpenOperation) -> Row {
     let OpenOperation {
         operation_id: id,
         action,
@@ -141,13 +130,13 @@ fn operation(one: &OpenOperation) -> Row {
         matched,
         pending,
         ..
-    } = one;
+    } = open;
 
     Row {
         id: id.to_string(),
         text: format!("{action} by {actor}: {}", state.replace('-', " ")),
         facts: format!("{} of {matched} done", matched - pending),
-        at: Some(one.started_at),
+        at: Some(open.started_at),
         target: Target::Operation {
             id: *id,
             state: state.clone(),

@@ -17,7 +17,7 @@ impl<'p> Line<'p> {
         self.row.unwrap_or(&self.section.heading)
     }
 
-    fn place(self) -> Place {
+    fn id(self) -> LineId {
         (
             self.section.heading.id.clone(),
             self.row.map(|row| row.id.clone()),
@@ -26,13 +26,13 @@ impl<'p> Line<'p> {
 }
 
 /// The ids of a section and of one of its rows.
-type Place = (String, Option<String>);
+type LineId = (String, Option<String>);
 
 #[derive(Debug, Default)]
 pub struct Page {
     pub sections: Vec<Section>,
     /// `None` until the user moves, which selects the first line.
-    selected: Option<Place>,
+    selected: Option<LineId>,
     filter: String,
     /// How many rows a section shows until it is expanded.
     pub preview: usize,
@@ -60,29 +60,29 @@ impl Page {
 
     /// Takes new headings. Those that are already shown keep their order and their rows.
     pub fn update(&mut self, sections: Vec<Section>) {
-        let sampled = self
-            .sections
-            .iter_mut()
-            .filter(|known| known.band != Band::Log);
-        sampled.for_each(|known| known.heading.gone = true);
+        for section in &mut self.sections {
+            if section.band != Band::Log {
+                section.heading.gone = true;
+            }
+        }
 
         let mut next = 0;
         for section in sections {
-            let Some(at) = self
+            let Some(index) = self
                 .sections
                 .iter()
-                .position(|known| known.heading.id == section.heading.id)
+                .position(|existing| existing.heading.id == section.heading.id)
             else {
                 self.sections.insert(next, section);
                 next += 1;
                 continue;
             };
 
-            let known = &mut self.sections[at];
-            known.is_current &= known.heading.text == section.heading.text;
-            known.heading = section.heading;
-            known.critical = section.critical;
-            next = next.max(at + 1);
+            let existing = &mut self.sections[index];
+            existing.is_current &= existing.heading.text == section.heading.text;
+            existing.heading = section.heading;
+            existing.critical = section.critical;
+            next = next.max(index + 1);
         }
 
         self.sections.sort_by_key(|section| section.band);
@@ -95,10 +95,10 @@ impl Page {
             section.is_current = false;
         }
 
-        self.selected = self.selection().map(Line::place);
+        self.selected = self.selection().map(Line::id);
     }
 
-    fn passes(&self, section: &Section, row: &Row) -> bool {
+    fn matches_filter(&self, section: &Section, row: &Row) -> bool {
         let filter = self.filter.to_lowercase();
         [&section.heading.text, &row.text, &row.facts, &row.extra]
             .iter()
@@ -110,26 +110,26 @@ impl Page {
         section
             .rows
             .iter()
-            .filter(move |row| self.passes(section, row))
+            .filter(move |row| self.matches_filter(section, row))
     }
 
     pub fn lines(&self) -> Vec<Line<'_>> {
         let mut lines = Vec::new();
         for section in &self.sections {
             let unfolded = section.expanded || !self.filter.is_empty();
-            let rows = self
+            let rows: Vec<Line<'_>> = self
                 .rows(section)
                 .map(|row| Line {
                     section,
                     row: Some(row),
                 })
-                .enumerate();
-
-            let is_shown = |(index, line): &(usize, Line<'_>)| {
-                unfolded || *index < self.preview || self.selected == Some(line.place())
-            };
-            let rows: Vec<Line<'_>> = rows.filter(is_shown).map(|(_, line)| line).collect();
-            if !rows.is_empty() || self.passes(section, &section.heading) {
+                .enumerate()
+                .filter(|(index, line)| {
+                    unfolded || *index < self.preview || self.selected == Some(line.id())
+                })
+                .map(|(_, line)| line)
+                .collect();
+            if !rows.is_empty() || self.matches_filter(section, &section.heading) {
                 lines.push(Line { section, row: None });
                 lines.extend(rows);
             }
@@ -145,7 +145,7 @@ impl Page {
     pub fn position(&self, lines: &[Line<'_>]) -> usize {
         lines
             .iter()
-            .position(|line| self.selected == Some(line.place()))
+            .position(|line| self.selected == Some(line.id()))
             .unwrap_or(0)
     }
 
@@ -155,27 +155,31 @@ impl Page {
     }
 
     /// Moves the selection, and removes the rows that are gone.
-    pub fn step(&mut self, by: isize) {
+    pub fn step(&mut self, distance: isize) {
         let lines = self.lines();
         let here = self.position(&lines);
         let present = |line: &&Line<'_>| !line.row().gone;
         let before: Vec<_> = lines[..here].iter().rev().filter(present).collect();
         let after: Vec<_> = lines.iter().skip(here + 1).filter(present).collect();
-        let (ahead, behind) = if by < 0 {
+        let (ahead, behind) = if distance < 0 {
             (before, after)
         } else {
             (after, before)
         };
-        let next = ahead.iter().take(by.unsigned_abs()).next_back().copied();
+        let next = ahead
+            .iter()
+            .take(distance.unsigned_abs())
+            .next_back()
+            .copied();
         let next = next
             .or(lines.get(here).filter(present))
             .or(behind.first().copied());
-        self.selected = next.map(|line| line.place());
-        self.sections.retain(|section| !section.heading.gone);
+        self.selected = next.map(|line| line.id());
 
-        self.sections
-            .iter_mut()
-            .for_each(|section| section.rows.retain(|row| !row.gone));
+        self.sections.retain(|section| !section.heading.gone);
+        for section in &mut self.sections {
+            section.rows.retain(|row| !row.gone);
+        }
     }
 
     pub fn filter(&self) -> &str {
@@ -186,16 +190,16 @@ impl Page {
     pub fn set_filter(&mut self, filter: &str) {
         filter.clone_into(&mut self.filter);
         let lines = self.lines();
-        let marked: Vec<Place> = lines
+        let marked: Vec<LineId> = lines
             .iter()
             .filter(|line| line.row().marked)
-            .map(|line| line.place())
+            .map(|line| line.id())
             .collect();
-        self.selected = lines.get(self.position(&lines)).map(|line| line.place());
+        self.selected = lines.get(self.position(&lines)).map(|line| line.id());
         self.set_marks(&marked);
     }
 
-    fn set_marks(&mut self, marked: &[Place]) {
+    fn set_marks(&mut self, marked: &[LineId]) {
         for section in &mut self.sections {
             for row in &mut section.rows {
                 row.marked = marked.contains(&(section.heading.id.clone(), Some(row.id.clone())));
@@ -258,11 +262,11 @@ impl Page {
             .marked()
             .into_iter()
             .filter(|line| line.row().target.combines_with(&first.target));
-        let mut marked: Vec<Place> = kept.map(Line::place).collect();
+        let mut marked: Vec<LineId> = kept.map(Line::id).collect();
         if covered.iter().all(|line| line.row().marked) {
-            marked.retain(|place| covered.iter().all(|line| line.place() != *place))
+            marked.retain(|id| covered.iter().all(|line| line.id() != *id));
         } else {
-            marked.extend(covered.into_iter().map(Line::place))
+            marked.extend(covered.into_iter().map(Line::id));
         }
 
         self.set_marks(&marked);
@@ -270,7 +274,7 @@ impl Page {
     }
 
     pub fn toggle_expanded(&mut self) {
-        let Some((id, _)) = self.selection().map(Line::place) else {
+        let Some((id, _)) = self.selection().map(Line::id) else {
             return;
         };
 
@@ -285,23 +289,17 @@ impl Page {
 
     /// What a key acts on: the marked rows, or else the selection.
     pub fn chosen(&self) -> Chosen<'_> {
-        let marked = self.marked();
-        let selection = self.selection().filter(|line| !line.row().gone);
-        let is_heading = marked.is_empty() && selection.is_some_and(|line| line.row.is_none());
-        let check = selection
-            .filter(|_| marked.is_empty())
-            .and_then(|line| line.section.check);
-        let lines = if marked.is_empty() {
-            selection.map(|line| self.covered(line)).unwrap_or_default()
-        } else {
-            marked
-        };
-
-        Chosen {
-            targets: lines.into_iter().map(|line| &line.row().target).collect(),
-            is_heading,
-            check,
-            last_change: None,
+        let mut chosen = Chosen::default();
+        let mut lines = self.marked();
+        if lines.is_empty()
+            && let Some(line) = self.selection().filter(|line| !line.row().gone)
+        {
+            chosen.is_heading = line.row.is_none();
+            chosen.check = line.section.check;
+            lines = self.covered(line);
         }
+
+        chosen.targets = lines.into_iter().map(|line| &line.row().target).collect();
+        chosen
     }
 }

@@ -107,9 +107,9 @@ impl<'c> Background<'c> {
         };
 
         self.busy = Some(Box::pin(async move {
-            let begun = Clock::now();
+            let started = Clock::now();
             let answer = reader.answer(request).await;
-            (reader, answer, begun.elapsed())
+            (reader, answer, started.elapsed())
         }));
     }
 
@@ -223,28 +223,20 @@ impl Reader<'_> {
 
     async fn json(&mut self, command: &str, columns: Option<&str>) -> Result<Value> {
         let columns = columns.map(|keys| keys.split(',').map(str::to_owned).collect());
-        let (text, _) = self
-            .run(
-                command,
-                Layout {
-                    format: Format::Json,
-                    columns,
-                    ..self.layout.clone()
-                },
-            )
-            .await?;
-
+        let layout = Layout {
+            format: Format::Json,
+            columns,
+            ..self.layout.clone()
+        };
+        let (text, _) = self.run(command, layout).await?;
         serde_json::from_str(&text)
             .map_err(|error| Error::bug("a report is not valid JSON").because(error))
     }
 
     /// Returns the command's report and its other output.
     async fn run(&mut self, command: &str, layout: Layout) -> Result<(String, Transcript)> {
-        let words = shlex::split(&Command::new(command).arguments())
-            .filter(|_| catalog::effect(command) == Effect::Reads);
-        let source = words.and_then(|words| Source::try_parse_from(words).ok());
-        let source =
-            source.ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
+        let source = parse_read_only(command)
+            .ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
         let context = &mut self.context;
         *context.console = Console::recording(layout, Vec::new());
 
@@ -286,12 +278,20 @@ impl Reader<'_> {
         let mut operations = self.context.store.read_bare(list).await?;
 
         // A runner records the command line in the form in which it was requested.
-        let is_this = |one: &Operation| {
-            one.argv.get(1..) == Some(&argv) || one.selection.get("runner").is_some()
+        let is_this = |operation: &Operation| {
+            operation.argv.get(1..) == Some(&argv) || operation.selection.get("runner").is_some()
         };
         operations.retain(|operation| operation.actor == actor && is_this(operation));
         Ok(operations)
     }
+}
+
+fn parse_read_only(command: &str) -> Option<Source> {
+    if catalog::effect(command) != Effect::Reads {
+        return None;
+    }
+    let words = shlex::split(&Command::new(command).arguments())?;
+    Source::try_parse_from(words).ok()
 }
 
 fn failure(error: &Error) -> String {
@@ -303,13 +303,15 @@ fn diagnosis(report: &Value) -> Vec<String> {
     let mut lines = Vec::new();
     for lane in report["data"].as_array().into_iter().flatten() {
         let text = |key: &str| lane[key].as_str().map(str::to_owned);
-        lines.extend(text("asked").into_iter().chain(text("verdict")));
+        lines.extend(text("asked"));
+        lines.extend(text("verdict"));
 
         // The remedies are for the head of the stream, but the keys act on the selected message.
-        let remedies = lane["remedies"]
-            .as_array()
-            .filter(|_| lane["asked"].is_null());
-        lines.extend(remedies.into_iter().flatten().filter_map(remedy).take(2));
+        if lane["asked"].is_null()
+            && let Some(remedies) = lane["remedies"].as_array()
+        {
+            lines.extend(remedies.iter().filter_map(remedy).take(2));
+        }
         lines.extend(text("why").map(|why| format!("Why: {why}")));
         lines.extend(text("error").map(|error| format!("Error: {error}")));
     }
@@ -330,14 +332,13 @@ fn remedy(remedy: &Value) -> Option<String> {
         .split(' ')
         .filter(|word| word.starts_with("--") && !usual.contains(word))
         .collect();
-    let key = BINDINGS
-        .iter()
-        .find(|binding| binding.remedy == Some(name))
-        .filter(|_| flags.is_empty());
+    if !flags.is_empty() {
+        return Some(format!(":  {name} {}: {effect}", flags.join(" ")));
+    }
 
-    Some(match key {
+    let binding = BINDINGS.iter().find(|binding| binding.remedy == Some(name));
+    Some(match binding {
         Some(binding) => format!("{}  {name}: {effect}", binding.key),
-        None if flags.is_empty() => format!(":  {effect}; run `{} {name}`", program()),
-        None => format!(":  {name} {}: {effect}", flags.join(" ")),
+        None => format!(":  {effect}; run `{} {name}`", program()),
     })
 }

@@ -67,7 +67,7 @@ impl Target {
         match (self, other) {
             (Self::Message { .. }, Self::Message { .. })
             | (Self::DeadLetter(_), Self::DeadLetter(_)) => true,
-            (Self::Group(one), Self::Group(other)) => one.status == other.status,
+            (Self::Group(a), Self::Group(b)) => a.status == b.status,
             _ => false,
         }
     }
@@ -134,14 +134,13 @@ impl Section {
     }
 
     pub fn new(band: Band, heading: Row) -> Self {
-        let (check, listing, rows) = Default::default();
         Self {
             band,
             heading,
             critical: false,
-            check,
-            listing,
-            rows,
+            check: None,
+            listing: None,
+            rows: Vec::new(),
             is_current: false,
             expanded: false,
         }
@@ -149,19 +148,22 @@ impl Section {
 
     /// Takes the new rows, but keeps the order and the marks of those that are already shown.
     pub fn update_rows(&mut self, rows: Vec<Row>) {
-        self.rows.iter_mut().for_each(|row| row.gone = true);
+        for row in &mut self.rows {
+            row.gone = true;
+        }
         for row in rows {
-            match self.rows.iter_mut().find(|known| known.id == row.id) {
-                Some(known) => {
-                    *known = Row {
-                        marked: known.marked,
+            match self.rows.iter_mut().find(|existing| existing.id == row.id) {
+                Some(existing) => {
+                    *existing = Row {
+                        marked: existing.marked,
                         ..row
                     }
                 }
                 None => self.rows.push(row),
             }
         }
-
-        self.rows.iter_mut().for_each(|row| row.marked &= !row.gone);
+        for row in &mut self.rows {
+            row.marked &= !row.gone;
+        }
     }
 }

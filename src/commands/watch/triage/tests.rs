@@ -65,8 +65,14 @@ fn headings() -> Vec<Section> {
 
 fn streams(numbers: &[u128]) -> Vec<Row> {
     let stream = |number: &u128| {
-        json!({"message_id": id(*number), "table": "outbox", "message_type": format!("Shop.Order{number}, Shop"),
-               "cause": "parked", "followers": 5, "since": "1999-12-31T23:04:00Z"})
+        json!({
+            "message_id": id(*number),
+            "table": "outbox",
+            "message_type": format!("Shop.Order{number}, Shop"),
+            "cause": "parked",
+            "followers": 5,
+            "since": "1999-12-31T23:04:00Z",
+        })
     };
 
     rows(
@@ -90,11 +96,27 @@ fn board() -> Board {
     board.first.update(headings());
 
     let groups = json!([
-        {"signature": "00000000000000aa", "count": 5, "error": "System.TimeoutException: \u{1b}[2J", "new": true},
-        {"signature": null, "count": 4, "verdict": "quarantine", "last_seen": "1999-12-31T23:47:00Z"},
+        {
+            "signature": "00000000000000aa",
+            "count": 5,
+            "error": "System.TimeoutException: \u{1b}[2J",
+            "new": true,
+        },
+        {
+            "signature": null,
+            "count": 4,
+            "verdict": "quarantine",
+            "last_seen": "1999-12-31T23:47:00Z",
+        },
     ]);
     let transient = transient_row(&json!({"summary": {"total": 6}}), now()).into_iter();
-    let sagas = json!([{"saga": "check out", "saga_id": "-7", "state": "PAYING", "amount": "9.50", "currency": "EUR"}]);
+    let sagas = json!([{
+        "saga": "check out",
+        "saga_id": "-7",
+        "state": "PAYING",
+        "amount": "9.50",
+        "currency": "EUR",
+    }]);
     let lists = [
         streams(&[1, 2]),
         transient
@@ -124,11 +146,11 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
         key => code(key).into(),
     };
 
-    match keys
-        .chars()
-        .map(|letter| board.press(key(letter)))
-        .fold(Action::Nothing, |_, action| action)
-    {
+    let mut action = Action::Nothing;
+    for letter in keys.chars() {
+        action = board.press(key(letter));
+    }
+    match action {
         Action::Run(words) => Some(words.join(" ")),
         _ => None,
     }
@@ -366,7 +388,11 @@ fn the_frames_are_as_recorded() {
         );
     }
 
-    insta::with_settings!({snapshot_path => "../../../../tests/snapshots/watch", prepend_module_to_snapshot => false, omit_expression => true}, {
+    insta::with_settings!({
+        snapshot_path => "../../../../tests/snapshots/watch",
+        prepend_module_to_snapshot => false,
+        omit_expression => true,
+    }, {
         insta::assert_snapshot!("frames", frames);
     });
 }
