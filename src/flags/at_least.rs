@@ -3,13 +3,13 @@
 use std::fmt::Display;
 use std::str::FromStr;
 
-/// Parses a whole number that is at least `least`.
-pub fn at_least<T>(least: T) -> impl Fn(&str) -> Result<T, String> + Clone + Send + Sync + 'static
+/// Parses a whole number that is at least `min`.
+pub fn at_least<T>(min: T) -> impl Fn(&str) -> Result<T, String> + Clone + Send + Sync + 'static
 where
     T: FromStr + PartialOrd + Display + Copy + Send + Sync + 'static,
 {
-    move |text| {
-        let number = text.parse().ok().filter(|number| *number >= least);
-        number.ok_or_else(|| format!("expected a whole number, {least} or more"))
+    move |text| match text.parse() {
+        Ok(number) if number >= min => Ok(number),
+        _ => Err(format!("expected a whole number, {min} or more")),
     }
 }

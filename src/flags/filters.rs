@@ -29,7 +29,13 @@ use crate::settings::Settings;
 #[command(next_help_heading = "Filter")]
 pub struct MessageFlags {
     /// Last failure reason, by name or number; separate several with commas
-    #[arg(long = "failure-reason", value_name = "REASON", value_delimiter = ',', value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
+    #[arg(
+        long = "failure-reason",
+        value_name = "REASON",
+        value_delimiter = ',',
+        value_parser = NamedValue::<FailureReason>::new(FailureReason::names()),
+        hide_possible_values = true
+    )]
     failure_reasons: Vec<FailureReason>,
     /// Message type or projection name, in full or just the last part (`OrderPlaced`); supports *
     /// and ? wildcards
@@ -80,17 +86,17 @@ pub struct MessageFlags {
 
 /// Adds the condition of `--tenant` to those of `--where`.
 pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> Vec<WhereClause> {
-    conditions.extend(tenant.map(|value| WhereClause {
-        path: vec!["scope".into(), "t".into()],
-        value,
-    }));
+    if let Some(value) = tenant {
+        let path = vec!["scope".into(), "t".into()];
+        conditions.push(WhereClause { path, value });
+    }
     conditions
 }
 
 /// The given conditions, keyed by flag name, for the audit log.
 type Conditions = Map<String, Value>;
 
-fn all<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
+fn add_values<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
     if !values.is_empty() {
         given.insert(
             flag.to_owned(),
@@ -99,7 +105,7 @@ fn all<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
     }
 }
 
-fn one<T: Into<Value>>(given: &mut Conditions, flag: &str, value: Option<T>) {
+fn add_value<T: Into<Value>>(given: &mut Conditions, flag: &str, value: Option<T>) {
     if let Some(value) = value {
         given.insert(flag.to_owned(), value.into());
     }
@@ -108,54 +114,47 @@ fn one<T: Into<Value>>(given: &mut Conditions, flag: &str, value: Option<T>) {
 impl MessageFlags {
     fn given(&self) -> Conditions {
         let mut given = Conditions::new();
-        all(&mut given, "failure-reason", &self.failure_reasons);
-        all(&mut given, "type", &self.message_types);
-        all(&mut given, "destination", &self.destinations);
-        all(&mut given, "perspective", &self.perspectives);
-        all(&mut given, "stream", &self.stream_ids);
-        one(&mut given, "tenant", self.tenant.clone());
-        all(&mut given, "signature", &self.signatures);
-        all(&mut given, "verdict", &self.verdicts);
-        all(&mut given, "error-contains", &self.error_contains);
-        all(&mut given, "error-matches", &self.error_matches);
-
-        one(
-            &mut given,
-            "attempts",
-            self.attempts
-                .map(|attempts| json!([attempts.least, attempts.most])),
-        );
-
-        one(
-            &mut given,
-            "never-attempted",
-            self.never_attempted.then_some(true),
-        );
-        one(&mut given, "older-than", self.older_than.clone());
-        one(&mut given, "newer-than", self.newer_than.clone());
-        all(&mut given, "where", &self.conditions);
+        add_values(&mut given, "failure-reason", &self.failure_reasons);
+        add_values(&mut given, "type", &self.message_types);
+        add_values(&mut given, "destination", &self.destinations);
+        add_values(&mut given, "perspective", &self.perspectives);
+        add_values(&mut given, "stream", &self.stream_ids);
+        add_value(&mut given, "tenant", self.tenant.clone());
+        add_values(&mut given, "signature", &self.signatures);
+        add_values(&mut given, "verdict", &self.verdicts);
+        add_values(&mut given, "error-contains", &self.error_contains);
+        add_values(&mut given, "error-matches", &self.error_matches);
+        let attempts = self
+            .attempts
+            .map(|attempts| json!([attempts.least, attempts.most]));
+        add_value(&mut given, "attempts", attempts);
+        let never_attempted = self.never_attempted.then_some(true);
+        add_value(&mut given, "never-attempted", never_attempted);
+        add_value(&mut given, "older-than", self.older_than.clone());
+        add_value(&mut given, "newer-than", self.newer_than.clone());
+        add_values(&mut given, "where", &self.conditions);
         given
     }
 
     /// The flags that match everything. One catch-all value is enough, because values combine with
     /// OR.
     fn catch_alls(&self) -> Vec<&'static str> {
-        let all = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
-        let any_error = |text: &String| text.trim_matches(['^', '$', '.', '*']).is_empty();
+        let any_name = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
+        let any_text = self.error_contains.iter().any(String::is_empty);
+        let any_pattern = self
+            .error_matches
+            .iter()
+            .any(|pattern| pattern.trim_matches(['^', '$', '.', '*']).is_empty());
+        let any_attempts = self
+            .attempts
+            .is_some_and(|range| range.least.unwrap_or(0) <= 0 && range.most.is_none());
         let catch_alls = [
-            ("type", all(&self.message_types)),
-            ("destination", all(&self.destinations)),
-            ("perspective", all(&self.perspectives)),
-            (
-                "error-contains",
-                self.error_contains.iter().any(String::is_empty),
-            ),
-            ("error-matches", self.error_matches.iter().any(any_error)),
-            (
-                "attempts",
-                self.attempts
-                    .is_some_and(|of| of.least.unwrap_or(0) <= 0 && of.most.is_none()),
-            ),
+            ("type", any_name(&self.message_types)),
+            ("destination", any_name(&self.destinations)),
+            ("perspective", any_name(&self.perspectives)),
+            ("error-contains", any_text),
+            ("error-matches", any_pattern),
+            ("attempts", any_attempts),
         ];
 
         catch_alls
@@ -166,14 +165,13 @@ impl MessageFlags {
 
     /// A flag whose text is empty, so that it matches every error.
     fn empty_flag(&self) -> Option<&'static str> {
-        let flags = [
-            ("--error-contains", &self.error_contains),
-            ("--error-matches", &self.error_matches),
-        ];
-        let (flag, _) = flags
-            .into_iter()
-            .find(|(_, texts)| texts.iter().any(String::is_empty))?;
-        Some(flag)
+        if self.error_contains.iter().any(String::is_empty) {
+            Some("--error-contains")
+        } else if self.error_matches.iter().any(String::is_empty) {
+            Some("--error-matches")
+        } else {
+            None
+        }
     }
 
     /// Refuses an empty text in the filter of a change. It usually comes from an unset variable in
@@ -249,58 +247,72 @@ pub struct DeadLetterFlags {
     pub messages: MessageFlags,
     /// Status: pending, recovering, held, recovered, given-up, held-by-operator, undecided (open
     /// and not held by an operator) or needs-decision (undecided, and the service won't retry it)
-    #[arg(long = "status", value_name = "STATUS", value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()), hide_possible_values = true)]
+    #[arg(
+        long = "status",
+        value_name = "STATUS",
+        value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()),
+        hide_possible_values = true
+    )]
     statuses: Vec<RecoveryStatus>,
     /// Service version that was running when the message was dead-lettered
     #[arg(long = "generation", value_name = "TAG")]
     generations: Vec<String>,
 }
 
-/// Formats the conditions as flags, each with a leading space. Those in `but` are omitted, because
-/// repeating a flag would widen it.
-fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
-    let other = |flag: &str| !but.iter().any(|but| but.strip_prefix("--") == Some(flag));
-    let tables = tables
-        .into_iter()
-        .filter(|_| other("table"))
-        .map(|table| format!(" --table {table}"));
-    let given = given.iter().filter(|(flag, _)| other(flag));
-    let conditions = given.flat_map(|(flag, value)| match value {
-        Value::Array(bounds) if flag == "attempts" => match &bounds[..] {
-            [least, most] if least == most => vec![format!(" --attempts {least}")],
-            [Value::Null, most] => vec![format!(" --attempts '<={most}'")],
-            [least, ..] => vec![format!(" --attempts '>={least}'")],
-            [] => Vec::new(),
-        },
-        Value::Array(values) => {
-            let values = values.iter().filter_map(Value::as_str);
-            values
-                .map(|value| format!(" --{flag} {}", quote(value)))
-                .collect()
-        }
-        Value::Bool(_) => vec![format!(" --{flag}")],
-        Value::String(value) => vec![format!(" --{flag} {}", quote(value))],
-        value => vec![format!(" --{flag} {value}")],
-    });
+/// Formats the conditions as flags, each with a leading space. Those in `except` are omitted,
+/// because repeating a flag would widen it.
+fn format_flags(tables: Vec<&str>, conditions: &Conditions, except: &[&str]) -> String {
+    let is_wanted = |flag: &str| {
+        !except
+            .iter()
+            .any(|other| other.strip_prefix("--") == Some(flag))
+    };
 
-    tables.chain(conditions).collect()
+    let mut text = String::new();
+    if is_wanted("table") {
+        for table in tables {
+            text += &format!(" --table {table}");
+        }
+    }
+    for (flag, value) in conditions {
+        if is_wanted(flag) {
+            text += &format_condition(flag, value);
+        }
+    }
+    text
+}
+
+fn format_condition(flag: &str, value: &Value) -> String {
+    match value {
+        Value::Array(bounds) if flag == "attempts" => match &bounds[..] {
+            [min, max] if min == max => format!(" --attempts {min}"),
+            [Value::Null, max] => format!(" --attempts '<={max}'"),
+            [min, ..] => format!(" --attempts '>={min}'"),
+            [] => String::new(),
+        },
+        Value::Array(values) => values
+            .iter()
+            .filter_map(Value::as_str)
+            .map(|value| format!(" --{flag} {}", quote(value)))
+            .collect(),
+        Value::Bool(_) => format!(" --{flag}"),
+        Value::String(value) => format!(" --{flag} {}", quote(value)),
+        value => format!(" --{flag} {value}"),
+    }
 }
 
 impl DeadLetterFlags {
-    /// Formats all flags except `but`, for a suggested command on the same dead letters.
-    pub fn typed(&self, but: &[&str]) -> String {
-        typed(
-            self.tables.iter().map(|table| table.name()).collect(),
-            &self.given(),
-            but,
-        )
+    /// Formats all flags but those in `except`, for a suggested command on the same dead letters.
+    pub fn typed(&self, except: &[&str]) -> String {
+        let tables = self.tables.iter().map(|table| table.name()).collect();
+        format_flags(tables, &self.given(), except)
     }
 
     /// All conditions except the table.
     pub fn given(&self) -> Conditions {
         let mut given = self.messages.given();
-        all(&mut given, "status", &self.statuses);
-        all(&mut given, "generation", &self.generations);
+        add_values(&mut given, "status", &self.statuses);
+        add_values(&mut given, "generation", &self.generations);
         given
     }
 
@@ -343,35 +355,31 @@ pub struct WorkFlags {
 }
 
 impl WorkFlags {
-    /// Formats all flags except `but`, for a suggested command on the same rows.
-    pub fn typed(&self, but: &[&str]) -> String {
-        typed(
-            self.tables.iter().map(|table| table.name()).collect(),
-            &self.given(),
-            but,
-        )
+    /// Formats all flags but those in `except`, for a suggested command on the same rows.
+    pub fn typed(&self, except: &[&str]) -> String {
+        let tables = self.tables.iter().map(|table| table.name()).collect();
+        format_flags(tables, &self.given(), except)
     }
 
     /// All conditions except the table.
     pub fn given(&self) -> Conditions {
         let mut given = self.messages.given();
-        all(&mut given, "handler", &self.handlers);
-        one(&mut given, "min-attempts", self.min_attempts);
-        one(&mut given, "failed-only", self.failed_only.then_some(true));
+        add_values(&mut given, "handler", &self.handlers);
+        add_value(&mut given, "min-attempts", self.min_attempts);
+        add_value(&mut given, "failed-only", self.failed_only.then_some(true));
         given
     }
 
     /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
         let mut catch_alls = self.messages.catch_alls();
-        catch_alls.extend(
-            self.handlers
-                .iter()
-                .any(Glob::matches_all)
-                .then_some("handler"),
-        );
+        if self.handlers.iter().any(Glob::matches_all) {
+            catch_alls.push("handler");
+        }
+        if self.min_attempts == Some(0) {
+            catch_alls.push("min-attempts");
+        }
 
-        catch_alls.extend((self.min_attempts == Some(0)).then_some("min-attempts"));
         self.given()
             .keys()
             .any(|flag| !catch_alls.contains(&flag.as_str()))

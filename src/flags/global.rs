@@ -1,4 +1,4 @@
-//! The flags that every command takes, and the command that they stand around.
+//! The flags that every command takes, and a way to find the command among them.
 
 use clap::{ArgMatches, Args};
 
@@ -66,9 +66,9 @@ pub struct OutputFlags {
 /// The name of the command that was given, such as `dlq list`, and its own arguments.
 pub fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatches) {
     let mut words = Vec::new();
-    while let Some((name, below)) = matches.subcommand() {
+    while let Some((name, subcommand)) = matches.subcommand() {
         words.push(name);
-        matches = below;
+        matches = subcommand;
     }
     (words.join(" "), matches)
 }

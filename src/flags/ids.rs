@@ -33,10 +33,12 @@ pub struct IdArgs {
 ///
 /// The report's own `status` is kept if all ids are known, or if `--fail-if-empty` made it 4.
 pub fn status_of_shown(status: ExitStatus, any_known: bool, any_unknown: bool) -> ExitStatus {
-    match (status, any_known, any_unknown) {
-        (ExitStatus::Ok, true, true) => ExitStatus::Partial,
-        (ExitStatus::Ok, false, true) => ExitStatus::Conflict,
-        (status, ..) => status,
+    if status != ExitStatus::Ok || !any_unknown {
+        status
+    } else if any_known {
+        ExitStatus::Partial
+    } else {
+        ExitStatus::Conflict
     }
 }
 
@@ -53,64 +55,63 @@ impl IdArgs {
     /// except that an empty file or pipe is fine.
     pub fn read(&self, console: &mut Console) -> Result<NamedIds> {
         let mut list = IdList::default();
-        let mut has_text = false;
+        let mut read_a_stream = false;
         for id in &self.ids {
-            match text_of(id, console)? {
-                Some((name, text)) => list.read(name, text)?,
-                None => {
-                    list.take(None, id);
-                    continue;
-                }
+            if let Some((name, text)) = text_of(id, console)? {
+                list.read(name, text)?;
+                read_a_stream = true;
+            } else {
+                list.take(None, id);
             }
-            has_text = true;
         }
 
-        let wrong = std::mem::take(&mut list.malformed);
+        let malformed = std::mem::take(&mut list.malformed);
         let (ids, duplicates) = list.distinct();
-
-        // An empty result from the previous command in a pipe is not an error.
-        if ids.is_empty() && wrong.is_empty() && has_text {
-            console.note("no ids were read; nothing to do");
-            return Ok(NamedIds::default());
-        }
-
         if ids.is_empty() {
-            return Err(match wrong.first() {
-                Some(Malformed {
-                    line: Some(line),
-                    word,
-                }) if word.is_empty() => {
-                    Error::usage(format!("no id found on line {line} or any other line"))
+            return match malformed.first() {
+                Some(first) => Err(no_valid_id(first)),
+                // An empty result from the previous command in a pipe is not an error.
+                None if read_a_stream => {
+                    console.note("no ids were read; nothing to do");
+                    Ok(NamedIds::default())
                 }
-                Some(Malformed { line, word }) => {
-                    let place = line
-                        .map(|line| format!(" on line {line}"))
-                        .unwrap_or_default();
-                    let error = Error::usage(format!("'{word}'{place} is not a valid id"));
-                    match ShortId::parse(word) {
-                        Some(_) => error.hint(SHORT_IDS),
-                        None => error.hint(format!(
-                            "search for it with {}",
-                            command!("find {}", quote(word))
-                        )),
-                    }
-                }
-                None => Error::usage("no ids were given"),
-            });
+                None => Err(Error::usage("no ids were given")),
+            };
         }
 
-        warn_of_lines(&wrong, console);
+        warn_of_lines(&malformed, console);
         if duplicates > 0 {
             console.note(&format!(
-                "{} specified more than once; duplicates are ignored",
-                duplicates
+                "{duplicates} specified more than once; duplicates are ignored"
             ));
         }
 
         Ok(NamedIds {
             ids,
-            malformed: wrong.into_iter().map(shown).collect(),
+            malformed: malformed.into_iter().map(display_name).collect(),
         })
+    }
+}
+
+/// The error for input without any valid id. It names the first malformed one.
+fn no_valid_id(first: &Malformed) -> Error {
+    let word = &first.word;
+    let location = match first.line {
+        Some(line) if word.is_empty() => {
+            return Error::usage(format!("no id found on line {line} or any other line"));
+        }
+        Some(line) => format!(" on line {line}"),
+        None => String::new(),
+    };
+
+    let error = Error::usage(format!("'{word}'{location} is not a valid id"));
+    if ShortId::parse(word).is_some() {
+        error.hint(SHORT_IDS)
+    } else {
+        error.hint(format!(
+            "search for it with {}",
+            command!("find {}", quote(word))
+        ))
     }
 }
 
@@ -134,16 +135,17 @@ pub fn text_of<'c>(
     Ok(Some((path, Box::new(file))))
 }
 
-fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
-    let mut lines = wrong
+fn warn_of_lines(malformed: &[Malformed], console: &mut Console) {
+    let mut lines = malformed
         .iter()
-        .filter_map(|wrong| Some((wrong.line?, &wrong.word)));
+        .filter_map(|input| Some((input.line?, &input.word)));
 
     for (line, word) in lines.by_ref().take(MAX_REPORTED_LINES) {
-        console.warn(&match word.as_str() {
-            "" => format!("line {line} has no id"),
-            word => format!("line {line}: '{word}' is not a valid id"),
-        });
+        if word.is_empty() {
+            console.warn(&format!("line {line} has no id"));
+        } else {
+            console.warn(&format!("line {line}: '{word}' is not a valid id"));
+        }
     }
 
     let more = lines.count();
@@ -153,9 +155,9 @@ fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
 }
 
 /// Identifies malformed input by its text, or by its line if it has no text.
-fn shown(wrong: Malformed) -> String {
-    match wrong.line {
-        Some(line) if wrong.word.is_empty() => format!("line {line}"),
-        _ => escape_terminal(&wrong.word).into_owned(),
+fn display_name(input: Malformed) -> String {
+    match input.line {
+        Some(line) if input.word.is_empty() => format!("line {line}"),
+        _ => escape_terminal(&input.word).into_owned(),
     }
 }

@@ -55,19 +55,17 @@ impl ChangeFlags {
             .map(str::trim);
 
         // A dry run needs no reason.
-        let reason = given.unwrap_or(if self.dry_run { "dry run" } else { "" });
-        if !reason.is_empty() && reason.chars().all(|letter| letter == '.') {
-            return Err(
-                Error::usage(format!("'{reason}' is a placeholder, not a reason")).hint(
-                    "explain why you are making the change, such as `--reason 'the broker is \
-                     back'`",
-                ),
-            );
-        }
-
+        let default = if self.dry_run { "dry run" } else { "" };
+        let reason = given.unwrap_or(default);
         if reason.is_empty() {
             return Err(Error::usage("a change needs a reason")
                 .hint("use `--reason TEXT` or set WHIZBANG_REASON"));
+        }
+        if reason.chars().all(|c| c == '.') {
+            let message = format!("'{reason}' is a placeholder, not a reason");
+            return Err(Error::usage(message).hint(
+                "explain why you are making the change, such as `--reason 'the broker is back'`",
+            ));
         }
 
         let ticket = self

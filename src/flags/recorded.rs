@@ -1,7 +1,7 @@
 //! Flags that are stored with a planned operation. Each is declared once, next to its help text.
 
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::error::{Error, Result};
 
@@ -26,7 +26,8 @@ macro_rules! overrides {
                 Self { $($field: given(concat!("--", $flag)),)+ }
             }
 
-            pub fn given(self) -> Vec<&'static str> {
+            /// The flags that are set.
+            pub fn override_flags(self) -> Vec<&'static str> {
                 let flags = [$((self.$field, concat!("--", $flag)),)+];
                 flags.into_iter().filter_map(|(given, flag)| given.then_some(flag)).collect()
             }
@@ -44,15 +45,13 @@ pub fn was_given(parameters: &Value, flag: &str) -> bool {
 
 /// Joins the fields of several groups of options into the parameters of a plan.
 pub fn merge(groups: impl IntoIterator<Item = Value>) -> Value {
-    let fields = |group| {
+    let mut parameters = Map::new();
+    for group in groups {
         if let Value::Object(fields) = group {
-            Some(fields)
-        } else {
-            None
+            parameters.extend(fields);
         }
-    };
-
-    Value::Object(groups.into_iter().filter_map(fields).flatten().collect())
+    }
+    Value::Object(parameters)
 }
 
 /// Restores recorded options. A value that cannot be read is a schema error (7).

@@ -16,7 +16,7 @@ use crate::error::{Error, Result};
 pub struct Moment {
     flag: &'static str,
     text: Option<String>,
-    instead: &'static str,
+    past_hint: &'static str,
     at: OnceCell<Instant>,
 }
 
@@ -25,17 +25,17 @@ impl Moment {
         Self {
             flag: "",
             text: None,
-            instead: "",
+            past_hint: "",
             at: OnceCell::new(),
         }
     }
 
-    /// Validates the value of `flag`. `instead` is the hint to show if the time has passed.
-    pub fn new(flag: &'static str, text: Option<String>, instead: &'static str) -> Result<Self> {
+    /// Validates the value of `flag`. `past_hint` is the hint to show if the time has passed.
+    pub fn new(flag: &'static str, text: Option<String>, past_hint: &'static str) -> Result<Self> {
         let moment = Self {
             flag,
             text,
-            instead,
+            past_hint,
             at: OnceCell::new(),
         };
 
@@ -56,7 +56,7 @@ impl Moment {
 
         if at <= now {
             return Err(
-                Error::usage(format!("{} is not in the future", self.flag)).hint(self.instead)
+                Error::usage(format!("{} is not in the future", self.flag)).hint(self.past_hint)
             );
         }
 
@@ -80,8 +80,8 @@ impl Moment {
         let Some(text) = &self.text else {
             return Ok(None);
         };
-        let time = parse_coming_time(text, now);
-        time.map(Some)
+        parse_coming_time(text, now)
+            .map(Some)
             .map_err(|problem| Error::usage(format!("{}: {problem}", self.flag)))
     }
 }
@@ -89,9 +89,11 @@ impl Moment {
 /// Parses the value of a flag such as `--older-than`, which is a time or a duration.
 pub fn bound(flag: &str, text: Option<String>) -> Result<Option<Bound>> {
     let Some(text) = text else { return Ok(None) };
+
     // This machine's clock is good enough to tell which day `today` is.
     let now = Instant::from_unix_micros(chrono::Utc::now().timestamp_micros());
-    let bound = Bound::parse(&text).and_then(|bound| bound.unless_skipped(now));
-    let bound = bound.map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
+    let bound = Bound::parse(&text)
+        .and_then(|bound| bound.unless_skipped(now))
+        .map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
     Ok(Some(bound))
 }

@@ -13,7 +13,7 @@ use crate::settings::PARENT_SERVER;
 
 /// How long a child gets to cancel its statement after a timeout or a request to stop.
 pub const GRACE: Duration = Duration::from_secs(15);
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The whole environment for a child with the same connection and actor. An empty value in `more`
 /// unsets a variable.
@@ -24,22 +24,19 @@ pub fn environment<'v>(
     more: impl IntoIterator<Item = (&'v str, Option<String>)>,
 ) -> Vec<(OsString, OsString)> {
     let flags = &context.globals.connection;
+
+    // A profile given by flag must not conflict with an inherited URL, and vice versa.
+    let (database_url, profile) = if flags.database_url.is_some() || flags.profile.is_some() {
+        (
+            Some(flags.database_url.clone().unwrap_or_default()),
+            Some(flags.profile.clone().unwrap_or_default()),
+        )
+    } else {
+        (None, None)
+    };
     let inherited = [
-        // A profile given by flag must not conflict with an inherited URL, and vice versa.
-        (
-            "WHIZBANG_DATABASE_URL",
-            flags
-                .database_url
-                .clone()
-                .or(flags.profile.as_ref().map(|_| String::new())),
-        ),
-        (
-            "WHIZBANG_PROFILE",
-            flags
-                .profile
-                .clone()
-                .or(flags.database_url.as_ref().map(|_| String::new())),
-        ),
+        ("WHIZBANG_DATABASE_URL", database_url),
+        ("WHIZBANG_PROFILE", profile),
         ("WHIZBANG_SCHEMA", flags.schemas.first().cloned()),
         (
             "WHIZBANG_PARTIAL_VIEW",
@@ -64,19 +61,16 @@ pub fn environment<'v>(
         (PARENT_SERVER, Some(context.store.target().place())),
     ];
 
-    let set = inherited
-        .into_iter()
-        .chain(more)
-        .filter_map(|(name, value)| Some((name, value?)));
-    let env = set.fold(context.env.clone(), |env, (name, value)| {
-        env.with(name, value)
-    });
-    let variables = env
-        .variables()
-        .iter()
-        .filter(|(_, value)| !value.is_empty());
+    let mut env = context.env.clone();
+    for (name, value) in inherited.into_iter().chain(more) {
+        if let Some(value) = value {
+            env = env.with(name, value);
+        }
+    }
 
-    variables
+    env.variables()
+        .iter()
+        .filter(|(_, value)| !value.is_empty())
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect()
 }
@@ -95,12 +89,12 @@ impl Drop for ChildGuard {
 
         // SIGTERM lets the child roll back. It may have exited in the meantime.
         let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
-        let begun = Instant::now();
-        while begun.elapsed() < GRACE {
+        let started_at = Instant::now();
+        while started_at.elapsed() < GRACE {
             if !matches!(self.0.try_wait(), Ok(None)) {
                 return;
             }
-            std::thread::sleep(POLL);
+            std::thread::sleep(POLL_INTERVAL);
         }
 
         let _ = self.0.start_kill();

@@ -2,7 +2,10 @@
 
 use std::cell::OnceCell;
 
+use uuid::Uuid;
+
 use crate::base::instant::Instant;
+use crate::base::text::contains_control;
 use crate::domain::change::Actor;
 use crate::domain::invariant::{BuiltIn, Invariant};
 use crate::domain::request::{CommandParts, Confirmed};
@@ -13,7 +16,6 @@ use crate::output::format::{Kind, Summary};
 use crate::output::terminal::{Console, Transcript};
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
-use uuid::Uuid;
 
 pub struct Context<'a> {
     pub console: &'a mut Console,
@@ -23,7 +25,7 @@ pub struct Context<'a> {
     pub env: Env,
     /// The command line after redaction, for the audit log.
     pub argv: Vec<String>,
-    /// Whether the clock is given (WHIZBANG_NOW) rather than taken from the server.
+    /// Whether `WHIZBANG_NOW` fixes the clock, which is otherwise taken from the server.
     pub clock_is_given: bool,
     /// The answer to the prompt for a reason, which a command asks only once.
     pub typed_reason: OnceCell<String>,
@@ -41,6 +43,7 @@ pub enum Route {
     OnRunner(Box<Requested>),
 }
 
+/// The request that a runner is executing.
 pub struct Requested {
     /// The id of the request, and of its operation.
     pub id: Uuid,
@@ -86,12 +89,14 @@ impl Context<'_> {
 
     /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
     pub fn adopt_server_clock(&mut self) {
-        if let (false, Some(now)) = (self.clock_is_given, self.store.server_now()) {
+        if !self.clock_is_given
+            && let Some(now) = self.store.server_now()
+        {
             self.console.layout_mut().now = now;
         }
     }
 
-    /// The name of the profile, if this database is asked as one of a fleet.
+    /// The name of the profile, if this database is queried as part of a fleet.
     pub fn fleet_member(&self) -> Option<&str> {
         let flags = &self.globals.connection;
         flags.fleet.as_ref().and(flags.profile.as_deref())
@@ -113,15 +118,9 @@ impl Context<'_> {
     /// reads.
     pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
         self.adopt_server_clock();
-        let count = rows.len() as u64;
-        self.console.emit(
-            kind,
-            rows,
-            None,
-            &with_left_out(summary.clone(), &self.store),
-        )?;
-
-        Ok(self.status_of_list(count))
+        let summary = with_left_out(summary.clone(), &self.store);
+        self.console.emit(kind, rows, None, &summary)?;
+        Ok(self.status_of_list(rows.len() as u64))
     }
 
     /// Suggests a command to run next. Machine formats omit this.
@@ -148,14 +147,10 @@ impl Context<'_> {
         let configured = self
             .settings
             .invariants
-            .known("which invariants are defined")?
-            .value
-            .iter()
-            .cloned();
-
-        Ok(configured
-            .chain(BuiltIn::ALL.into_iter().map(Invariant::from))
-            .collect())
+            .known("which invariants are defined")?;
+        let mut invariants = configured.value.clone();
+        invariants.extend(BuiltIn::ALL.map(Invariant::from));
+        Ok(invariants)
     }
 
     /// Identifies the operator for the audit record.
@@ -166,10 +161,7 @@ impl Context<'_> {
             .and_then(|name| name.into_string().ok())
             .unwrap_or_default();
         let name = match &self.settings.actor {
-            Some(actor)
-                if crate::base::text::contains_control(&actor.value)
-                    || actor.value.trim().is_empty() =>
-            {
+            Some(actor) if contains_control(&actor.value) || actor.value.trim().is_empty() => {
                 return Err(
                     Error::usage("the actor is empty or contains control characters")
                         .hint("use a single line of plain text"),

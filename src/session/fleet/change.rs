@@ -1,7 +1,7 @@
 //! A change applies to only one service. For a fleet, it is tried as a dry run and printed as one
 //! command for each service.
 
-use super::{Fleet, heading};
+use super::{Answer, Fleet, heading};
 use crate::base::text::escape_terminal;
 use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::error::{Error, ExitStatus, Result};
@@ -18,6 +18,13 @@ pub struct Proposal {
     /// `None` if every item would be skipped.
     command: Option<String>,
     dry_run: Vec<String>,
+}
+
+/// The result of the dry run in one service.
+struct DryRunResult {
+    previewed: Option<Previewed>,
+    /// The command line that would make the change.
+    command: String,
 }
 
 impl Fleet<'_> {
@@ -43,93 +50,39 @@ impl Fleet<'_> {
         dry_run: impl AsyncFn(&mut Context<'_>) -> Result<Conclusion> + Sync,
     ) -> Result<ExitStatus> {
         self.console.layout().shown(&KIND)?;
-        if self
-            .launch
-            .argv
-            .iter()
-            .any(|word| word == "-" || word.ends_with("=-"))
-        {
-            let read = read_bytes(self.console.stdin(), SHARED_INPUT_BYTES);
-            self.input =
-                read.map_err(|error| Error::usage("could not read standard input").because(error))?;
-            self.console
-                .note("each command needs the same standard input");
-        }
+        self.share_standard_input()?;
 
         let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
-        let width = self
-            .layout
-            .width
-            .filter(|_| for_people)
-            .map(|width| width.saturating_sub(2));
+        let width = if for_people { self.layout.width } else { None };
         self.layout = Layout {
             format: Format::Table,
             columns: None,
             colour: false,
-            width,
+            width: width.map(|width| width.saturating_sub(2)),
             ..self.layout.clone()
         };
 
         let answers = self.ask(async |context| {
             let previewed = match dry_run(context).await {
                 Ok(conclusion) => conclusion.previewed,
-                Err(error) if error.is_not_found() => Some(Previewed::NOT_HERE),
-                // A refusal is an answer, not a failure of the database. For example, the operation
-                // has ended, or the count differs from `--expect`.
-                Err(refusal)
-                    if matches!(
-                        refusal.status(),
-                        ExitStatus::Conflict | ExitStatus::Declined
-                    ) =>
-                {
-                    context.console.warn(&refusal.with_causes());
-                    refusal
-                        .hints()
-                        .iter()
-                        .for_each(|hint| context.console.note(&format!("hint: {hint}")));
-                    Some(Previewed::SKIPPED)
-                }
-                Err(error) => return Err(error),
+                Err(error) => Some(preview_from_error(context, error)?),
             };
-
-            Ok((previewed, command(previewed.unwrap_or_default()).line()))
+            Ok(DryRunResult {
+                previewed,
+                command: command(previewed.unwrap_or_default()).line(),
+            })
         });
-
         let any_unknown = answers
             .iter()
-            .filter_map(|answer| answer.value.0)
+            .filter_map(|answer| answer.value.previewed)
             .any(|previewed| previewed.unknown > 0);
-        let mut proposals = Vec::new();
-        let mut untouched = Vec::new();
-        for (member, answer) in self
-            .members
-            .iter_mut()
-            .filter(|member| member.failure.is_none())
-            .zip(answers)
-        {
-            let (previewed, command) = answer.value;
-            let transcript = std::mem::take(&mut member.transcript);
-            if previewed.is_some_and(|previewed| previewed.ready + previewed.skipped == 0) {
-                untouched.push(answer.profile);
-                continue;
-            }
-
-            let items = previewed.map(|previewed| previewed.ready);
-            let command = (items != Some(0)).then_some(command);
-            proposals.push(Proposal {
-                profile: answer.profile,
-                items,
-                command,
-                dry_run: lines(transcript, &self.layout)?,
-            });
-        }
+        let (proposals, untouched) = self.collect_proposals(answers)?;
 
         if for_people {
-            self.console.print(&text(&proposals))?
+            self.console.print(&format_proposals(&proposals))?;
         } else {
-            self.emit(&KIND, &proposals, Summary::new())?
+            self.emit(&KIND, &proposals, Summary::new())?;
         }
-
         if !untouched.is_empty() {
             self.console
                 .note(&format!("nothing to change in {}", untouched.join(", ")));
@@ -156,54 +109,109 @@ impl Fleet<'_> {
         self.console.warn(&format!("nothing was changed: {why}"));
         Ok(status)
     }
+
+    /// Reads standard input once for all databases, if the command line refers to it.
+    fn share_standard_input(&mut self) -> Result<()> {
+        let is_stdin = |word: &String| word == "-" || word.ends_with("=-");
+        if self.launch.argv.iter().any(is_stdin) {
+            self.input = read_bytes(self.console.stdin(), SHARED_INPUT_BYTES)
+                .map_err(|error| Error::usage("could not read standard input").because(error))?;
+            self.console
+                .note("each command needs the same standard input");
+        }
+        Ok(())
+    }
+
+    /// Returns a proposal for each service in which something matched, and the profiles of the
+    /// others.
+    fn collect_proposals(
+        &mut self,
+        answers: Vec<Answer<DryRunResult>>,
+    ) -> Result<(Vec<Proposal>, Vec<String>)> {
+        let mut proposals = Vec::new();
+        let mut untouched = Vec::new();
+        let responders = self
+            .members
+            .iter_mut()
+            .filter(|member| member.failure.is_none());
+        for (member, answer) in responders.zip(answers) {
+            let DryRunResult { previewed, command } = answer.value;
+            let transcript = std::mem::take(&mut member.transcript);
+            if previewed.is_some_and(|previewed| previewed.ready + previewed.skipped == 0) {
+                untouched.push(answer.profile);
+                continue;
+            }
+
+            let items = previewed.map(|previewed| previewed.ready);
+            proposals.push(Proposal {
+                profile: answer.profile,
+                items,
+                command: (items != Some(0)).then_some(command),
+                dry_run: transcript_lines(transcript, &self.layout)?,
+            });
+        }
+        Ok((proposals, untouched))
+    }
+}
+
+/// Turns the refusal of a dry run into a preview, because it is an answer rather than a failure of
+/// the database. For example, the operation has ended, or the count differs from `--expect`.
+fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<Previewed> {
+    if error.is_not_found() {
+        return Ok(Previewed::NOT_HERE);
+    }
+    if !matches!(error.status(), ExitStatus::Conflict | ExitStatus::Declined) {
+        return Err(error);
+    }
+
+    context.console.warn(&error.with_causes());
+    for hint in error.hints() {
+        context.console.note(&format!("hint: {hint}"));
+    }
+    Ok(Previewed::SKIPPED)
 }
 
 /// The whole output of a dry run, formatted for people.
-fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
-    let wrapped = |line: &str| -> Vec<String> {
-        let (indent, words) = line.split_at(line.len() - line.trim_start().len());
-        let room = layout
-            .width
-            .unwrap_or(usize::MAX)
-            .saturating_sub(indent.len());
-
-        wrap(words, room)
-            .iter()
-            .map(|part| format!("{indent}{part}"))
-            .collect()
-    };
-
-    let mut out = Vec::new();
-    if let Some(report) = transcript.report {
-        let writer = Writer::new(
-            &mut out,
-            layout.choose(report.outline.clone())?,
-            layout.clone(),
-        );
-        report.write(writer).map_err(output_failure)?;
+fn transcript_lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
+    let mut lines = Vec::new();
+    for line in transcript.text.lines() {
+        lines.extend(wrap_keeping_indent(line, layout));
     }
 
-    let remarks = transcript.remarks.iter().flat_map(|(remark, text)| {
+    if let Some(report) = transcript.report {
+        let mut table = Vec::new();
+        let columns = layout.choose(report.outline.clone())?;
+        let writer = Writer::new(&mut table, columns, layout.clone());
+        report.write(writer).map_err(output_failure)?;
+        lines.extend(String::from_utf8_lossy(&table).lines().map(str::to_owned));
+    }
+
+    for (remark, text) in &transcript.remarks {
         let label = if *remark == Remark::Warning {
             "warning: "
         } else {
             ""
         };
-        wrapped(&format!("{label}{}", escape_terminal(text)))
-    });
+        let line = format!("{label}{}", escape_terminal(text));
+        lines.extend(wrap_keeping_indent(&line, layout));
+    }
+    Ok(lines)
+}
 
-    let table = String::from_utf8_lossy(&out);
-    Ok(transcript
-        .text
-        .lines()
-        .flat_map(wrapped)
-        .chain(table.lines().map(str::to_owned))
-        .chain(remarks)
-        .collect())
+fn wrap_keeping_indent(line: &str, layout: &Layout) -> Vec<String> {
+    let (indent, words) = line.split_at(line.len() - line.trim_start().len());
+    let width = layout
+        .width
+        .unwrap_or(usize::MAX)
+        .saturating_sub(indent.len());
+    wrap(words, width)
+        .iter()
+        .map(|part| format!("{indent}{part}"))
+        .collect()
 }
 
 /// Formats the dry runs, and then all commands together, so that they are easy to copy.
-fn text(proposals: &[Proposal]) -> String {
+fn format_proposals(proposals: &[Proposal]) -> String {
     let mut text = String::new();
     for proposal in proposals {
         text += &heading(&proposal.profile);
@@ -211,11 +219,13 @@ fn text(proposals: &[Proposal]) -> String {
         text.push('\n');
     }
 
-    text.extend(
-        proposals
-            .iter()
-            .filter_map(|proposal| Some(format!("{}\n", proposal.command.as_ref()?))),
-    );
+    for command in proposals
+        .iter()
+        .filter_map(|proposal| proposal.command.as_ref())
+    {
+        text += command;
+        text.push('\n');
+    }
     text
 }
 

@@ -1,4 +1,4 @@
-//! Asks the databases of several profiles at the same time.
+//! Queries the databases of several profiles at the same time.
 //!
 //! Each database gets its own thread and [`Context`], so a command runs as usual, except that its
 //! console only keeps a transcript. A database that fails is named at the end, and does not affect
@@ -52,6 +52,14 @@ pub struct Answer<T> {
     pub value: T,
 }
 
+/// What a command that succeeded on one database returned.
+struct MemberResponse<T> {
+    value: T,
+    /// The time on the server's clock.
+    now: Instant,
+    summary: Summary,
+}
+
 impl<'a> Fleet<'a> {
     pub fn new(name: &str, launch: Launch, console: &'a mut Console) -> Result<Self> {
         let flags = &launch.globals.connection;
@@ -62,17 +70,9 @@ impl<'a> Fleet<'a> {
             );
         }
 
-        let member = |profile| Member {
-            profile,
-            failure: None,
-            status: ExitStatus::Ok,
-            summary: None,
-            transcript: Transcript::default(),
-        };
-
         let members = fleet_profiles(name, &launch.env)?
             .into_iter()
-            .map(member)
+            .map(Member::new)
             .collect();
 
         if let Some(schema) = launch.env.var("WHIZBANG_SCHEMA") {
@@ -95,89 +95,67 @@ impl<'a> Fleet<'a> {
         })
     }
 
-    /// Asks every database that has not failed yet, and returns the answers in the order of the
-    /// configuration.
+    /// Runs `work` on every database that has not failed yet, and returns the answers in the order
+    /// of the configuration.
     pub fn ask<T: Send>(
         &mut self,
-        question: impl AsyncFn(&mut Context<'_>) -> Result<T> + Sync,
+        work: impl AsyncFn(&mut Context<'_>) -> Result<T> + Sync,
     ) -> Vec<Answer<T>> {
-        let Self {
-            console,
-            launch,
-            members,
-            layout,
-            input,
-        } = self;
-
-        let members: Vec<&mut Member> = members
+        let members: Vec<&mut Member> = self
+            .members
             .iter_mut()
             .filter(|member| member.failure.is_none())
             .collect();
-
-        let ask_one = |profile: String| {
-            let mut launch = launch.clone();
-            launch.globals.connection.profile = Some(profile);
-            launch.globals.connection.printed().adopt();
-
-            let mut console = Console::recording(layout.clone(), input.clone());
-            let result = launch.run(&mut console, async |context| {
-                let value = question(context).await?;
-                context.warn_of_schema();
-                context.adopt_server_clock();
-                Ok((
-                    value,
-                    context.now(),
-                    with_left_out(Summary::new(), &context.store),
-                ))
-            });
-
-            (result, console.into_transcript())
+        let run = |profile: String| {
+            run_on_profile(
+                self.launch.clone(),
+                profile,
+                self.layout.clone(),
+                self.input.clone(),
+                &work,
+            )
         };
 
         let mut answers = Vec::new();
-        let mut latest = None::<Instant>;
+        let mut latest: Option<Instant> = None;
         thread::scope(|scope| {
-            let start = |member: &&mut Member| {
+            let mut threads = Vec::new();
+            for member in &members {
                 let profile = member.profile.clone();
-                thread::Builder::new()
-                    .stack_size(STACK)
-                    .spawn_scoped(scope, || ask_one(profile))
-            };
-            let threads: Vec<_> = members.iter().map(start).collect();
+                let builder = thread::Builder::new().stack_size(STACK);
+                threads.push(builder.spawn_scoped(scope, || run(profile)));
+            }
 
             for (member, thread) in members.into_iter().zip(threads) {
-                let lost = || {
-                    (
-                        Err(Error::bug("its thread ended without a result")),
-                        Transcript::default(),
-                    )
-                };
-
-                let (result, mut transcript) = thread
-                    .ok()
-                    .and_then(|thread| thread.join().ok())
-                    .unwrap_or_else(lost);
+                let joined = thread.ok().and_then(|thread| thread.join().ok());
+                let (result, mut transcript) = joined.unwrap_or_else(|| {
+                    let error = Error::bug("its thread ended without a result");
+                    (Err(error), Transcript::default())
+                });
                 transcript
                     .remarks
                     .splice(..0, member.transcript.remarks.drain(..));
 
                 match result {
-                    Ok((value, now, summary)) => {
-                        member.summary = Some(summary);
+                    Ok(response) => {
+                        member.summary = Some(response.summary);
                         member.transcript = transcript;
-                        latest = latest.max(Some(now));
+                        latest = latest.max(Some(response.now));
                         answers.push(Answer {
                             profile: member.profile.clone(),
-                            value,
+                            value: response.value,
                         });
                     }
-                    Err(error) => (member.status, member.failure) = (error.status(), Some(error)),
+                    Err(error) => {
+                        member.status = error.status();
+                        member.failure = Some(error);
+                    }
                 }
             }
         });
 
         // Use the latest of the servers' clocks, so that no past time appears to be in the future.
-        console.layout_mut().now = latest.unwrap_or(layout.now);
+        self.console.layout_mut().now = latest.unwrap_or(self.layout.now);
         answers
     }
 
@@ -250,22 +228,16 @@ impl<'a> Fleet<'a> {
     /// Prints the notes and warnings of the databases. A text that several of them have is printed
     /// once.
     pub fn pass_on_remarks(&mut self) {
-        let remarks = self.members.iter_mut().flat_map(
-            |Member {
-                 profile,
-                 transcript,
-                 ..
-             }| {
-                transcript
-                    .remarks
-                    .drain(..)
-                    .map(|remark| (profile.as_str(), remark))
-            },
-        );
+        let mut remarks = Vec::new();
+        for member in &mut self.members {
+            for (remark, text) in member.transcript.remarks.drain(..) {
+                if remark != Remark::Suggestion {
+                    remarks.push((member.profile.as_str(), (remark, text)));
+                }
+            }
+        }
 
-        for (profiles, (remark, text)) in
-            grouped(remarks.filter(|(_, (remark, _))| *remark != Remark::Suggestion))
-        {
+        for (profiles, (remark, text)) in grouped(remarks.into_iter()) {
             let each = if profiles.len() > 1 { "each of " } else { "" };
             self.console
                 .remark(remark, &format!("{each}{}: {text}", profiles.join(", ")));
@@ -276,35 +248,20 @@ impl<'a> Fleet<'a> {
     /// the exit code of the run.
     pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
         self.pass_on_remarks();
-        let failures = self.failures().map(|(profile, error)| {
-            (
-                profile,
-                (error.status(), error.with_causes(), error.hints()),
-            )
-        });
-
-        let errors: Vec<Error> = grouped(failures)
-            .into_iter()
-            .map(|(profiles, (status, text, hints))| {
-                hints.iter().fold(
-                    Error::new(status, format!("{}: {text}", profiles.join(", "))),
-                    Error::hint,
-                )
-            })
-            .collect();
-        errors.iter().for_each(|error| self.console.error(error));
+        let errors = self.distinct_errors();
+        for error in &errors {
+            self.console.error(error);
+        }
 
         let Some(first) = errors.first() else {
             return status;
         };
-
         if errors
             .iter()
             .any(|error| error.status() == ExitStatus::Interrupted)
         {
             return ExitStatus::Interrupted;
         }
-
         if self.nobody_answered() {
             return first.status();
         }
@@ -317,9 +274,60 @@ impl<'a> Fleet<'a> {
         self.console.warn(&warning);
         ExitStatus::Partial
     }
+
+    /// One error for each distinct failure, prefixed with the profiles that had it.
+    fn distinct_errors(&self) -> Vec<Error> {
+        let failures = self.failures().map(|(profile, error)| {
+            let key = (error.status(), error.with_causes(), error.hints());
+            (profile, key)
+        });
+
+        let mut errors = Vec::new();
+        for (profiles, (status, text, hints)) in grouped(failures) {
+            let error = Error::new(status, format!("{}: {text}", profiles.join(", ")));
+            errors.push(hints.iter().fold(error, Error::hint));
+        }
+        errors
+    }
+}
+
+/// Runs `work` on one database, with a console that only keeps a transcript. This needs a thread
+/// of its own.
+fn run_on_profile<T>(
+    mut launch: Launch,
+    profile: String,
+    layout: Layout,
+    input: Vec<u8>,
+    work: &impl AsyncFn(&mut Context<'_>) -> Result<T>,
+) -> (Result<MemberResponse<T>>, Transcript) {
+    launch.globals.connection.profile = Some(profile);
+    launch.globals.connection.printed().adopt();
+
+    let mut console = Console::recording(layout, input);
+    let result = launch.run(&mut console, async |context| {
+        let value = work(context).await?;
+        context.warn_of_schema();
+        context.adopt_server_clock();
+        Ok(MemberResponse {
+            value,
+            now: context.now(),
+            summary: with_left_out(Summary::new(), &context.store),
+        })
+    });
+    (result, console.into_transcript())
 }
 
 impl Member {
+    fn new(profile: String) -> Self {
+        Self {
+            profile,
+            failure: None,
+            status: ExitStatus::Ok,
+            summary: None,
+            transcript: Transcript::default(),
+        }
+    }
+
     fn to_json(&self) -> Value {
         json!({
             "profile": self.profile,
@@ -335,7 +343,7 @@ impl Member {
 fn grouped<'p, T: PartialEq>(values: impl Iterator<Item = (&'p str, T)>) -> Vec<(Vec<&'p str>, T)> {
     let mut groups: Vec<(Vec<&str>, T)> = Vec::new();
     for (profile, value) in values {
-        match groups.iter_mut().find(|(_, known)| *known == value) {
+        match groups.iter_mut().find(|(_, existing)| *existing == value) {
             Some((profiles, _)) if profiles.contains(&profile) => {}
             Some((profiles, _)) => profiles.push(profile),
             None => groups.push((vec![profile], value)),

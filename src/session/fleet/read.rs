@@ -7,28 +7,22 @@ use crate::output::terminal::{Remark, Transcript};
 use crate::session::context::Context;
 
 impl Fleet<'_> {
-    /// `usual` is the kind of report to print if no database gives one.
+    /// `default_outline` is the kind of report to print if no database returns one.
     pub fn look(
         &mut self,
-        usual: Outline,
+        default_outline: Outline,
         command: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
     ) -> Result<ExitStatus> {
         let answers = self.ask(command);
-        let status = combined(
-            &answers
-                .iter()
-                .map(|answer| answer.value)
-                .collect::<Vec<_>>(),
-        );
+        let status = combined_status(answers.iter().map(|answer| answer.value));
 
         let mut parts = Vec::new();
         let mut texts = Vec::new();
-        for (member, answer) in self
+        let responders = self
             .members
             .iter_mut()
-            .filter(|member| member.failure.is_none())
-            .zip(answers)
-        {
+            .filter(|member| member.failure.is_none());
+        for (member, answer) in responders.zip(answers) {
             member.status = answer.value;
 
             // If one service knows the id, drop the complaints of the services that do not.
@@ -47,16 +41,15 @@ impl Fleet<'_> {
 
         let outline = parts
             .first()
-            .map_or(usual, |(_, report)| report.outline.clone());
+            .map_or(default_outline, |(_, report)| report.outline.clone());
         let report = Recorded::merge(outline, parts);
 
         // Suggestions are about the first row, so only those of its database apply.
-        let first = self
+        let suggestions: Vec<_> = self
             .members
             .iter()
-            .filter(|member| Some(member.profile.as_str()) == report.first_profile());
-        let remarks = first.flat_map(|member| member.transcript.remarks.clone());
-        let suggestions: Vec<_> = remarks
+            .filter(|member| Some(member.profile.as_str()) == report.first_profile())
+            .flat_map(|member| member.transcript.remarks.clone())
             .filter(|(remark, _)| *remark == Remark::Suggestion)
             .collect();
         let page = report.page.clone().unwrap_or_default();
@@ -69,9 +62,9 @@ impl Fleet<'_> {
 
         self.pass_on_remarks();
         self.console.offer_next(&page);
-        suggestions
-            .iter()
-            .for_each(|(_, text)| self.console.suggest(text));
+        for (_, text) in &suggestions {
+            self.console.suggest(text);
+        }
 
         Ok(status)
     }
@@ -79,7 +72,7 @@ impl Fleet<'_> {
 
 /// Combines the exit codes. Trouble in any database counts, but "nothing found" counts only if it
 /// is true of all.
-fn combined(statuses: &[ExitStatus]) -> ExitStatus {
+fn combined_status(statuses: impl Iterator<Item = ExitStatus>) -> ExitStatus {
     let rank = |status: &ExitStatus| match status {
         ExitStatus::Conflict => 4,
         ExitStatus::Empty => 3,
@@ -88,9 +81,5 @@ fn combined(statuses: &[ExitStatus]) -> ExitStatus {
         _ => 0,
     };
 
-    statuses
-        .iter()
-        .copied()
-        .min_by_key(rank)
-        .unwrap_or(ExitStatus::Ok)
+    statuses.min_by_key(rank).unwrap_or(ExitStatus::Ok)
 }

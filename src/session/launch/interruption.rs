@@ -29,7 +29,7 @@ pub(super) async fn interruptible<T>(
     progress: &Progress,
 ) -> Result<Result<T>, Interruption> {
     tokio::pin!(command);
-    let limit = async {
+    let deadline = async {
         match timeout {
             Some(timeout) => tokio::time::sleep(timeout).await,
             None => std::future::pending().await,
@@ -42,7 +42,7 @@ pub(super) async fn interruptible<T>(
         biased;
         done = &mut command => return Ok(done),
         () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
-        () = limit => Error::new(ExitStatus::Timeout, "the command timed out")
+        () = deadline => Error::new(ExitStatus::Timeout, "the command timed out")
             .hint("raise `--timeout` or narrow the query"),
     };
 
@@ -63,32 +63,36 @@ pub(super) async fn interruptible<T>(
         }
     }
 
-    let error = match (progress.unfinished(), progress.phase(), operation) {
-        (Some(Unfinished::Items(operation)), ..) => resumable(error, operation),
-        (Some(Unfinished::Request(id)), ..) => error
-            .hint(format!(
-                "the request stays with the runner; check on it with {}",
-                command!("operation show {id}")
-            ))
-            .hint(format!(
-                "or stop it with {}",
-                command!("operation cancel {id}")
-            )),
-        (Some(Unfinished::Repair), ..) => error.hint(
+    Err(Interruption {
+        error: explain_state(error, progress, operation),
+        backends: progress.backends(),
+    })
+}
+
+/// Adds hints about the state in which the change was left. `operation` is the one whose
+/// transaction was open when the command was interrupted.
+fn explain_state(error: Error, progress: &Progress, operation: Option<Uuid>) -> Error {
+    match (progress.unfinished(), operation) {
+        (Some(Unfinished::Items(operation)), _) => resumable(error, operation),
+        (Some(Unfinished::Request(id)), _) => {
+            let show = command!("operation show {id}");
+            let cancel = command!("operation cancel {id}");
+            error
+                .hint(format!(
+                    "the request stays with the runner; check on it with {show}"
+                ))
+                .hint(format!("or stop it with {cancel}"))
+        }
+        (Some(Unfinished::Repair), _) => error.hint(
             "run the same command again; it checks the repair's progress and won't repeat any work",
         ),
-        (_, Phase::Committing, Some(operation)) => error.hint(format!(
+        (None, Some(operation)) if progress.phase() == Phase::Committing => error.hint(format!(
             "the change may or may not have been committed; run {} to check",
             command!("audit show {operation}")
         )),
-        (.., Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
-        _ => error,
-    };
-
-    Err(Interruption {
-        error,
-        backends: progress.backends(),
-    })
+        (None, Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
+        (None, None) => error,
+    }
 }
 
 /// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last

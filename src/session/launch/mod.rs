@@ -38,11 +38,9 @@ impl Launch {
         let settings = resolve(&self.globals.connection, &self.env)?;
         console.warn_of_configuration(settings.left_out.as_deref());
         tracing::debug!("connect to {}", settings.target);
-        settings
-            .target
-            .notes
-            .iter()
-            .for_each(|note| tracing::debug!("{note}"));
+        for note in &settings.target.notes {
+            tracing::debug!("{note}");
+        }
 
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -56,17 +54,14 @@ impl Launch {
             limits(&settings),
             settings.schemas.value.clone(),
         );
-
         if settings.partial_view.value {
             store.accept_partial_view();
             console.warn("results are partial: row-level security may hide rows from this role");
         }
 
-        let limits = store.limits();
-        let progress = store.progress();
         let (work_limit, disconnect_limit) = self.time_limits(&settings);
         let argv = redact_argv(&self.argv, &settings.redactor());
-        let mut context = Context {
+        let context = Context {
             console,
             settings,
             store,
@@ -78,29 +73,12 @@ impl Launch {
             route: Route::Direct,
         };
 
-        let result = runtime.block_on(async {
-            let work = async {
-                match work(&mut context).await {
-                    Err(error) => Err(context.store.blame_invalid_text(error).await),
-                    done => done,
-                }
-            };
-            let result = interruptible(Box::pin(work), work_limit, &progress).await;
-
-            let disconnect = async {
-                match &result {
-                    Err(Interruption { backends, .. }) if !backends.is_empty() => {
-                        cancel(&progress, limits.connect, backends).await
-                    }
-                    _ => context.store.close().await,
-                }
-            };
-
-            // The outcome is known, so do not wait long. An unresponsive server will notice the
-            // disconnect itself.
-            let _ = tokio::time::timeout(disconnect_limit, disconnect).await;
-            result.unwrap_or_else(|stopped| Err(stopped.error))
-        });
+        let result = runtime.block_on(run_and_disconnect(
+            context,
+            work,
+            work_limit,
+            disconnect_limit,
+        ));
 
         // A pending DNS lookup must not delay the exit.
         runtime.shutdown_background();
@@ -124,6 +102,38 @@ impl Launch {
         }
         (work, disconnect)
     }
+}
+
+async fn run_and_disconnect<T>(
+    mut context: Context<'_>,
+    work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
+    work_limit: Option<Duration>,
+    disconnect_limit: Duration,
+) -> Result<T> {
+    let connect_limit = context.store.limits().connect;
+    let progress = context.store.progress();
+
+    let work = async {
+        match work(&mut context).await {
+            Ok(value) => Ok(value),
+            Err(error) => Err(context.store.blame_invalid_text(error).await),
+        }
+    };
+    let result = interruptible(Box::pin(work), work_limit, &progress).await;
+
+    let disconnect = async {
+        match &result {
+            Err(Interruption { backends, .. }) if !backends.is_empty() => {
+                cancel(&progress, connect_limit, backends).await;
+            }
+            _ => context.store.close().await,
+        }
+    };
+    // The outcome is known, so do not wait long. An unresponsive server will notice the disconnect
+    // itself.
+    let _ = tokio::time::timeout(disconnect_limit, disconnect).await;
+
+    result.unwrap_or_else(|interruption| Err(interruption.error))
 }
 
 fn limits(settings: &Settings) -> Limits {
@@ -152,19 +162,16 @@ impl Clock {
         let now =
             Instant::from_unix_micros(i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX));
         let began = std::time::Instant::now();
-        match env.var("WHIZBANG_NOW") {
-            None => Ok(Self {
-                now,
-                began,
-                given: false,
-            }),
-            Some(text) => parse_time(text, now)
-                .map(|now| Self {
-                    now,
-                    began,
-                    given: true,
-                })
-                .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}"))),
-        }
+
+        let fixed = env
+            .var("WHIZBANG_NOW")
+            .map(|text| parse_time(text, now))
+            .transpose()
+            .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}")))?;
+        Ok(Self {
+            now: fixed.unwrap_or(now),
+            began,
+            given: fixed.is_some(),
+        })
     }
 }

@@ -11,9 +11,9 @@ use crate::input::blocking::{child_has_terminal, stop_reading_on};
 pub async fn asked_to_stop() {
     let hung_up = async {
         if ignores_hangup().await {
-            std::future::pending().await
+            std::future::pending::<()>().await;
         } else {
-            received(SignalKind::hangup()).await
+            received(SignalKind::hangup()).await;
         }
     };
 
@@ -28,10 +28,13 @@ async fn received(kind: SignalKind) {
     match signal(kind) {
         Ok(mut signal) => {
             stop_reading_on(kind.as_raw_value());
-            while signal.recv().await.is_some()
-                && kind == SignalKind::interrupt()
-                && child_has_terminal()
-            {}
+            while signal.recv().await.is_some() {
+                // Ctrl-C is meant for the child while it has the terminal.
+                let is_for_child = kind == SignalKind::interrupt() && child_has_terminal();
+                if !is_for_child {
+                    break;
+                }
+            }
         }
         // Without a handler the signal ends the process by itself.
         Err(_) => std::future::pending().await,
@@ -41,7 +44,7 @@ async fn received(kind: SignalKind) {
 async fn ignores_hangup() -> bool {
     match ignored_signals() {
         Some(ignored) => ignored & 1 == 1,
-        None => passes_hangup_on().await,
+        None => child_survives_hangup().await,
     }
 }
 
@@ -55,7 +58,7 @@ fn ignored_signals() -> Option<u64> {
 }
 
 /// Tests whether SIGHUP is ignored, by checking whether a child shell survives it.
-async fn passes_hangup_on() -> bool {
+async fn child_survives_hangup() -> bool {
     let survived = Command::new("/bin/sh")
         .args(["-c", "kill -HUP $$"])
         .status()
@@ -69,10 +72,10 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_child_tells_the_same_of_sighup_as_the_system() {
+    async fn child_survives_sighup_exactly_if_it_is_ignored() {
         let Some(ignored) = ignored_signals() else {
             return;
         };
-        assert_eq!(passes_hangup_on().await, ignored & 1 == 1);
+        assert_eq!(child_survives_hangup().await, ignored & 1 == 1);
     }
 }
