@@ -155,11 +155,11 @@ async fn search(
 
         match space {
             IdSpace::Messages => {
-                found.extend(context.store.read_each(search).await?.into_iter().flatten())
+                found.extend(context.store.read_each(search).await?.into_iter().flatten());
             }
             // The audit log can be read without a service.
             IdSpace::Operations | IdSpace::Findings => {
-                found.extend(context.store.read_bare(search).await?)
+                found.extend(context.store.read_bare(search).await?);
             }
         }
     }

@@ -16,7 +16,7 @@ use crate::changes::{self, OneStep, Prompt, check_expected, warn_of_unused};
 use crate::commands::saga::sources::{SagaFlags, Source};
 use crate::domain::change::{Action, ItemResult};
 use crate::domain::saga::Definition;
-use crate::error::{ExitStatus, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
 use crate::sagas::probe::Questions;
@@ -51,7 +51,12 @@ pub struct Reconcile {
     max_repairs: u64,
     /// Repair nothing if more than this percentage of probes get no answer, which suggests a
     /// participant is down
-    #[arg(long, value_name = "P%", value_parser = parse_percent, default_value = DEFAULT_MAX_UNKNOWN)]
+    #[arg(
+        long,
+        value_name = "P%",
+        value_parser = parse_percent,
+        default_value = DEFAULT_MAX_UNKNOWN
+    )]
     max_unknown: u32,
     /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
@@ -78,8 +83,8 @@ struct Limits {
 }
 
 impl Limits {
-    /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all get
-    /// answers.
+    /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all
+    /// get answers.
     fn too_many_unanswered(self, questions: Questions, remaining: u64) -> bool {
         questions.unknown * 100 > u64::from(self.unknown) * (questions.asked + remaining)
     }
@@ -127,13 +132,7 @@ impl Reconcile {
         let limits = self.limits();
         let mut found = cases::find(context, &definition, &service, ledger, limits.cases).await?;
         if apply && let Some((invariant, error)) = found.unchecked.pop() {
-            let unknown =
-                format!("which sagas violate {invariant}, which affects how they are repaired");
-            return Err(unanswered(
-                error,
-                &unknown,
-                &format!("the invariant {invariant}"),
-            ));
+            return Err(unchecked_invariant(&invariant, error));
         }
 
         let mut questions = Questions::at(self.rate);
@@ -211,6 +210,11 @@ fn checked_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
     }
     capabilities.require_findings()?;
     Ok(capabilities.service.clone())
+}
+
+fn unchecked_invariant(invariant: &str, error: Error) -> Error {
+    let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
+    unanswered(error, &unknown, &format!("the invariant {invariant}"))
 }
 
 /// Checks a kind of saga again after a repair, which closes the findings that no longer apply.

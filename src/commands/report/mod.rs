@@ -161,7 +161,7 @@ impl Report {
         match &self.to {
             Some(path) => console.note(&format!("report written to {}", path.display())),
             None if has_summary => {
-                console.note("add --to incident.html for the full report with charts")
+                console.note("add --to incident.html for the full report with charts");
             }
             None => {}
         }

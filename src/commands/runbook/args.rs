@@ -186,9 +186,7 @@ pub fn launcher(
     if output.no_color {
         flags.push("--no-color");
     }
-    for _ in 0..output.verbose {
-        flags.push("--verbose");
-    }
+    flags.extend(std::iter::repeat_n("--verbose", output.verbose.into()));
 
     Launcher::new(flags, child_process::environment(context, variables))
 }

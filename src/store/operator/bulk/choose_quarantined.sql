@@ -16,7 +16,7 @@ FROM (
     ) AS parked
     JOIN whizbang_operator.items AS i ON i.message_id = parked.message_id AND i.result = 'done'
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-    -- As in service/parks/latest.sql.
+    -- As in service/work_rows/parks/latest.sql.
     WHERE o.service = $2 AND o.action IN ('park', 'unpark', 'retry', 'promote', 'replay')
       AND (
           SELECT true

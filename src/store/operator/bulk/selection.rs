@@ -150,7 +150,7 @@ pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> 
         .without_insert();
     let mut found = Vec::new();
     tx.each("select the items", select, |SelectedMember(member)| {
-        found.push(member)
+        found.push(member);
     })
     .await?;
 

@@ -14,7 +14,7 @@ WHERE o.service = $1 AND o.settled_at IS NULL AND o.state = 'running' AND o.chun
       ELSE interval '1 hour'
   END
   AND NOT EXISTS (
-      -- The lock that a running chunk holds; see record/bulk/share.sql.
+      -- The lock that a running chunk holds; see SHARE in bulk/mod.rs.
       SELECT FROM pg_locks AS l
       WHERE l.locktype = 'advisory' AND l.objsubid = 2
         AND l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295

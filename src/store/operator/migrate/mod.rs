@@ -353,7 +353,7 @@ impl Store {
             outcomes,
         };
 
-        // After a refusal our migrations are still pending, so there may be no audit log to write to.
+        // After a refusal, our migrations are still pending, so the audit log may not exist.
         let cannot_record = result.tally().done == 0 && status.pending().next().is_some();
         if result.outcomes.is_empty() || cannot_record {
             let rolled_back = transaction.rollback().await;
