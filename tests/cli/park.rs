@@ -17,7 +17,7 @@ on_every_era_and_e!(
     a_yes_does_not_cover_what_was_shown_as_refused,
     a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
     a_parked_projection_row_blocks_its_perspective_alone,
-    a_stream_goes_on_past_a_parked_inbox_row,
+    a_parked_inbox_row_does_not_block_its_stream,
     an_inbox_row_is_not_parked_past_its_deletion,
     a_timed_park_is_not_permanent,
     a_time_that_has_passed_is_a_usage_error,
@@ -36,8 +36,10 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
     let follower = db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
     let output = change(&db, 0, &["park", &text(head)]);
-    screens.add_text("warnings", &item(&output)["warnings"]);
+
+    screens.add_field(&output, "/data/0/warnings");
     assert_eq!(
         state(&db, WorkTable::Outbox, head, "scheduled_for")
             .await
@@ -47,7 +49,7 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
     let output = change(&db, 0, &["unpark", &text(head)]);
-    screens.add_text("message", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 
     // One row of a stream at a time in era D, all of them before.
     let ran = worker.round(WorkTable::Outbox, |_| Step::Done).await;
@@ -67,26 +69,30 @@ async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) 
     let other = db
         .insert(Row::perspective_event().stream(stream).perspective("Other"))
         .await;
+
     let output = change(&db, 0, &["park", &text(head)]);
-    screens.add_text("warnings", &item(&output)["warnings"]);
+
+    screens.add_field(&output, "/data/0/warnings");
     assert_eq!(worker.claim(WorkTable::Perspective).await, [other]);
 }
 
-async fn a_stream_goes_on_past_a_parked_inbox_row(db: TestDatabase) {
+async fn a_parked_inbox_row_does_not_block_its_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let head = db.insert(Row::inbox().stream(stream).at("-2m")).await;
     let next = db.insert(Row::inbox().stream(stream).at("-1m")).await;
-    let until = ["park", &text(head), "--until", "+1d"].map(str::to_owned);
-    let output = change(&db, 0, &until.each_ref().map(String::as_str));
-    screens.add_text("warnings", &item(&output)["warnings"]);
+
+    let output = change(&db, 0, &["park", &text(head), "--until", "+1d"]);
+
+    screens.add_field(&output, "/data/0/warnings");
     assert_eq!(worker.claim(WorkTable::Inbox).await, [next]);
 }
 
 async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     let id = db.insert(Row::inbox().at("-2d")).await;
     let before = db.checksum_wh_tables().await;
+
     for args in [
         &["park", &text(id)][..],
         &["park", &text(id), "--until", "+5d"],
@@ -131,21 +137,14 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
         output.stderr
     );
 
-    change(
-        &db,
-        0,
-        &[
-            "park",
-            &text(db.insert(Row::outbox()).await),
-            "--until",
-            "+2d",
-        ],
-    );
+    let outbox_row = text(db.insert(Row::outbox()).await);
+    change(&db, 0, &["park", &outbox_row, "--until", "+2d"]);
 }
 
 async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row()).await;
+
         change(&db, 0, &["park", &text(id), "--until", "+2h"]);
         let soon: bool = state(
             &db,
@@ -194,6 +193,7 @@ async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
 
 async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
     let id = db.insert(Row::outbox().parked()).await;
+
     assert_eq!(
         codes(&change(&db, 6, &["park", &text(id)])),
         [json!("parked")]
@@ -220,7 +220,7 @@ async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
             before,
             "{table:?}"
         );
-        screens.add_text("message", &item(&output)["message"]);
+        screens.add_field(&output, "/data/0/message");
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
     }
 }
@@ -241,7 +241,6 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
 }
 
 async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
-    let told = "ada ";
     for verb in ["retry", "unpark"] {
         for by_id in [true, false] {
             let id = text(db.insert(Row::outbox().message_type("Parked.Placed")).await);
@@ -255,7 +254,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
             for more in [&["--dry-run"][..], &[]] {
                 let output = change(&db, 0, &[&words[..], more].concat());
                 assert!(
-                    output.stdout.contains(told),
+                    output.stdout.contains("ada "),
                     "{words:?} {more:?}: {}",
                     output.stdout
                 );
@@ -297,16 +296,16 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             .find(|lane| lane["message_id"] == json!(id))
             .cloned();
 
-        let dry = change(
+        let dry_run = change(
             &db,
             0,
             &["unpark", &text(id), "--reset-attempts", "--dry-run"],
         );
-        let told = item(&dry)["message"].as_str().unwrap().contains("ada ");
+        let names_actor = item(&dry_run)["message"].as_str().unwrap().contains("ada ");
 
         (
             lane.is_some_and(|lane| lane["operation_id"].is_string()),
-            told,
+            names_actor,
         )
     };
 
@@ -417,14 +416,14 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         let held = db
             .insert(Row::outbox().message_type(kind).leased_by(instance, "1h"))
             .await;
-        let which = if kind == "By.Ids" {
+        let selection = if kind == "By.Ids" {
             [text(free), text(held)]
         } else {
             ["--type".into(), kind.into()]
         };
         let mut terminal = Whizbang::new(&db)
             .args(["park", "--reason", "test"])
-            .args(which)
+            .args(selection)
             .spawn_on_terminal();
         terminal.expect("park 1 of 2?");
         db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL")

@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use crate::cross_cutting::work_rows::{change, codes, item, live_instance, text};
 use crate::on_every_era_and_e;
+use crate::support::command::Output;
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -17,7 +18,7 @@ const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publi
 on_every_era_and_e!(
     promote_frees_the_followers_of_an_outbox_row,
     promote_frees_the_followers_of_a_projection,
-    promote_says_who_still_waits_for_which_row,
+    promote_names_the_rows_that_still_block_the_stream,
     a_promoted_row_is_kept_from_recovery_and_deploys,
     give_up_settles_the_dead_letter,
     let_service_recover_leaves_it_due_and_says_what_follows,
@@ -37,14 +38,14 @@ on_every_era_and_e!(
     without_a_generation_one_must_be_given,
 );
 
-/// A generation that promote finds.
-async fn generation(db: &TestDatabase) {
+/// Inserts a dead letter, from which `promote` takes the generation.
+async fn seed_generation(db: &TestDatabase) {
     db.insert(DeadLetter::outbox().status(4)).await;
 }
 
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     let mut screens = Screens::new();
-    generation(&db).await;
+    seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let head = db
@@ -61,8 +62,9 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
     let output = change(&db, 0, &["promote", &text(head)]);
-    screens.add_text("message", &item(&output)["message"]);
-    screens.add_text("warnings", &item(&output)["warnings"]);
+
+    screens.add_field(&output, "/data/0/message");
+    screens.add_field(&output, "/data/0/warnings");
     assert_eq!(worker.claim(WorkTable::Outbox).await, [follower]);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
@@ -70,7 +72,9 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
 async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
     let id = db.insert(Row::outbox().failed("not sent")).await;
     db.insert(Row::inbox().id(id).failed("not handled")).await;
+
     change(&db, 0, &["promote", "--all", "--generation", "g"]);
+
     let errors: Vec<String> = db
         .scalar("SELECT array_agg(error_text ORDER BY source_table) FROM wh_dead_letters")
         .await;
@@ -79,7 +83,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
 
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     let mut screens = Screens::new();
-    generation(&db).await;
+    seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let head = db
@@ -106,14 +110,15 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     );
 
     let output = change(&db, 0, &["promote", &text(head)]);
-    screens.add_text("message", &item(&output)["message"]);
+
+    screens.add_field(&output, "/data/0/message");
     assert_eq!(worker.claim(WorkTable::Perspective).await, [follower]);
     assert_ne!(elsewhere, follower);
 }
 
-async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
+async fn promote_names_the_rows_that_still_block_the_stream(db: TestDatabase) {
     let mut screens = Screens::new();
-    generation(&db).await;
+    seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for (table, row) in [
         (WorkTable::Outbox, Row::outbox as fn() -> Row),
@@ -128,15 +133,14 @@ async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
             .await;
         db.insert(row("-2m")).await;
 
-        let told = |args: &[&str]| {
-            let output = change(&db, 0, &[&["promote", &head], args].concat());
-            item(&output)["message"].as_str().unwrap().to_owned()
-        };
-        let message = told(&["--dry-run"]);
         let names_the_blocker =
             |text: &str| text.contains(&blocker.to_string()) && text.contains("2099-01-01");
-        assert!(names_the_blocker(&message), "{message}");
-        screens.add_text("one blocker", message);
+        let mut check_message = |output: &Output| {
+            let message = item(output)["message"].as_str().unwrap().to_owned();
+            assert!(names_the_blocker(&message), "{message}");
+            screens.add_field(output, "/data/0/message");
+        };
+        check_message(&change(&db, 0, &["promote", &head, "--dry-run"]));
 
         let found = change(
             &db,
@@ -153,9 +157,7 @@ async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
         assert!(names_the_blocker(&found.stdout), "{}", found.stdout);
 
         db.insert(row("-1m").parked()).await;
-        let message = told(&[]);
-        assert!(names_the_blocker(&message), "{message}");
-        screens.add_text("two blockers", message);
+        check_message(&change(&db, 0, &["promote", &head]));
         assert_eq!(worker.claim(table).await, [free]);
     }
 }
@@ -165,7 +167,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
     let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
         let db = TestDatabase::new(era).await;
-        generation(&db).await;
+        seed_generation(&db).await;
         let row = |when: &str| Row::outbox().stream(Uuid::from_u128(7)).at(when);
         let head = db.insert(row("-4m").parked()).await;
         db.insert(row("-3m")).await;
@@ -179,17 +181,20 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
             )
             .await;
 
-        let message = |output| item(&output)["message"].as_str().unwrap().to_owned();
-        let told = message(change(&db, 0, &["promote", &text(head), "--dry-run"]));
-        screens.add_text(&format!("{era:?}: the head"), told);
-
-        let told = message(change(&db, 0, &["promote", &text(coalescing), "--dry-run"]));
-        screens.add_text(&format!("{era:?}: the coalescing row"), told);
+        for id in [head, coalescing] {
+            let output = change(&db, 0, &["promote", &text(id), "--dry-run"]);
+            let message = &item(&output)["message"];
+            screens.add_part(
+                &output,
+                &format!("message in era {era:?}"),
+                message.as_str().unwrap(),
+            );
+        }
     }
 }
 
 async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed(ERROR)).await;
@@ -200,23 +205,19 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
         );
         assert_eq!(item(&output)["result"], "done");
 
-        let kept: (i32, i32, String, String, bool) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
-            "SELECT recovery_status, operator_disposition, operator_actor, operator_notes,
+        let (status, disposition, actor, notes, has_no_instance): (i32, i32, String, String, bool) =
+            sqlx::query_as(sqlx::AssertSqlSafe(format!(
+                "SELECT recovery_status, operator_disposition, operator_actor, operator_notes,
                dead_lettered_by IS NULL
              FROM wh_dead_letters WHERE source_id = '{id}'"
-        )))
-        .fetch_one(&mut db.connect().await)
-        .await
-        .unwrap();
-        assert_eq!(
-            (kept.0, kept.1, kept.2.as_str(), kept.4),
-            (2, 2, "ada", true)
-        );
-        assert!(
-            kept.3.ends_with("Z ada: promote: test [INC-7]"),
-            "{}",
-            kept.3
-        );
+            )))
+            .fetch_one(&mut db.connect().await)
+            .await
+            .unwrap();
+        assert_eq!((status, disposition), (2, 2));
+        assert_eq!(actor, "ada");
+        assert!(has_no_instance);
+        assert!(notes.ends_with("Z ada: promote: test [INC-7]"), "{notes}");
     }
 
     assert_eq!(worker.recover_due(10).await, []);
@@ -227,8 +228,9 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
 }
 
 async fn give_up_settles_the_dead_letter(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     let id = db.insert(Row::outbox()).await;
+
     change(&db, 0, &["promote", &text(id), "--give-up"]);
 
     let kept: bool = db
@@ -242,16 +244,16 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
 
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
     let mut screens = Screens::new();
-    generation(&db).await;
+    seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox().failed(ERROR)).await;
     let output = change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
-    screens.add_text("message", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
     assert_eq!(worker.recover_due(10).await.len(), 1);
 
     let id = db.insert(Row::outbox().reason(4)).await;
     let output = change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
-    screens.add_text("message", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
@@ -262,7 +264,7 @@ async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
 }
 
 async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     for table in WorkTable::ALL {
         let long = format!("{ERROR}\n{}", "x".repeat(20_000));
         for (row, expected) in [
@@ -281,7 +283,7 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
 }
 
 async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
 
     // Make the column from which we infer the function's behaviour misleading.
     db.execute(match db.era() {
@@ -316,7 +318,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
 }
 
 async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     let reason = async |row: Row, args: &[&str]| {
         let id = text(db.insert(row).await);
         let mut words = vec!["promote", &id];
@@ -348,9 +350,9 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
             "{table:?}"
         );
 
-        let given = ["--failure-reason", "ValidationError"];
+        let given_reason = ["--failure-reason", "ValidationError"];
         assert_eq!(
-            reason(table.row().attempts(12).failures(12), &given).await,
+            reason(table.row().attempts(12).failures(12), &given_reason).await,
             4,
             "{table:?}"
         );
@@ -406,8 +408,8 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
 async fn without_a_generation_one_must_be_given(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
-    for which in [text(id).as_str(), "--all"] {
-        let output = change(&db, 2, &["promote", which]);
+    for selection in [text(id).as_str(), "--all"] {
+        let output = change(&db, 2, &["promote", selection]);
         assert!(
             output
                 .stderr
@@ -421,8 +423,8 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
             db.insert(live_instance().column("library_version", version))
                 .await;
             let output = change(&db, 2, &["promote", &text(id)]);
-            let told = output.stderr.contains("--generation whizbang/0.4521.0");
-            assert_eq!(told, version == "0.4521.0", "{}", output.stderr);
+            let suggests_version = output.stderr.contains("--generation whizbang/0.4521.0");
+            assert_eq!(suggests_version, version == "0.4521.0", "{}", output.stderr);
         }
 
         db.execute("DELETE FROM wh_service_instances").await;
@@ -439,14 +441,14 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
         } else {
             db.insert(Row::outbox()).await
         };
-        let which = if by_id { text(id) } else { "--all".to_owned() };
-        change(&db, 0, &["promote", &which]);
+        let selection = if by_id { text(id) } else { "--all".to_owned() };
+        change(&db, 0, &["promote", &selection]);
         assert_eq!(generation_of(&db, id).await, "3.1");
     }
 }
 
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     let good = db.insert(Row::outbox()).await;
     let bad = db.insert(Row::outbox().failed(ERROR)).await;
     let raising = db.insert(Row::outbox()).await;
@@ -488,16 +490,15 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
 }
 
 async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed(ERROR).attempts(7)).await;
         let output = change(&db, 0, &["promote", &text(id), "--ticket", "INC-7"]);
         let recorded: bool = db
             .scalar(&format!(
                 "SELECT i.before ->> 'error' LIKE 'System.TimeoutException%'
-                   AND (i.before ->> 'attempts')::int = 7
-                       AND i.before ? 'stream_id' AND i.dead_letter_id = d.dead_letter_id
-                         AND i.result = 'done'
+                       AND (i.before ->> 'attempts')::int = 7 AND i.before ? 'stream_id'
+                       AND i.dead_letter_id = d.dead_letter_id AND i.result = 'done'
                        AND o.ticket = 'INC-7' AND o.action = 'promote' AND o.state = 'settled'
                   FROM whizbang_operator.items AS i
                   JOIN whizbang_operator.operations AS o USING (operation_id)
@@ -513,10 +514,12 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
 #[tokio::test]
 async fn an_inbox_row_without_state_row_is_refused_by_name() {
     let db = TestDatabase::new(Era::D).await;
-    generation(&db).await;
+    seed_generation(&db).await;
     let id = db.insert(Row::inbox().without_state()).await;
     let before = db.checksum_wh_tables().await;
+
     let output = change(&db, 6, &["promote", &text(id)]);
+
     assert_eq!(codes(&output), [json!("state-missing")]);
     assert!(
         item(&output)["message"]
@@ -531,7 +534,9 @@ async fn an_inbox_row_without_state_row_is_refused_by_name() {
 async fn without_dead_letters_nothing_is_promoted() {
     let db = TestDatabase::new(Era::A).await;
     let id = db.insert(Row::outbox()).await;
+
     let output = change(&db, 7, &["promote", &text(id)]);
+
     assert!(
         output.stderr.contains("wh_dead_letters"),
         "{}",
@@ -569,7 +574,7 @@ async fn a_shared_table_still_gives_the_services_own_generation() {
 }
 
 async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     for table in WorkTable::ALL {
         let id = text(db.insert(table.row().failed(ERROR)).await);
         let preview = item(&change(&db, 0, &["promote", &id, "--dry-run"]));
@@ -580,16 +585,16 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
 
         let done = item(&change(&db, 0, &["promote", &id]));
         let letter = done["dead_letter_id"].as_str().unwrap();
-        let said = format!(
+        let expected = format!(
             "dead letter {letter}, {}",
             preview["message"].as_str().unwrap()
         );
-        assert_eq!(done["message"], json!(said), "{table:?}");
+        assert_eq!(done["message"], json!(expected), "{table:?}");
     }
 }
 
 async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase) {
-    generation(&db).await;
+    seed_generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for (row, letter) in [
         (
@@ -601,10 +606,10 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
         let message = db.insert(row()).await;
         let earlier = db.insert(letter().source(message).at("-1h")).await;
         let output = change(&db, 0, &["promote", &text(message)]);
-        let told = item(&output)["warnings"][0].as_str().unwrap().to_owned();
+        let warning = item(&output)["warnings"][0].as_str().unwrap().to_owned();
         assert!(
-            told.contains(&format!("whizbang dlq hold {earlier} --reason '..'")),
-            "{told}"
+            warning.contains(&format!("whizbang dlq hold {earlier} --reason '..'")),
+            "{warning}"
         );
 
         // Held or not, the message is in the work table again.
@@ -619,7 +624,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
 
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     let mut screens = Screens::new();
-    generation(&db).await;
+    seed_generation(&db).await;
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -632,11 +637,11 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     let zero = db
         .insert(row().stream(Uuid::nil()).event(event).perspective("other"))
         .await;
-    let ids = [good, gone, zero].map(text);
-    let [good, gone, zero] = &ids;
-    let mut add_warnings = |output: &crate::support::command::Output| {
-        for item in output.json()["data"].as_array().unwrap() {
-            screens.add_text("warnings", &item["warnings"]);
+    let [good, gone, zero] = &[good, gone, zero].map(text);
+
+    let mut add_warnings = |output: &Output| {
+        for index in 0..output.json()["data"].as_array().unwrap().len() {
+            screens.add_field(output, &format!("/data/{index}/warnings"));
         }
     };
     add_warnings(&change(&db, 0, &["promote", good, gone, zero, "--dry-run"]));

@@ -15,7 +15,7 @@ use crate::support::worker::{Step, Worker};
 on_every_era_and_e!(
     a_retried_row_is_claimable_at_once,
     a_row_that_another_one_blocks_is_not_said_to_run,
-    a_time_is_kept_and_the_stream_waits_for_it,
+    a_retry_at_a_later_time_keeps_the_stream_waiting,
     a_row_at_the_cap_is_refused_and_would_die,
     reset_attempts_gives_a_row_at_the_cap_another_try,
     release_frees_what_a_vanished_instance_holds,
@@ -33,7 +33,8 @@ async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
 
         let output = change(&db, 0, &["retry", &text(id)]);
-        screens.add_text("message", &item(&output)["message"]);
+
+        screens.add_field(&output, "/data/0/message");
         assert!(
             output.stderr.contains("whizbang undo "),
             "{}",
@@ -57,8 +58,9 @@ async fn a_row_that_another_one_blocks_is_not_said_to_run(db: TestDatabase) {
         let id = db
             .insert(row().stream(stream).at("-1m").scheduled_in("5m"))
             .await;
+
         let output = change(&db, 0, &["retry", &text(id)]);
-        screens.add_text("warnings", &item(&output)["warnings"]);
+        screens.add_field(&output, "/data/0/warnings");
     }
 
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
@@ -68,7 +70,7 @@ async fn a_row_that_another_one_blocks_is_not_said_to_run(db: TestDatabase) {
     );
 }
 
-async fn a_time_is_kept_and_the_stream_waits_for_it(db: TestDatabase) {
+async fn a_retry_at_a_later_time_keeps_the_stream_waiting(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -78,7 +80,8 @@ async fn a_time_is_kept_and_the_stream_waits_for_it(db: TestDatabase) {
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
     let output = change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
-    screens.add_text("warnings", &item(&output)["warnings"]);
+
+    screens.add_field(&output, "/data/0/warnings");
     assert!(
         state(&db, WorkTable::Outbox, head, "scheduled_for")
             .await
@@ -88,7 +91,7 @@ async fn a_time_is_kept_and_the_stream_waits_for_it(db: TestDatabase) {
 }
 
 /// A row whose next claim dead-letters it: the outbox at one attempt less than the others.
-fn spent(table: WorkTable) -> Row {
+fn row_at_cap(table: WorkTable) -> Row {
     let attempts = if table == WorkTable::Outbox { 9 } else { 10 };
     table
         .row()
@@ -101,7 +104,8 @@ fn spent(table: WorkTable) -> Row {
 async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
-        let id = db.insert(spent(table)).await;
+        let id = db.insert(row_at_cap(table)).await;
+
         let output = change(&db, 6, &["retry", &text(id)]);
         assert_eq!(codes(&output), [json!("at-cap")], "{table:?}");
 
@@ -130,7 +134,7 @@ async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
 async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
-        let id = db.insert(spent(table)).await;
+        let id = db.insert(row_at_cap(table)).await;
         change(&db, 0, &["retry", &text(id), "--reset-attempts"]);
         assert_eq!(worker.round(table, |_| Step::Done).await, [id], "{table:?}");
     }
@@ -169,7 +173,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
         let output = change(&db, 0, &["release", &text(id)]);
         let message = item(&output)["message"].as_str().unwrap().to_owned();
         assert!(message.contains(&text(gone)), "{message}");
-        screens.add_text(table.name(), message);
+        screens.add_field(&output, "/data/0/message");
         assert_eq!(
             state(&db, table, id, "num_nulls(instance_id, lease_expiry)")
                 .await
@@ -189,17 +193,19 @@ async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
         let held = db.insert(table.row().leased_by(live, "5m")).await;
         let expired = db.insert(table.row().leased_by(live, "-1m")).await;
         let free = db.insert(table.row()).await;
+
         let output = change(
             &db,
             3,
             &["release", &text(held), &text(expired), &text(free)],
         );
+
         assert_eq!(
             codes(&output),
             [json!("leased"), json!(null), json!("no-lease")],
             "{table:?}"
         );
-        screens.add_text("message", &output.json()["data"][1]["message"]);
+        screens.add_field(&output, "/data/1/message");
         assert_eq!(
             state(&db, table, held, "instance_id").await,
             Some(live.to_string())
@@ -233,7 +239,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
 
     let output = change(&db, 0, &["retry", &text(id)]);
-    screens.add_text("message", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 
     let copied: bool = db
         .scalar(
@@ -252,8 +258,9 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
     let inbox = db
         .insert(Row::inbox().column("stream_id", json!(null)))
         .await;
+
     let output = change(&db, 0, &["retry", &text(inbox)]);
-    screens.add_text("without a stream", &item(&output)["warnings"]);
+    screens.add_field(&output, "/data/0/warnings");
 
     let nullable: bool = db
         .scalar(
@@ -267,6 +274,6 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
             .insert(Row::perspective_event().column("partition_number", json!(null)))
             .await;
         let output = change(&db, 0, &["retry", &text(id)]);
-        screens.add_text("without a partition", &item(&output)["warnings"]);
+        screens.add_field(&output, "/data/0/warnings");
     }
 }

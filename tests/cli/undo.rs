@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::support::command::{Output, Running, Whizbang};
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -21,7 +21,7 @@ on_every_era_and_e!(
     an_undone_decision_leaves_every_table_as_it_was,
     an_undone_import_leaves_every_table_as_it_was,
     a_warning_about_a_row_does_not_prevent_its_undo,
-    the_last_change_of_the_same_actor_is_taken_back,
+    a_bare_undo_takes_the_last_change_of_the_same_actor,
     undo_stops_at_a_change_that_cannot_be_undone,
     an_undone_change_of_work_rows_leaves_every_table_as_it_was,
 );
@@ -33,7 +33,7 @@ on_every_era!(
     a_dead_letter_that_the_service_deleted_is_recreated,
     rows_that_changed_since_are_skipped_and_reported,
     a_row_that_a_worker_touched_stays_in_its_table,
-    what_would_run_twice_is_not_taken_back,
+    an_undo_that_would_run_a_message_twice_is_refused,
     later_operations_ignore_an_undone_one,
     an_operation_is_undone_once,
     an_undo_is_planned_and_applied_later,
@@ -44,10 +44,11 @@ on_every_era!(always: an_undone_replay_leaves_every_table_as_it_was);
 
 on_era_e!(
     an_event_that_the_service_added_stays_and_that_is_reported,
-    a_projection_that_was_told_to_rewind_does_so_and_that_is_reported,
+    a_requested_rewind_stays_and_that_is_reported,
 );
 
-const SURROUNDINGS: [&str; 4] = [
+/// Overrides the objections that arise only from the test setup.
+const OVERRIDES: [&str; 4] = [
     "--allow-out-of-order",
     "--allow-lossy",
     "--assume-own",
@@ -60,7 +61,7 @@ fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
 }
 
 /// The tables of messages whose dead letters this program replays.
-fn messages(db: &TestDatabase) -> impl Iterator<Item = WorkTable> {
+fn message_tables(db: &TestDatabase) -> impl Iterator<Item = WorkTable> {
     WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective)
 }
 
@@ -89,7 +90,7 @@ fn totals(output: &Output) -> [u64; 5] {
     ["matched", "done", "skipped", "failed", "pending"].map(|name| summary[name].as_u64().unwrap())
 }
 
-/// The one code of the items, and the message of the first.
+/// The code and the message of the first item.
 fn skipped(output: &Output) -> (String, String) {
     let row = output.json()["data"][0].clone();
     let text = |name: &str| row[name].as_str().unwrap_or_default().to_owned();
@@ -97,11 +98,11 @@ fn skipped(output: &Output) -> (String, String) {
 }
 
 /// Asserts that a change has an effect, and that undoing it leaves no trace.
-async fn there_and_back(db: &TestDatabase, args: &[&str]) {
-    there_and_back_with(db, args, "").await;
+async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
+    assert_undo_restores_with(db, args, "").await;
 }
 
-async fn there_and_back_with(db: &TestDatabase, args: &[&str], input: &str) {
+async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str) {
     let before = db.checksum_wh_tables().await;
     let changed = program(db, args).stdin(input).run().expect_status(0);
     assert_ne!(
@@ -156,8 +157,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
                 }
             };
 
-            let accept: &[&str] = if step[0] == "unpark" || step[0] == "retry" || step[0] == "park"
-            {
+            let accept: &[&str] = if ["park", "unpark", "retry"].contains(&step[0]) {
                 &["--accept-deletion"]
             } else {
                 &[]
@@ -165,7 +165,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
 
             let past_cap = step[0] == "park" && table == WorkTable::Inbox;
             let reset: &[&str] = if past_cap { &["--reset-attempts"] } else { &[] };
-            there_and_back(&db, &[step, accept, reset, &[&id.to_string()]].concat()).await;
+            assert_undo_restores(&db, &[step, accept, reset, &[&id.to_string()]].concat()).await;
         }
     }
 
@@ -174,7 +174,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
             .insert(Row::inbox().at("-8d").without_state())
             .await
             .to_string();
-        there_and_back(&db, &["retry", &stateless]).await;
+        assert_undo_restores(&db, &["retry", &stateless]).await;
     }
 }
 
@@ -195,9 +195,9 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
         ] {
             let id = db.insert(row).await.to_string();
             for fate in [None, Some("--give-up"), Some("--let-service-recover")] {
-                let words = ["promote", "--generation", "1.0", &id];
-                let words: Vec<&str> = words.into_iter().chain(fate).collect();
-                there_and_back(&db, &words).await;
+                let mut words = vec!["promote", "--generation", "1.0", &id];
+                words.extend(fate);
+                assert_undo_restores(&db, &words).await;
             }
         }
     }
@@ -209,7 +209,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
         .to_string();
     db.execute("UPDATE wh_outbox SET event_data = 'null', metadata = 'null', scope = 'null'")
         .await;
-    there_and_back(&db, &["promote", "--generation", "1.0", &id]).await;
+    assert_undo_restores(&db, &["promote", "--generation", "1.0", &id]).await;
 
     // One change of many tables.
     let mut ids = Vec::new();
@@ -222,8 +222,12 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     }
 
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
-    for which in [&ids[..], &["--attempts", "10"]] {
-        there_and_back(&db, &[&["promote", "--generation", "1.0"], which].concat()).await;
+    for selection in [&ids[..], &["--attempts", "10"]] {
+        assert_undo_restores(
+            &db,
+            &[&["promote", "--generation", "1.0"], selection].concat(),
+        )
+        .await;
     }
 }
 
@@ -232,8 +236,8 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
         let row = table
             .dead_letter()
             .at("-1h")
-            .column("operator_notes", "first\nsecond");
-        let row = row.column("recovery_attempts", 2);
+            .column("operator_notes", "first\nsecond")
+            .column("recovery_attempts", 2);
         let message = Uuid::now_v7();
         let letter = db.insert(row.source(message)).await;
 
@@ -259,8 +263,8 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
 
         for flags in [&[][..], &["--reset-observations"]] {
             let id = letter.to_string();
-            let words = [&["replay"], flags, &SURROUNDINGS[..], &[&id]].concat();
-            there_and_back(&db, &words).await;
+            let words = [&["replay"], flags, &OVERRIDES[..], &[&id]].concat();
+            assert_undo_restores(&db, &words).await;
         }
     }
 
@@ -279,14 +283,9 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
         .await
         .to_string();
 
-    there_and_back(
+    assert_undo_restores(
         &db,
-        &[
-            &["replay", "--supersede-older"],
-            &SURROUNDINGS[..],
-            &[&newest],
-        ]
-        .concat(),
+        &[&["replay", "--supersede-older"], &OVERRIDES[..], &[&newest]].concat(),
     )
     .await;
 }
@@ -336,11 +335,14 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     ];
 
     for step in steps {
-        there_and_back(&db, step).await;
+        assert_undo_restores(&db, step).await;
     }
 }
 
 async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
+    const PENDING: i32 = 0;
+    const RECOVERING: i32 = 1;
+
     for table in WorkTable::ALL {
         let letter = || {
             table
@@ -353,13 +355,17 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
             .await;
 
         // From era E on that is no longer swept: its message was requeued.
-        let began = i32::from(db.era() < Era::E);
-        db.insert(letter().status(began).column("operator_notes", "look"))
+        let status = if db.era() < Era::E {
+            RECOVERING
+        } else {
+            PENDING
+        };
+        db.insert(letter().status(status).column("operator_notes", "look"))
             .await;
     }
 
-    there_and_back(&db, &["dlq", "sweep", "--generation", "2.0"]).await;
-    there_and_back(
+    assert_undo_restores(&db, &["dlq", "sweep", "--generation", "2.0"]).await;
+    assert_undo_restores(
         &db,
         &[
             "dlq",
@@ -378,7 +384,7 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
 const BODY: &str = r#"{"sku": "right", "n": 1.10}"#;
 
 async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
-    for table in messages(&db) {
+    for table in message_tables(&db) {
         for status in [0, 2] {
             let row = table
                 .dead_letter()
@@ -388,7 +394,7 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
             let letter = db.insert(row).await.to_string();
             let words = ["dlq", "edit", &letter, "--body", "-"];
 
-            there_and_back_with(&db, &[&words[..], &SURROUNDINGS[..]].concat(), BODY).await;
+            assert_undo_restores_with(&db, &[&words[..], &OVERRIDES[..]].concat(), BODY).await;
         }
     }
 
@@ -407,11 +413,11 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
         .await
         .to_string();
     let words = ["dlq", "edit", &newest, "--body", "-", "--supersede-older"];
-    there_and_back_with(&db, &[&words[..], &SURROUNDINGS[..]].concat(), BODY).await;
+    assert_undo_restores_with(&db, &[&words[..], &OVERRIDES[..]].concat(), BODY).await;
 }
 
 /// Exports all dead letters, and clears them away.
-async fn move_out(db: &TestDatabase) -> String {
+async fn export_and_delete(db: &TestDatabase) -> String {
     let lines = Whizbang::new(db)
         .args(["dlq", "export"])
         .run()
@@ -443,12 +449,12 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
         .await;
     }
 
-    let lines = move_out(&db).await;
+    let lines = export_and_delete(&db).await;
     let other = db.insert(DeadLetter::outbox()).await;
     let import = ["dlq", "import", "-", "--max-items", "9"];
-    there_and_back_with(&db, &import, &lines).await;
+    assert_undo_restores_with(&db, &import, &lines).await;
 
-    there_and_back_with(
+    assert_undo_restores_with(
         &db,
         &[&import[..], &["--as-they-were", "--chunk", "2"]].concat(),
         &lines,
@@ -467,12 +473,12 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
 
 async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    for (then, why) in [("claim", "instance_id"), ("note", "operator_notes")] {
+    for (later_change, column) in [("claim", "instance_id"), ("note", "operator_notes")] {
         let letter = db.insert(DeadLetter::outbox().at("-1h")).await.to_string();
-        let words = [&["dlq", "edit", &letter, "--body", "-"], &SURROUNDINGS[..]].concat();
+        let words = [&["dlq", "edit", &letter, "--body", "-"], &OVERRIDES[..]].concat();
         let operation = change_with(&db, &words, BODY);
 
-        if then == "claim" {
+        if later_change == "claim" {
             assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 1);
         } else {
             change(&db, &["dlq", "note", &letter, "seen"]);
@@ -480,9 +486,9 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
 
         let before = db.checksum_wh_tables().await;
         let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
-        assert_eq!(code, "moved-on", "{then}: {message}");
-        assert!(message.contains(why), "{then}: {message}");
-        assert_eq!(db.checksum_wh_tables().await, before, "{then}");
+        assert_eq!(code, "moved-on", "{later_change}: {message}");
+        assert!(message.contains(column), "{later_change}: {message}");
+        assert_eq!(db.checksum_wh_tables().await, before, "{later_change}");
     }
 
     db.execute("DELETE FROM wh_dead_letters").await;
@@ -490,7 +496,7 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
         db.insert(DeadLetter::outbox()).await,
         db.insert(DeadLetter::outbox()).await,
     ];
-    let lines = move_out(&db).await;
+    let lines = export_and_delete(&db).await;
     let operation = change_with(&db, &["dlq", "import", "-"], &lines);
     change(&db, &["dlq", "note", &letters[0].to_string(), "seen"]);
     assert_eq!(
@@ -505,7 +511,7 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
 }
 
 async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
-    for table in messages(&db) {
+    for table in message_tables(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
         if table == WorkTable::Inbox {
             db.execute("UPDATE wh_dead_letters SET metadata = 'null'")
@@ -513,11 +519,12 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
         }
 
         let before = db.checksum_wh_tables().await;
-        let operation = change(&db, &[&["replay"], &SURROUNDINGS[..], &[&letter]].concat());
+        let operation = change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
         db.execute(&format!(
             "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
         ))
         .await;
+
         undo(&db, &operation, &[]).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
     }
@@ -561,23 +568,30 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
         ),
     ];
 
-    for (change_made, then) in rows {
-        let operation = change(&db, change_made);
-        db.execute(&then).await;
+    for (words, interference) in rows {
+        let operation = change(&db, words);
+        db.execute(&interference).await;
         let before = db.checksum_wh_tables().await;
-        let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
-        assert_eq!(code, "moved-on", "{change_made:?}: {message}");
-        screens.add_text(&change_made.join(" "), message);
-        assert_eq!(db.checksum_wh_tables().await, before, "{change_made:?}");
+
+        let output = undo(&db, &operation, &[]).expect_status(6);
+
+        let (code, message) = skipped(&output);
+        assert_eq!(code, "moved-on", "{words:?}: {message}");
+        screens.add_part(
+            &output,
+            &format!("message for `{}`", words.join(" ")),
+            message,
+        );
+        assert_eq!(db.checksum_wh_tables().await, before, "{words:?}");
     }
 }
 
 async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
-    for table in messages(&db) {
+    for table in message_tables(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
-        let operation = change(&db, &[&["replay"], &SURROUNDINGS[..], &[&letter]].concat());
+        let operation = change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
         let claimed = worker.claim(table).await;
         assert_eq!(claimed.len(), 1, "{table:?}");
 
@@ -588,13 +602,14 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
 
         worker.complete(table, claimed[0]).await;
-        let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
+        let output = undo(&db, &operation, &[]).expect_status(6);
+        let (code, message) = skipped(&output);
         assert_eq!(code, "moved-on", "{table:?}: {message}");
-        screens.add_text(table.name(), message);
+        screens.add_field(&output, "/data/0/message");
     }
 }
 
-async fn what_would_run_twice_is_not_taken_back(db: TestDatabase) {
+async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
     // The message is in its table again: let go, the service would run it once more.
     let message = Uuid::now_v7();
     let letter = db
@@ -628,7 +643,7 @@ async fn what_would_run_twice_is_not_taken_back(db: TestDatabase) {
 async fn an_undo_needs_no_dead_letters() {
     let db = TestDatabase::new(Era::A).await;
     let id = db.insert(Row::outbox()).await.to_string();
-    there_and_back(&db, &["park", &id]).await;
+    assert_undo_restores(&db, &["park", &id]).await;
 }
 
 // Earlier operations determine who parked a row and what ending a park, quarantine or hold
@@ -717,9 +732,9 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
     assert_eq!(parked, 2);
 }
 
-/// `count` parked rows over 20 streams, parked by one operation.
-async fn many_promoted(db: &TestDatabase, count: usize) -> String {
-    let one = db
+/// Replays `count` dead letters of 20 streams in one operation, and returns its id.
+async fn replay_many(db: &TestDatabase, count: usize) -> String {
+    let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
     db.execute(&format!(
@@ -728,17 +743,17 @@ async fn many_promoted(db: &TestDatabase, count: usize) -> String {
              'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
              'stream_id', ('00000000-0000-4000-8000-' || lpad((g % 20)::text, 12, '0'))))).*
          FROM wh_dead_letters AS d, generate_series(2, {count}) AS g
-           WHERE d.dead_letter_id = '{one}'"
+           WHERE d.dead_letter_id = '{template}'"
     ))
     .await;
 
     let count = count.to_string();
     let words = ["replay", "--type", "Bulk.*", "--expect", &count];
-    change(db, &[&words, &SURROUNDINGS[..]].concat())
+    change(db, &[&words, &OVERRIDES[..]].concat())
 }
 
 async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
-    let operation = many_promoted(&db, 30).await;
+    let operation = replay_many(&db, 30).await;
     let plan = [
         "operation",
         "undo",
@@ -786,7 +801,7 @@ async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
 }
 
 async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
-    let operation = many_promoted(&db, 300).await;
+    let operation = replay_many(&db, 300).await;
     let plan = [
         "operation",
         "undo",
@@ -807,7 +822,9 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
         let running = resume().spawn();
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
-        killed += i32::from(Running::wait(running).status == -9);
+        if running.wait().status == -9 {
+            killed += 1;
+        }
 
         let waiting: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
         let recovered: i64 = db
@@ -835,10 +852,10 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
-    let spent = || Row::outbox().attempts(12).failed("no");
+    let row_at_cap = || Row::outbox().attempts(12).failed("no");
     let steps: [(Row, &[&str]); 5] = [
-        (spent(), &["park"]),
-        (spent(), &["promote", "--generation", "1"]),
+        (row_at_cap(), &["park"]),
+        (row_at_cap(), &["promote", "--generation", "1"]),
         (Row::outbox().occurrence_of(schedule, 1), &["park"]),
         (
             Row::outbox().occurrence_of(schedule, 1),
@@ -868,19 +885,19 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
         assert_eq!(db.checksum_wh_tables().await, before, "{verb:?}");
     }
 
-    let id = db.insert(spent()).await.to_string();
+    let id = db.insert(row_at_cap()).await.to_string();
     let operation = change(&db, &["park", &id]);
     undo(&db, &operation, &["--reset-attempts"]).expect_status(0);
     let attempts = format!("SELECT attempts FROM wh_outbox WHERE message_id = '{id}'");
     assert_eq!(db.scalar::<i32>(&attempts).await, 0);
 }
 
-async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
+async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     let mut screens = Screens::new();
-    let one = db.insert(Row::outbox()).await.to_string();
+    let first = db.insert(Row::outbox()).await.to_string();
     let other = db.insert(Row::outbox()).await.to_string();
     let untouched = db.checksum_wh_tables().await;
-    change(&db, &["park", &one, "--actor", "ada"]);
+    change(&db, &["park", &first, "--actor", "ada"]);
 
     let before = db.checksum_wh_tables().await;
     let operation = change(&db, &["park", &other, "--actor", "ada"]);
@@ -897,7 +914,7 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     let nothing = program(&db, &["undo", "--actor", "bea"])
         .run()
         .expect_status(6);
-    screens.add_text("stderr", &nothing.stderr);
+    screens.add_stderr(&nothing);
     assert_eq!(db.checksum_wh_tables().await, after);
 
     let undone = program(&db, &["undo", "--actor", "ada"])
@@ -905,7 +922,7 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
         .expect_status(0);
     let first_line = undone.stderr.lines().next().unwrap();
     assert!(undone.stderr.contains(&operation), "{}", undone.stderr);
-    screens.add_text("what is undone", first_line);
+    screens.add_part(&undone, "first line of stderr", first_line);
     assert_eq!(db.checksum_wh_tables().await, before);
 
     // Repeating the command does not approve undoing an older change.
@@ -948,7 +965,7 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
 
     let before = db.checksum_wh_tables().await;
     let refused = program(&db, &["undo"]).run().expect_status(6);
-    screens.add_text("stderr", &refused.stderr);
+    screens.add_stderr(&refused);
     assert!(
         refused.stderr.contains(&format!("dlq restore {operation}")),
         "{}",
@@ -974,6 +991,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     );
 
     undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
+
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     let purge = change(&db, &["dlq", "purge", "--older-than", "90d"]);
     let refused = undo(&db, &purge, &[]).expect_status(6);
@@ -985,7 +1003,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
 
     let restore = change(&db, &["dlq", "restore", &purge]);
     let refused = undo(&db, &restore, &[]).expect_status(6);
-    screens.add_text("stderr", &refused.stderr);
+    screens.add_stderr(&refused);
 
     db.insert(DeadLetter::outbox()).await;
     let plan = [
@@ -1017,7 +1035,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     let mut screens = Screens::new();
     let plan = |operation: &str| {
         let plan = ["undo", operation, "--dry-run", "--reason", "r"];
-        Whizbang::new(&db).args(plan).run().expect_status(0).stderr
+        Whizbang::new(&db).args(plan).run().expect_status(0)
     };
     let stream = Uuid::now_v7();
     let event = || {
@@ -1036,8 +1054,8 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
         .insert(event().source(stored).reason(5))
         .await
         .to_string();
-    let operation = change(&db, &[&["replay", &kept], &SURROUNDINGS[..]].concat());
-    screens.add_text("an event that was there before", plan(&operation));
+    let operation = change(&db, &[&["replay", &kept], &OVERRIDES[..]].concat());
+    screens.add_stderr(&plan(&operation));
 
     undo(&db, &operation, &[]).expect_status(0);
     let events = "SELECT count(*) FROM wh_event_store";
@@ -1045,14 +1063,20 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
         (&["replay", &replayed][..], 2),
         (&["dlq", "edit", &edited, "--body", "-"], 3),
     ] {
-        let operation = change_with(&db, &[words, &SURROUNDINGS[..]].concat(), BODY);
-        screens.add_text(&words.join(" "), plan(&operation));
+        let operation = change_with(&db, &[words, &OVERRIDES[..]].concat(), BODY);
+        let preview = plan(&operation);
+        screens.add_part(
+            &preview,
+            &format!("stderr for `{}`", words.join(" ")),
+            &preview.stderr,
+        );
+
         undo(&db, &operation, &[]).expect_status(0);
         assert_eq!(db.scalar::<i64>(events).await, count, "{words:?}");
     }
 }
 
-async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: TestDatabase) {
+async fn a_requested_rewind_stays_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     for (version, later) in [(1, true), (3, false)] {
         let stream = Uuid::now_v7();
@@ -1068,11 +1092,10 @@ async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: T
             .insert(DeadLetter::perspective().stream(stream).event(event))
             .await
             .to_string();
-        let operation = change(&db, &[&["replay", &letter], &SURROUNDINGS[..]].concat());
-        let undone = undo(&db, &operation, &[]).expect_status(0).json();
-        screens.add_text(
-            &format!("the cursor is past the event: {later}"),
-            &undone["summary"]["warnings"],
-        );
+        let operation = change(&db, &[&["replay", &letter], &OVERRIDES[..]].concat());
+
+        let undone = undo(&db, &operation, &[]).expect_status(0);
+
+        screens.add_field(&undone, "/summary/warnings");
     }
 }

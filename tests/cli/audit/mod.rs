@@ -28,8 +28,8 @@ const OPERATOR_SCHEMA: &str = concat!(
 on_every_era!(
     operations_are_listed_newest_first_by_every_filter,
     an_operation_shows_what_it_changed,
-    a_list_tells_what_was_taken_back,
-    bodies_show_only_as_raw,
+    a_list_shows_what_was_undone,
+    bodies_are_shown_only_with_raw,
     an_untouched_audit_verifies,
     a_role_that_may_not_see_the_record_can_still_read,
 );
@@ -37,10 +37,6 @@ on_every_era!(always: every_column_that_changed_is_shown_and_no_other);
 
 fn audit(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["audit"]).args(args).run()
-}
-
-fn ids(output: &Output) -> Vec<&str> {
-    output.stdout.lines().collect()
 }
 
 /// Changes a dead letter and returns the operation id.
@@ -65,6 +61,11 @@ fn change(db: &TestDatabase, verb: &str, id: Uuid, more: &[&str]) -> String {
         .to_owned()
 }
 
+fn list_ids(db: &TestDatabase, args: &[&str]) -> Vec<String> {
+    let output = audit(db, &[&["list", "-o", "ids"], args].concat()).expect_status(0);
+    output.stdout.lines().map(str::to_owned).collect()
+}
+
 async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     let message = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -76,13 +77,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     let give_up = change(&db, "give-up", second, &["--actor", "bob"]);
     let refused = change(&db, "unhold", second, &["--actor", "bob"]);
 
-    let listed = |args: &[&str]| {
-        let output = audit(&db, &[&["list", "-o", "ids"], args].concat()).expect_status(0);
-        ids(&output)
-            .into_iter()
-            .map(str::to_owned)
-            .collect::<Vec<_>>()
-    };
+    let listed = |args: &[&str]| list_ids(&db, args);
     assert_eq!(listed(&[]), [&*refused, &*give_up, &*hold]);
     assert_eq!(listed(&["--actor", "b?b"]), [&*refused, &*give_up]);
     assert_eq!(
@@ -157,6 +152,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
     let operation = change(&db, "hold", id, &[]);
+
     for target in [
         &operation,
         &id.to_string(),
@@ -193,25 +189,29 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
     assert!(partly.stderr.contains(&unknown), "{}", partly.stderr);
 }
 
-async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
+async fn a_list_shows_what_was_undone(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [kept, other] = [
-        db.insert(DeadLetter::outbox()).await,
-        db.insert(DeadLetter::outbox()).await,
-    ];
+    let kept = db.insert(DeadLetter::outbox()).await;
+    let other = db.insert(DeadLetter::outbox()).await;
     let undone = change(&db, "hold", other, &[]);
     change(&db, "hold", kept, &[]);
 
     let undo = ["undo", &undone, "--reason", "a mistake", "--yes"];
     Whizbang::new(&db).args(undo).run().expect_status(0);
+
     let list = audit(&db, &["list", "-o", "json"]).expect_status(0).json();
-    let of = |row: &Value| (row["action"].clone(), row["undone"].clone());
-    let listed: Vec<_> = list["data"].as_array().unwrap().iter().map(of).collect();
-    let [hold, undo] = [json!("hold"), json!("undo")];
+    let action_and_undone = |row: &Value| (row["action"].clone(), row["undone"].clone());
+    let listed: Vec<_> = list["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(action_and_undone)
+        .collect();
+    let hold = json!("hold");
     assert_eq!(
         listed,
         [
-            (undo, json!(null)),
+            (json!("undo"), json!(null)),
             (hold.clone(), json!(null)),
             (hold, json!(1))
         ]
@@ -272,7 +272,6 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
                 .leased_by(gone, "-1m")
         };
 
-        let counted = table == WorkTable::Perspective && db.era() >= Era::D;
         let shown = changes(&db, &["retry", "--reset-attempts"], db.insert(row()).await);
         let names: BTreeSet<&str> = shown
             .iter()
@@ -280,7 +279,9 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
             .collect();
         let mut expected =
             BTreeSet::from(["scheduled_for", "instance_id", "lease_expiry", "attempts"]);
-        expected.extend(counted.then_some("failures"));
+        if table == WorkTable::Perspective && db.era() >= Era::D {
+            expected.insert("failures");
+        }
         assert_eq!(names, expected, "{table:?}");
         assert!(shown.contains(&"attempts: 11 → 0".to_owned()), "{shown:?}");
 
@@ -295,18 +296,18 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
 
     let id = db.insert(DeadLetter::outbox()).await;
     let replay = ["replay", "--allow-lossy", "--allow-out-of-order"];
-    let now = if db.era() >= Era::E {
+    let status = if db.era() >= Era::E {
         "recovering"
     } else {
         "recovered"
     };
     assert_eq!(
         changes(&db, &replay, id),
-        [format!("status: pending → {now}")]
+        [format!("status: pending → {status}")]
     );
 }
 
-async fn bodies_show_only_as_raw(db: TestDatabase) {
+async fn bodies_are_shown_only_with_raw(db: TestDatabase) {
     let body = json!({"orderId": "the-body"});
     let id = db
         .insert(
@@ -316,6 +317,7 @@ async fn bodies_show_only_as_raw(db: TestDatabase) {
         )
         .await;
     let operation = change(&db, "hold", id, &[]);
+
     let shown = audit(&db, &["show", &operation, "-o", "json"])
         .expect_status(0)
         .stdout;
@@ -336,8 +338,10 @@ async fn a_record_cannot_control_the_terminal() {
     db.execute(
         r"WITH o AS (
             INSERT INTO whizbang_operator.operations
-                (operation_id, action, service, actor, os_user, host, reason, argv, tool_version, era)
-            VALUES ('01a22e01-eab2-7656-ba04-bf658bc5d84c', 'hold', 's', E'a\x1b[2J', 'o', 'h', E'r\x1b]0;x\x07', ARRAY[E'\x1b[2J'], '0', 'C')
+                (operation_id, action, service, actor, os_user, host, reason, argv, tool_version,
+                 era)
+            VALUES ('01a22e01-eab2-7656-ba04-bf658bc5d84c', 'hold', 's', E'a\x1b[2J', 'o', 'h',
+                    E'r\x1b]0;x\x07', ARRAY[E'\x1b[2J'], '0', 'C')
             RETURNING operation_id
         ) SELECT * FROM o",
     )
@@ -368,8 +372,8 @@ fn verdict(db: &TestDatabase) -> Value {
     verdict
 }
 
-/// `records` operations on as many dead letters.
-async fn recorded(db: &TestDatabase, records: usize) -> Vec<String> {
+/// Holds `records` dead letters, one by one. Returns the ids of the operations.
+async fn record_operations(db: &TestDatabase, records: usize) -> Vec<String> {
     let mut operations = Vec::new();
     for _ in 0..records {
         let id = db.insert(DeadLetter::outbox()).await;
@@ -381,7 +385,7 @@ async fn recorded(db: &TestDatabase, records: usize) -> Vec<String> {
 async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verdict(&db)["records"], 0);
 
-    recorded(&db, 2).await;
+    record_operations(&db, 2).await;
     let id = db.insert(Row::outbox()).await;
     change(&db, "hold", id, &[]);
 
@@ -391,7 +395,7 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
         db.name()
     ))
     .await;
-    recorded(&db, 1).await;
+    record_operations(&db, 1).await;
 
     let verdict = verdict(&db);
     assert_eq!(
@@ -401,9 +405,9 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
 }
 
 /// Tampers with the record as its owner, with triggers off, and checks what `audit verify` reports.
-async fn tampered(sql: &str, record: Value, code: &str) -> String {
+async fn assert_tampering_is_found(sql: &str, record: Value, code: &str) -> String {
     let db = TestDatabase::new(Era::C).await;
-    recorded(&db, 5).await;
+    record_operations(&db, 5).await;
     assert_eq!(verdict(&db)["result"], "whole");
 
     db.execute(&format!(
@@ -425,7 +429,7 @@ async fn tampered(sql: &str, record: Value, code: &str) -> String {
 async fn a_changed_body_is_named() {
     let sql =
         "UPDATE audit SET body = replace(body, 'broker was down', 'routine') WHERE sequence = 3";
-    tampered(sql, json!(3), "hash").await;
+    assert_tampering_is_found(sql, json!(3), "hash").await;
 }
 
 #[tokio::test]
@@ -436,12 +440,12 @@ async fn a_rehashed_record_is_exposed_by_the_next_one() {
                  WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 3);
                UPDATE audit SET hash = sha256(previous_hash || convert_to(sequence || E'\\n' ||
                  body, 'UTF8')) WHERE sequence = 3";
-    tampered(sql, json!(4), "previous-hash").await;
+    assert_tampering_is_found(sql, json!(4), "previous-hash").await;
 }
 
 #[tokio::test]
 async fn a_cut_off_tail_is_named() {
-    tampered(
+    assert_tampering_is_found(
         "DELETE FROM audit WHERE sequence >= 4",
         json!(4),
         "record-missing",
@@ -454,12 +458,12 @@ async fn a_cut_off_tail_with_its_head_moved_leaves_operations_without_record() {
     let sql = "DELETE FROM audit WHERE sequence = 5;
                UPDATE audit_head SET sequence = 4, hash = (SELECT hash FROM audit
                  WHERE sequence = 4)";
-    tampered(sql, Value::Null, "unrecorded").await;
+    assert_tampering_is_found(sql, Value::Null, "unrecorded").await;
 }
 
 #[tokio::test]
 async fn a_record_deleted_in_the_middle_is_named() {
-    tampered(
+    assert_tampering_is_found(
         "DELETE FROM audit WHERE sequence = 2",
         json!(2),
         "record-missing",
@@ -472,21 +476,21 @@ async fn a_record_added_behind_the_head_is_named() {
     let sql = "INSERT INTO audit SELECT 6, recorded_at, operation_id, body, hash,
                sha256(hash || convert_to('6' || E'\\n' || body, 'UTF8')) FROM audit
                  WHERE sequence = 5";
-    tampered(sql, json!(6), "head").await;
+    assert_tampering_is_found(sql, json!(6), "head").await;
 }
 
 #[tokio::test]
 async fn a_changed_image_of_an_item_is_named() {
     let sql = "UPDATE items SET before = jsonb_set(before, '{recovery_status}', '4')
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
-    tampered(sql, json!(2), "items").await;
+    assert_tampering_is_found(sql, json!(2), "items").await;
 }
 
 #[tokio::test]
 async fn a_changed_operation_is_named_with_its_columns() {
     let sql = "UPDATE operations SET actor = 'somebody else', ticket = 'INC-1'
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 4)";
-    let problem = tampered(sql, json!(4), "operation").await;
+    let problem = assert_tampering_is_found(sql, json!(4), "operation").await;
     assert!(problem.contains("actor, ticket"), "{problem}");
 }
 
@@ -494,12 +498,12 @@ async fn a_changed_operation_is_named_with_its_columns() {
 async fn a_deleted_operation_is_named() {
     let sql = "DELETE FROM operations WHERE operation_id = (SELECT operation_id FROM audit \
                WHERE sequence = 1)";
-    tampered(sql, json!(1), "operation-missing").await;
+    assert_tampering_is_found(sql, json!(1), "operation-missing").await;
 }
 
 #[tokio::test]
 async fn changed_columns_of_a_record_are_named() {
-    tampered(
+    assert_tampering_is_found(
         "UPDATE audit SET recorded_at = '2020-01-01' WHERE sequence = 5",
         json!(5),
         "columns",
@@ -512,18 +516,19 @@ async fn the_first_of_several_broken_records_is_named() {
     let sql = "UPDATE audit SET body = '{}' WHERE sequence = 4;
                UPDATE items SET code = 'x'
                  WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
-    tampered(sql, json!(2), "items").await;
+    assert_tampering_is_found(sql, json!(2), "items").await;
 }
 
 #[tokio::test]
 async fn a_lost_head_is_named() {
-    tampered("DELETE FROM audit_head", Value::Null, "head").await;
+    assert_tampering_is_found("DELETE FROM audit_head", Value::Null, "head").await;
 }
 
 #[tokio::test]
 async fn even_the_owner_cannot_change_the_record() {
     let db = TestDatabase::new(Era::C).await;
-    recorded(&db, 1).await;
+    record_operations(&db, 1).await;
+
     for sql in [
         "UPDATE whizbang_operator.audit SET body = ''",
         "DELETE FROM whizbang_operator.audit",
@@ -552,7 +557,7 @@ async fn even_the_owner_cannot_change_the_record() {
 #[tokio::test]
 async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     let db = TestDatabase::new(Era::C).await;
-    recorded(&db, 1).await;
+    record_operations(&db, 1).await;
     let (role, url) = db.create_role().await;
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA whizbang_operator TO {role};
@@ -579,12 +584,12 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     assert!(forged.is_err());
 
     let append = "SELECT whizbang_operator.append_audit($1)";
-    let anothers: Uuid = db
+    let foreign_operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
     assert!(
         sqlx::query(append)
-            .bind(anothers)
+            .bind(foreign_operation)
             .execute(&mut operator)
             .await
             .is_err()
@@ -622,7 +627,8 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
 #[tokio::test]
 async fn the_export_holds_every_record_as_it_was_hashed() {
     let db = TestDatabase::new(Era::C).await;
-    let operations = recorded(&db, 3).await;
+    let operations = record_operations(&db, 3).await;
+
     let lines = audit(&db, &["export"]).expect_status(0).stdout;
     let records: Vec<Value> = lines
         .lines()
@@ -687,7 +693,7 @@ async fn the_record_of_a_long_chain_is_read_in_pages() {
 }
 
 #[tokio::test]
-async fn the_record_needs_no_service_but_its_own_schema() {
+async fn the_audit_needs_only_its_own_schema() {
     let db = TestDatabase::empty().await;
     for args in [
         &["list"][..],
@@ -763,25 +769,31 @@ async fn changed_columns_are_redacted_by_the_configured_keys() {
 
 #[tokio::test]
 async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
+    const PROMOTE: &str = "promote --report --generation g --reason test --yes";
+
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     for count in [50, 51] {
-        let mut promote = "promote --report --generation g --reason test --yes".to_owned();
+        let mut promote = PROMOTE.to_owned();
         for _ in 0..count {
             promote.push_str(&format!(" {}", db.insert(Row::outbox()).await));
         }
 
-        let output = Whizbang::new(&db)
+        let mut output = Whizbang::new(&db)
             .args(promote.split(' '))
             .run()
             .expect_status(0);
+
         assert_eq!(output.stdout.matches("- message: ").count(), 50);
-        screens.add_text(&format!("stderr for {count} messages"), &output.stderr);
+
+        // The ids would make the command line of the screen too long to read.
+        output.args = format!("{PROMOTE} [{count} ids]");
+        screens.add_stderr(&output);
     }
 }
 
 #[tokio::test]
-async fn a_long_verification_shows_how_much_there_is_to_do() {
+async fn a_long_verification_shows_its_progress() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox()).await.to_string();
     Whizbang::new(&db)

@@ -14,12 +14,12 @@ use crate::support::screens::Screens;
 on_every_era!(
     a_prune_removes_only_old_row_images,
     images_of_waiting_or_dead_messages_are_kept,
-    a_dry_run_of_a_prune_tells_and_changes_nothing,
+    a_dry_run_reports_and_changes_nothing,
     commands_report_that_an_operation_was_pruned,
     many_chunks_are_pruned_and_verified,
 );
 
-fn act(db: &TestDatabase, args: &[&str]) -> Output {
+fn change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args.iter().copied())
         .args(["--reason", "r", "--yes", "-o", "json"])
@@ -45,7 +45,7 @@ fn operation(output: &Output) -> String {
 }
 
 fn prune(db: &TestDatabase, args: &[&str]) -> Output {
-    act(
+    change(
         db,
         &[&["audit", "prune", "--older-than", "180d"], args].concat(),
     )
@@ -61,7 +61,7 @@ fn verify(db: &TestDatabase, status: i32) -> Value {
 }
 
 /// Backdates all operations by 200 days, keeping the chain valid.
-async fn age(db: &TestDatabase) {
+async fn backdate_operations(db: &TestDatabase) {
     db.execute(
         "SET session_replication_role = replica;
          SET timezone = 'UTC';
@@ -100,7 +100,7 @@ async fn images(db: &TestDatabase) -> i64 {
 /// A message that was parked long ago, and is gone since.
 async fn parked_and_gone(db: &TestDatabase) -> String {
     let id = db.insert(Row::outbox()).await;
-    let parked = operation(&act(db, &["park", &id.to_string()]).expect_status(0));
+    let parked = operation(&change(db, &["park", &id.to_string()]).expect_status(0));
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
         .await;
     parked
@@ -108,7 +108,7 @@ async fn parked_and_gone(db: &TestDatabase) -> String {
 
 async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     let parked = parked_and_gone(&db).await;
-    age(&db).await;
+    backdate_operations(&db).await;
     let young = parked_and_gone(&db).await;
     verify(&db, 0);
 
@@ -155,7 +155,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     );
 
     // A prune that is old itself stays whole: it proves the others.
-    age(&db).await;
+    backdate_operations(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
     verify(&db, 0);
 }
@@ -164,9 +164,9 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     let mut screens = Screens::new();
     for table in WorkTable::ALL {
         let row = db.insert(table.row()).await.to_string();
-        act(&db, &["park", "--accept-deletion", &row]).expect_status(0);
+        change(&db, &["park", "--accept-deletion", &row]).expect_status(0);
         let row = db.insert(table.row().attempts(12)).await.to_string();
-        act(&db, &["promote", "--generation", "1", &row]).expect_status(0);
+        change(&db, &["promote", "--generation", "1", &row]).expect_status(0);
     }
 
     let finished = db
@@ -183,23 +183,23 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         "300d",
         "--assume-own",
     ];
-    let purge = operation(&act(&db, &purge).expect_status(0));
-    age(&db).await;
+    let purge = operation(&change(&db, &purge).expect_status(0));
+    backdate_operations(&db).await;
 
     let pruned = prune(&db, &[]).expect_status(0);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
-    screens.add_text("stderr", &pruned.stderr);
+    screens.add_stderr(&pruned);
 
-    act(&db, &["dlq", "restore", &purge]).expect_status(0);
-    act(&db, &["dlq", "show", &finished]).expect_status(2);
+    change(&db, &["dlq", "restore", &purge]).expect_status(0);
+    change(&db, &["dlq", "show", &finished]).expect_status(2);
 
     // What is left of one operation goes when its turn comes.
     let ids = [
         db.insert(Row::outbox()).await.to_string(),
         db.insert(Row::outbox()).await.to_string(),
     ];
-    act(&db, &["park", &ids[0], &ids[1]]).expect_status(0);
-    age(&db).await;
+    change(&db, &["park", &ids[0], &ids[1]]).expect_status(0);
+    backdate_operations(&db).await;
     db.execute(&format!(
         "DELETE FROM wh_outbox WHERE message_id = '{}'",
         ids[0]
@@ -223,41 +223,41 @@ async fn images_that_an_open_undo_needs_are_kept() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
-    age(&db).await;
+    backdate_operations(&db).await;
 
     let undo = operation(&plan(&db, &["operation", "undo", &parked]));
     let pruned = prune(&db, &[]).expect_status(0);
-    screens.add_text("stderr", &pruned.stderr);
+    screens.add_stderr(&pruned);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
 
-    act(&db, &["operation", "cancel", &undo]).expect_status(0);
+    change(&db, &["operation", "cancel", &undo]).expect_status(0);
     prune(&db, &["--expect", "1"]).expect_status(0);
     verify(&db, 0);
 }
 
-async fn a_dry_run_of_a_prune_tells_and_changes_nothing(db: TestDatabase) {
+async fn a_dry_run_reports_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = parked_and_gone(&db).await;
-    age(&db).await;
+    backdate_operations(&db).await;
 
     let before = images(&db).await;
-    let dry = prune(&db, &["--dry-run"]).expect_status(0);
-    assert_eq!(dry.json()["data"][0]["id"], parked);
-    assert_eq!(dry.json()["summary"]["pending"], 1);
-    screens.add_text("message", &dry.json()["data"][0]["message"]);
+    let dry_run = prune(&db, &["--dry-run"]).expect_status(0);
+    assert_eq!(dry_run.json()["data"][0]["id"], parked);
+    assert_eq!(dry_run.json()["summary"]["pending"], 1);
+    screens.add_field(&dry_run, "/data/0/message");
 
     prune(&db, &["--expect", "2"]).expect_status(6);
-    let unasked = Whizbang::new(&db)
+    let unconfirmed = Whizbang::new(&db)
         .args(["audit", "prune", "--older-than", "180d", "--reason", "r"])
         .run();
-    unasked.expect_status(5);
+    unconfirmed.expect_status(5);
 
     for (words, status) in [
         (&["--older-than", "3h"][..], 2),
         (&[], 2),
         (&["--older-than", "1y"], 0),
     ] {
-        act(&db, &[&["audit", "prune"], words].concat()).expect_status(status);
+        change(&db, &[&["audit", "prune"], words].concat()).expect_status(status);
     }
 
     assert_eq!(images(&db).await, before);
@@ -267,7 +267,7 @@ async fn a_dry_run_of_a_prune_tells_and_changes_nothing(db: TestDatabase) {
 async fn the_configuration_says_how_long_images_stay() {
     let db = TestDatabase::new(Era::C).await;
     parked_and_gone(&db).await;
-    age(&db).await;
+    backdate_operations(&db).await;
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("config.toml");
@@ -307,68 +307,68 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
         "1d",
         "--assume-own",
     ];
-    let purge = operation(&act(&db, &purge).expect_status(0));
-    age(&db).await;
+    let purge = operation(&change(&db, &purge).expect_status(0));
+    backdate_operations(&db).await;
 
-    let by = operation(&prune(&db, &[]).expect_status(0));
-    let look = |args: &[&str]| {
+    let prune_id = operation(&prune(&db, &[]).expect_status(0));
+    let read = |args: &[&str]| {
         Whizbang::new(&db)
             .args(args.iter().copied())
             .args(["-o", "json"])
             .run()
     };
 
-    let refused = act(&db, &["operation", "undo", &parked]).expect_status(6);
+    let refused = change(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
-    assert!(refused.stdout.contains(&by), "{}", refused.stdout);
+    assert!(refused.stdout.contains(&prune_id), "{}", refused.stdout);
 
-    let refused = act(&db, &["dlq", "restore", &purge]).expect_status(6);
+    let refused = change(&db, &["dlq", "restore", &purge]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
-    assert!(refused.stdout.contains(&by), "{}", refused.stdout);
+    assert!(refused.stdout.contains(&prune_id), "{}", refused.stdout);
 
-    let shown = look(&["audit", "show", &parked]).expect_status(0);
-    let shown_of = shown.json()["data"]
+    let shown = read(&["audit", "show", &parked]).expect_status(0);
+    let parked_row = shown.json()["data"]
         .as_array()
         .unwrap()
         .iter()
-        .find(|one| one["operation_id"] == parked)
+        .find(|row| row["operation_id"] == parked)
         .cloned();
-    assert_eq!(shown_of.unwrap()["pruned_by"], by);
-    assert!(shown.stderr.contains(&by), "{}", shown.stderr);
+    assert_eq!(parked_row.unwrap()["pruned_by"], prune_id);
+    assert!(shown.stderr.contains(&prune_id), "{}", shown.stderr);
     assert!(
-        look(&["operation", "show", &parked])
+        read(&["operation", "show", &parked])
             .expect_status(0)
             .stderr
-            .contains(&by)
+            .contains(&prune_id)
     );
     assert!(
-        look(&["operation", "show", "--outcomes", &parked])
+        read(&["operation", "show", "--outcomes", &parked])
             .expect_status(0)
             .stderr
-            .contains(&by)
+            .contains(&prune_id)
     );
 
-    let refused = act(&db, &["operation", "undo", &by]).expect_status(6);
-    screens.add_text("undo of a prune", &refused.stderr);
+    let refused = change(&db, &["operation", "undo", &prune_id]).expect_status(6);
+    screens.add_stderr(&refused);
 }
 
 async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
-    let one = db
+    let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(),
            'source_id', gen_random_uuid()))).*
-         FROM wh_dead_letters AS d, generate_series(2, 40) WHERE d.dead_letter_id = '{one}'"
+         FROM wh_dead_letters AS d, generate_series(2, 40) WHERE d.dead_letter_id = '{template}'"
     ))
     .await;
 
-    act(&db, &["dlq", "hold", "--type", "Bulk.*", "--chunk", "7"]).expect_status(0);
+    change(&db, &["dlq", "hold", "--type", "Bulk.*", "--chunk", "7"]).expect_status(0);
     let planned = operation(&plan(&db, &["dlq", "give-up", "--type", "Bulk.*"]));
-    act(&db, &["operation", "cancel", &planned]).expect_status(0);
+    change(&db, &["operation", "cancel", &planned]).expect_status(0);
     db.execute("DELETE FROM wh_dead_letters").await;
-    age(&db).await;
+    backdate_operations(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
 
     let left: i64 = db
@@ -389,22 +389,23 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
 #[tokio::test]
 async fn a_prune_hides_no_change() {
     let replica = "SET session_replication_role = replica;";
+
     // Tampered with before the prune: left alone and reported.
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
-    age(&db).await;
+    backdate_operations(&db).await;
 
-    let change = format!(
+    db.execute(&format!(
         "{replica} UPDATE whizbang_operator.items SET message = 'x' WHERE operation_id = '{parked}'"
-    );
-    db.execute(&change).await;
+    ))
+    .await;
 
     let refused = prune(&db, &[]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "changed");
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
 
     // Changed afterwards, or the images themselves taken.
-    for change in [
+    for tampering in [
         "UPDATE whizbang_operator.items SET message = 'x' \
          WHERE before IS NULL AND message_id IS NOT NULL",
         "DELETE FROM whizbang_operator.items WHERE before IS NULL AND message_id IS NOT NULL",
@@ -415,14 +416,14 @@ async fn a_prune_hides_no_change() {
     ] {
         let db = TestDatabase::new(Era::C).await;
         let parked = parked_and_gone(&db).await;
-        age(&db).await;
+        backdate_operations(&db).await;
         prune(&db, &[]).expect_status(0);
         verify(&db, 0);
-        db.execute(&format!("{replica} {change}")).await;
+        db.execute(&format!("{replica} {tampering}")).await;
 
         let broken = verify(&db, 1);
-        assert_eq!(broken["data"][0]["operation_id"], parked, "{change}");
-        assert_eq!(broken["data"][0]["code"], "items", "{change}");
+        assert_eq!(broken["data"][0]["operation_id"], parked, "{tampering}");
+        assert_eq!(broken["data"][0]["code"], "items", "{tampering}");
     }
 
     // A claim without a proof in the chain.
@@ -430,7 +431,8 @@ async fn a_prune_hides_no_change() {
     let parked = parked_and_gone(&db).await;
     let other = parked_and_gone(&db).await;
     db.execute(&format!(
-        "{replica} UPDATE whizbang_operator.items SET before = NULL, after = NULL WHERE operation_id = '{parked}';
+        "{replica} UPDATE whizbang_operator.items SET before = NULL, after = NULL
+         WHERE operation_id = '{parked}';
          INSERT INTO whizbang_operator.pruned (operation_id, chunk, pruned_by, images, kept)
          VALUES ('{parked}', NULL, '{other}', 1, 0)"
     ))
@@ -443,19 +445,19 @@ async fn a_prune_hides_no_change() {
 async fn after_a_prune_only_the_broken_record_is_named() {
     let db = TestDatabase::new(Era::C).await;
     parked_and_gone(&db).await;
-    age(&db).await;
+    backdate_operations(&db).await;
 
-    let by = operation(&prune(&db, &[]).expect_status(0));
-    for change in ["body = body || ' '", "body = 'no JSON'"] {
+    let prune_id = operation(&prune(&db, &[]).expect_status(0));
+    for tampering in ["body = body || ' '", "body = 'no JSON'"] {
         let db_change = format!(
             "SET session_replication_role = replica; \
-             UPDATE whizbang_operator.audit SET {change} WHERE operation_id = '{by}'"
+             UPDATE whizbang_operator.audit SET {tampering} WHERE operation_id = '{prune_id}'"
         );
         db.execute(&db_change).await;
 
         let broken = verify(&db, 1);
-        assert_eq!(broken["data"][0]["operation_id"], by, "{change}");
-        assert_eq!(broken["data"][0]["code"], "hash", "{change}");
+        assert_eq!(broken["data"][0]["operation_id"], prune_id, "{tampering}");
+        assert_eq!(broken["data"][0]["code"], "hash", "{tampering}");
     }
 }
 
@@ -463,10 +465,10 @@ async fn after_a_prune_only_the_broken_record_is_named() {
 async fn only_a_prune_may_remove_images() {
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
-    let refused = |sql: &str, why: &str| {
+    let refused = |sql: &str, error: &str| {
         let output = psql(&db, sql);
         assert_ne!(output.status, 0, "{sql}");
-        assert!(output.stderr.contains(why), "{sql}: {}", output.stderr);
+        assert!(output.stderr.contains(error), "{sql}: {}", output.stderr);
     };
 
     let prune = |age: &str| {

@@ -66,18 +66,18 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
         ),
     ];
 
-    for (made, (format, words)) in (1..).zip(steps) {
-        let program = change(&db, words).args(["--yes", "-o", format]);
-        let stderr = program
+    for (changes, (format, words)) in (1..).zip(steps) {
+        let output = change(&db, words)
+            .args(["--yes", "-o", format])
             .run_into(Path::new("/dev/full"))
-            .expect_status(74)
-            .stderr;
+            .expect_status(74);
+
+        let stderr = &output.stderr;
         let operations = operations(&db).await;
-        assert_eq!(operations.len(), made, "{stderr}");
+        assert_eq!(operations.len(), changes, "{stderr}");
+        screens.add_part(&output, "stderr", without_os_error(stderr));
 
-        let operation = operations[made - 1];
-        screens.add_text(&words.join(" "), without_os_error(&stderr));
-
+        let operation = operations[changes - 1];
         for command in [
             format!("whizbang audit show {operation}"),
             format!("whizbang undo {operation}"),
@@ -92,21 +92,20 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
     let refused = change(&db, &["park", &dead, "--yes"])
         .run_into(Path::new("/dev/full"))
         .expect_status(74);
-    screens.add_text("refused", without_os_error(&refused.stderr));
+    screens.add_part(&refused, "stderr", without_os_error(&refused.stderr));
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let migrated = change(&db, &["migrate", "run", "--yes"])
         .by_owner()
-        .run_into(Path::new("/dev/full"));
-    screens.add_text(
-        "migrate run",
-        without_os_error(&migrated.expect_status(74).stderr),
-    );
+        .run_into(Path::new("/dev/full"))
+        .expect_status(74);
+    screens.add_part(&migrated, "stderr", without_os_error(&migrated.stderr));
 }
 
 async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     let row = waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
+
     for more in [&["--yes"][..], &["--dry-run"], &[]] {
         let output = change(&db, &["park", &row, "--columns", "nonsense"])
             .args(more.iter().copied())
@@ -127,10 +126,10 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
         .run()
         .expect_status(2);
 
-    let made: bool = db
+    let migrated: bool = db
         .scalar("SELECT to_regclass('whizbang_operator.operations') IS NOT NULL")
         .await;
-    assert!(!made, "refused, and yet migrated");
+    assert!(!migrated, "refused, and yet migrated");
 }
 
 async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
@@ -145,6 +144,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
         .args(more.iter().copied())
         .run()
     };
+
     assert_eq!(
         run(&["--dry-run"]).expect_status(0).stdout,
         format!("{waiting}\n")
@@ -230,7 +230,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
                 report["summary"]["operation_id"].is_null(),
                 "{words:?}: {report}"
             );
-            screens.add_text(&format!("{} {mode}", words.join(" ")), &output.stderr);
+            screens.add_stderr(&output);
         }
     }
 
@@ -240,18 +240,84 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
     );
 }
 
+/// Why the server refuses a change, and how whizbang reports it.
+struct Refusal {
+    status: i32,
+    cause: &'static str,
+    hint: &'static str,
+}
+
+const PERMISSION_DENIED: Refusal = Refusal {
+    status: 9,
+    cause: "permission denied",
+    hint: "whizbang migrate grants",
+};
+const LOCK_TIMEOUT: Refusal = Refusal {
+    status: 6,
+    cause: "lock timeout",
+    hint: "--lock-timeout",
+};
+const READ_ONLY: Refusal = Refusal {
+    status: 9,
+    cause: "read-only transaction",
+    hint: "primary",
+};
+const NO_OPERATOR_SCHEMA: Refusal = Refusal {
+    status: 7,
+    cause: "whizbang_operator",
+    hint: "whizbang migrate run",
+};
+
+/// Asserts that each verb is refused, and that its dry run shows both the plan and the refusal.
+fn assert_dry_run_predicts(
+    screens: &mut Screens,
+    verbs: &[&[&str]],
+    refusal: &Refusal,
+    program: impl Fn(&[&str]) -> Whizbang,
+) {
+    let Refusal {
+        status,
+        cause,
+        hint,
+    } = *refusal;
+
+    for words in verbs {
+        let real = program(words).args(["--yes"]).run().expect_status(status);
+        assert!(
+            real.stderr.contains(cause) && real.stderr.contains(hint),
+            "{words:?}: {}",
+            real.stderr
+        );
+
+        let dry_run = program(words).args(["--dry-run"]).run().expect_status(0);
+        assert!(
+            dry_run.stdout.contains("pending"),
+            "{words:?}: the plan is shown: {dry_run:?}"
+        );
+        assert!(
+            dry_run.stderr.contains(cause) && dry_run.stderr.contains(hint),
+            "{words:?}: {}",
+            dry_run.stderr
+        );
+
+        // The rest of a line with the cause may be PostgreSQL's own text.
+        let our_text: Vec<&str> = dry_run
+            .stderr
+            .lines()
+            .map(|line| line.split_once(cause).map_or(line, |(before, _)| before))
+            .collect();
+        screens.add_part(
+            &dry_run,
+            &format!("stderr, cut at '{cause}'"),
+            our_text.join("\n"),
+        );
+    }
+}
+
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
+    let mut screens = Screens::new();
     let row = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
-    let (role, url) = db.create_role().await;
-    db.execute(
-        &Whizbang::new(&db)
-            .args(["migrate", "grants", "--read-only", "--role", &role])
-            .run()
-            .stdout,
-    )
-    .await;
-
     let verbs: [&[&str]; 4] = [
         &["park", &row],
         &["retry", &row],
@@ -259,85 +325,41 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         &["replay", &dead, "--allow-lossy", "--allow-out-of-order"],
     ];
 
-    let mut screens = Screens::new();
-    let mut refused =
-        |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
-            for words in &verbs {
-                let real = program(words).args(["--yes"]).run().expect_status(status);
-                assert!(
-                    real.stderr.contains(cause) && real.stderr.contains(hint),
-                    "{words:?}: {}",
-                    real.stderr
-                );
-
-                let dry = program(words).args(["--dry-run"]).run().expect_status(0);
-                assert!(
-                    dry.stdout.contains("pending"),
-                    "{words:?}: the plan is shown: {dry:?}"
-                );
-                assert!(
-                    dry.stderr.contains(cause) && dry.stderr.contains(hint),
-                    "{words:?}: {}",
-                    dry.stderr
-                );
-
-                // The rest of a line with the cause may be PostgreSQL's own text.
-                let ours = dry
-                    .stderr
-                    .lines()
-                    .map(|line| line.split_once(cause).map_or(line, |(before, _)| before));
-                screens.add_text(
-                    &format!("{}: {cause}", words.join(" ")),
-                    ours.collect::<Vec<_>>().join("\n"),
-                );
-            }
-        };
-
-    let as_reader = |words: &[&str]| change(&db, words).env("WHIZBANG_DATABASE_URL", &url);
-    refused(
-        &as_reader,
-        9,
-        "permission denied",
-        "whizbang migrate grants",
-    );
+    let (role, url) = db.create_role().await;
+    let grants = Whizbang::new(&db)
+        .args(["migrate", "grants", "--read-only", "--role", &role])
+        .run();
+    db.execute(&grants.stdout).await;
+    assert_dry_run_predicts(&mut screens, &verbs, &PERMISSION_DENIED, |words| {
+        change(&db, words).env("WHIZBANG_DATABASE_URL", &url)
+    });
 
     let mut holder = db.connect().await;
     holder
         .execute("BEGIN; LOCK TABLE whizbang_operator.operations IN SHARE MODE")
         .await
         .unwrap();
-
-    let beside_it = |words: &[&str]| change(&db, words).args(["--lock-timeout", "50ms"]);
-    refused(&beside_it, 6, "lock timeout", "--lock-timeout");
+    assert_dry_run_predicts(&mut screens, &verbs, &LOCK_TIMEOUT, |words| {
+        change(&db, words).args(["--lock-timeout", "50ms"])
+    });
     holder.execute("ROLLBACK").await.unwrap();
 
+    let name = db.name();
     db.execute(&format!(
-        "ALTER DATABASE {} SET default_transaction_read_only = on",
-        db.name()
+        "ALTER DATABASE {name} SET default_transaction_read_only = on"
     ))
     .await;
-
-    refused(
-        &|words| change(&db, words),
-        9,
-        "read-only transaction",
-        "primary",
-    );
+    assert_dry_run_predicts(&mut screens, &verbs, &READ_ONLY, |words| change(&db, words));
 
     // A session opened earlier can still write.
+    let reset = format!("ALTER DATABASE {name} RESET ALL");
     holder
-        .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(format!(
-            "ALTER DATABASE {} RESET ALL",
-            db.name()
-        ))))
+        .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(reset)))
         .await
         .unwrap();
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    refused(
-        &|words| change(&db, words),
-        7,
-        "whizbang_operator",
-        "whizbang migrate run",
-    );
+    assert_dry_run_predicts(&mut screens, &verbs, &NO_OPERATOR_SCHEMA, |words| {
+        change(&db, words)
+    });
 }

@@ -39,7 +39,7 @@ impl PrivateServer {
         self.folder.path().join("data")
     }
 
-    fn ask(&self, sql: &str) -> String {
+    fn query(&self, sql: &str) -> String {
         let output = Command::new(self.server.psql())
             .args([&self.server.url("postgres"), "-XAtc", sql])
             .output();
@@ -50,14 +50,14 @@ impl PrivateServer {
 
     /// Reloads settings and certificates, and waits until a new session sees them.
     fn reload(&self) {
-        let loaded = || self.ask("SELECT pg_conf_load_time()");
+        let loaded = || self.query("SELECT pg_conf_load_time()");
         let before = loaded();
-        self.ask("SELECT pg_reload_conf()");
+        self.query("SELECT pg_reload_conf()");
         while loaded() == before {}
     }
 
     /// Makes the server present this certificate.
-    fn show(&self, certificate: &str, key: &str) {
+    fn use_certificate(&self, certificate: &str, key: &str) {
         let owner = fs::metadata(self.data()).unwrap();
         for (name, text) in [("server.crt", certificate), ("server.key", key)] {
             let path = self.data().join(name);
@@ -66,7 +66,7 @@ impl PrivateServer {
             chown(&path, Some(owner.uid()), Some(owner.gid())).unwrap();
         }
 
-        self.ask("ALTER SYSTEM SET ssl = on");
+        self.query("ALTER SYSTEM SET ssl = on");
         self.reload();
     }
 
@@ -75,7 +75,8 @@ impl PrivateServer {
         let password = self.server.password().unwrap();
         let port = self.server.port();
         let url = format!(
-            "postgresql://postgres:{password}@{name}:{port}/postgres?hostaddr=127.0.0.1&{parameters}"
+            "postgresql://postgres:{password}@{name}:{port}/postgres\
+             ?hostaddr=127.0.0.1&{parameters}"
         );
         doctor(&url)
     }
@@ -89,11 +90,12 @@ fn doctor(url: &str) -> Output {
 }
 
 /// The result of one `doctor` check.
-fn found(output: Output, check: &str) -> String {
+fn finding_text(output: Output, check: &str) -> String {
     let report = output.expect_status(0).json();
-    let findings = report["data"].as_array().unwrap().iter();
-    let finding = findings
-        .clone()
+    let finding = report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
         .find(|finding| finding["check"] == check)
         .unwrap();
     finding["finding"].as_str().unwrap().to_owned()
@@ -118,17 +120,23 @@ fn quoted(text: &str) -> Vec<&str> {
 fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
-    server.show(VERSION_1, VERSION_1);
+    server.use_certificate(VERSION_1, VERSION_1);
 
-    let without_port = |text: &str| text.replace(&format!(":{}", server.server.port()), ":[port]");
+    // The parameters are in the environment, so the label has to tell the screens apart.
+    let mut add_screen = |output: &Output, label: &str, text: &str| {
+        let port = format!(":{}", server.server.port());
+        screens.add_part(output, label, text.replace(&port, ":[port]"));
+    };
+    let connection = |output: &Output| finding_text(output.clone(), "connection");
+
     let output = server
         .doctor("db.example", "sslmode=require")
         .expect_status(8);
-    screens.add_text("a certificate of version 1", without_port(&output.stderr));
+    add_screen(&output, "a certificate of version 1", &output.stderr);
 
     // Run the advice as printed, except that psql is pointed at this server.
-    let told = output.stderr.replace('\n', " ");
-    let remedy = quoted(&told)
+    let advice = output.stderr.replace('\n', " ");
+    let remedy = quoted(&advice)
         .into_iter()
         .find(|command| command.starts_with("openssl"))
         .unwrap()
@@ -138,28 +146,28 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
 
     let trusted = server.data().join("server.crt");
     let roots = format!("sslrootcert={}", trusted.display());
-    let unverified = found(server.doctor("db.example", "sslmode=require"), "connection");
-    screens.add_text("without a root certificate", without_port(&unverified));
+    let output = server.doctor("db.example", "sslmode=require");
+    add_screen(&output, "without a root certificate", &connection(&output));
 
     for mode in ["verify-ca", "verify-full", "require"] {
         let output = server.doctor("db.example", &format!("sslmode={mode}&{roots}"));
-        let connection = found(output, "connection");
-        screens.add_text(mode, without_port(&connection));
+        add_screen(&output, mode, &connection(&output));
 
         let output = server
             .doctor("other.example", &format!("sslmode={mode}&{roots}"))
             .expect_status(8);
-        screens.add_text(
+        add_screen(
+            &output,
             &format!("{mode} with another name"),
-            without_port(&output.stderr),
+            &output.stderr,
         );
     }
 
     // The parameters that a managed service hands out, and the replacement that we suggest.
     let service = "sslmode=require&channel_binding=require";
     let output = server.doctor("db.example", service).expect_status(78);
-    let told = output.stderr.replace('\n', " ");
-    let better = *quoted(&told).first().unwrap();
+    let advice = output.stderr.replace('\n', " ");
+    let better = *quoted(&advice).first().unwrap();
     let url = format!(
         "postgresql://postgres:{}@db.example:{}/postgres?hostaddr=127.0.0.1&{better}",
         server.server.password().unwrap(),
@@ -169,7 +177,7 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
         .env("DATABASE_URL", url)
         .env("SSL_CERT_FILE", trusted);
     let output = program.args(["doctor", "-o", "json"]).run();
-    screens.add_text("as advised", without_port(&found(output, "connection")));
+    add_screen(&output, "as advised", &connection(&output));
 }
 
 #[test]
@@ -189,27 +197,27 @@ fn the_first_suitable_server_is_used() {
 
     primary = PrivateServer::start(primary.folder);
     let standby = PrivateServer::start(copy);
-    let first = standby.server.port();
-    let second = primary.server.port();
+    let standby_port = standby.server.port();
+    let primary_port = primary.server.port();
 
     // Nothing listens at port 1.
-    let servers = format!("127.0.0.1:1,127.0.0.1:{first},127.0.0.1:{second}");
+    let servers = format!("127.0.0.1:1,127.0.0.1:{standby_port},127.0.0.1:{primary_port}");
     let password = primary.server.password().unwrap();
-    let taken = |wanted: &str| {
+    let doctor_with = |wanted: &str| {
         doctor(&format!(
             "postgresql://postgres:{password}@{servers}/postgres?target_session_attrs={wanted}"
         ))
     };
 
     for (wanted, port) in [
-        ("any", first),
-        ("read-write", second),
-        ("read-only", first),
-        ("primary", second),
-        ("standby", first),
-        ("prefer-standby", first),
+        ("any", standby_port),
+        ("read-write", primary_port),
+        ("read-only", standby_port),
+        ("primary", primary_port),
+        ("standby", standby_port),
+        ("prefer-standby", standby_port),
     ] {
-        let connection = found(taken(wanted), "connection");
+        let connection = finding_text(doctor_with(wanted), "connection");
         assert!(
             connection.contains(&format!("127.0.0.1:{port}/postgres")),
             "{wanted}: {connection}"
@@ -217,9 +225,12 @@ fn the_first_suitable_server_is_used() {
     }
 
     drop(standby);
-    assert!(found(taken("prefer-standby"), "connection").contains(&format!("127.0.0.1:{second}/")));
+    assert!(
+        finding_text(doctor_with("prefer-standby"), "connection")
+            .contains(&format!("127.0.0.1:{primary_port}/"))
+    );
 
-    let output = taken("standby").expect_status(8);
+    let output = doctor_with("standby").expect_status(8);
     screens.add(&output);
     assert!(!output.stderr.contains(password));
 }
@@ -230,7 +241,7 @@ fn services_passwords_and_dotnet_connection_strings_work() {
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     let password = server.server.password().unwrap();
     let port = server.server.port();
-    server.ask("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
+    server.query("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
 
     let program = || Whizbang::without_database().args(["doctor", "-o", "json"]);
 
@@ -246,20 +257,21 @@ fn services_passwords_and_dotnet_connection_strings_work() {
     .unwrap();
     fs::set_permissions(&passwords, fs::Permissions::from_mode(0o600)).unwrap();
     assert!(
-        found(with_files.run(), "connection")
+        finding_text(with_files.run(), "connection")
             .contains(&format!("postgres@localhost:{port}/postgres"))
     );
 
     for string in [
         format!(
-            "\"Host=127.0.0.1;Port={port};Username=ann;Password='a@b#c;d';Database=postgres;Pooling=true\"\n"
+            "\"Host=127.0.0.1;Port={port};Username=ann;Password='a@b#c;d';Database=postgres;\
+             Pooling=true\"\n"
         ),
         format!("postgresql://ann:a@b#c;d@127.0.0.1:{port}/postgres"),
         format!("jdbc:postgresql://127.0.0.1:{port}/postgres?user=ann&password=a%40b%23c%3Bd"),
     ] {
         let output = program().env("WHIZBANG_DATABASE_URL", &string).run();
         assert!(
-            found(output, "connection").contains("ann@127.0.0.1"),
+            finding_text(output, "connection").contains("ann@127.0.0.1"),
             "{string}"
         );
     }

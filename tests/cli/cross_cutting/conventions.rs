@@ -37,6 +37,7 @@ async fn audit_records(db: &TestDatabase) -> i64 {
 async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDatabase) {
     let unknown = Uuid::from_u128(1).to_string();
     let before = db.checksum_wh_tables().await;
+
     assert_eq!(park(&db, &[&unknown]).status, 2, "no reason");
     assert_eq!(
         park(&db, &[&unknown, "--reason", "  "]).status,
@@ -63,6 +64,7 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
         6,
         "no such row"
     );
+
     assert_eq!(audit_records(&db).await, 1, "a refusal leaves one record");
     assert_eq!(
         db.checksum_wh_tables().await,
@@ -77,7 +79,7 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
     let id = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let past = "2020-01-01T00:00:00Z";
-    let wrong: [&[&str]; 3] = [
+    let mistakes: [&[&str]; 3] = [
         &["park", &id, "--until", past],
         &["retry", &id, "--at", past],
         &["dlq", "retry-by-service", &dead, "--at", past],
@@ -90,7 +92,7 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
             .run()
     };
 
-    for words in wrong {
+    for words in mistakes {
         for more in [&[][..], &["--yes"], &["--dry-run"]] {
             assert_eq!(run(words, more).status, 2, "{words:?} {more:?}");
         }
@@ -119,6 +121,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
     let mut screens = Screens::new();
     let good = waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
+
     let output = park(
         &db,
         &[
@@ -126,6 +129,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
         ],
     )
     .expect_status(3);
+
     let summary = summary(&output);
     let count = |key: &str| summary[key].as_u64().unwrap();
     assert_eq!(
@@ -136,7 +140,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
         count("matched"),
         count("done") + count("skipped") + count("failed") + count("pending")
     );
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 
     let codes: Vec<Value> = output.json()["data"]
         .as_array()
@@ -153,15 +157,20 @@ on_every_era!(one_unknown_id_among_good_ones_is_partial_and_totals_add_up);
 
 async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
     let mut screens = Screens::new();
-    let output = park(&db, &[&waiting_row(&db).await, "--reason", "r", "--yes"]).expect_status(0);
-    screens.add_text("outcome", output.stdout.lines().nth(1).unwrap());
+    let id = waiting_row(&db).await;
+
+    let output = park(&db, &[&id, "--reason", "r", "--yes"]).expect_status(0);
+
+    screens.add(&output);
 }
 on_every_era!(a_row_outcome_fits_the_terminal_width);
 
 async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestDatabase) {
     let id = waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
+
     let output = park(&db, &[&id, "--reason", "r", "--dry-run", "-o", "json"]).expect_status(0);
+
     assert_eq!(output.json()["kind"], "preview");
     assert_eq!(summary(&output)["pending"], 1);
     assert_eq!(summary(&output)["done"], 0);
@@ -174,11 +183,13 @@ on_every_era!(a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed);
 async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
     let id = waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
+
     let output = park(
         &db,
         &[&id, "--reason", "r", "--yes", "--expect", "2", "-o", "json"],
     )
     .expect_status(6);
+
     assert_eq!(output.json()["data"][0]["code"], "expectation");
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(audit_records(&db).await, 1);
@@ -187,7 +198,7 @@ async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
 }
 on_every_era!(an_expectation_that_is_not_met_changes_nothing);
 
-async fn a_dry_run_heeds_the_expectation(db: TestDatabase) {
+async fn a_dry_run_checks_the_expectation(db: TestDatabase) {
     let id = waiting_row(&db).await;
     let words = |expected| {
         [
@@ -201,6 +212,7 @@ async fn a_dry_run_heeds_the_expectation(db: TestDatabase) {
             "json",
         ]
     };
+
     let output = park(&db, &words("2")).expect_status(0);
     assert_eq!(output.json()["data"][0]["code"], "expectation");
     assert_eq!(summary(&output)["skipped"], 1);
@@ -209,22 +221,23 @@ async fn a_dry_run_heeds_the_expectation(db: TestDatabase) {
         1
     );
 }
-on_every_era!(a_dry_run_heeds_the_expectation);
+on_every_era!(a_dry_run_checks_the_expectation);
 
 async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDatabase) {
     let id = waiting_row(&db).await;
+
     let program = Whizbang::new(&db)
         .env("WHIZBANG_REASON", "outage 12")
         .env("WHIZBANG_TICKET", "OPS-12");
     program.args(["park", &id, "--yes"]).run().expect_status(0);
 
-    let kept: (String, String) = (
+    let recorded: (String, String) = (
         db.scalar("SELECT reason FROM whizbang_operator.operations")
             .await,
         db.scalar("SELECT ticket FROM whizbang_operator.operations")
             .await,
     );
-    assert_eq!(kept, ("outage 12".to_owned(), "OPS-12".to_owned()));
+    assert_eq!(recorded, ("outage 12".to_owned(), "OPS-12".to_owned()));
 }
 on_every_era!(reason_and_ticket_of_the_incident_come_from_the_environment);
 
@@ -233,6 +246,7 @@ async fn control_characters_and_nul_are_refused() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(crate::support::era::Era::C).await;
     let id = waiting_row(&db).await;
+
     assert_eq!(
         park(&db, &[&id, "--yes", "--reason", "a\u{1b}[2Jb"]).status,
         2
@@ -262,6 +276,7 @@ async fn ids_of_a_list_feed_a_change(db: TestDatabase) {
     let first = waiting_row(&db).await;
     let second = waiting_row(&db).await;
     let input = format!("{first}\r\n{second}\n");
+
     let output = Whizbang::new(&db)
         .args(["park", "-", "--reason", "r", "--yes", "-o", "ids"])
         .stdin(input)
@@ -325,7 +340,7 @@ async fn every_format_carries_the_same_rows(db: TestDatabase) {
 }
 on_every_era!(every_format_carries_the_same_rows);
 
-async fn an_empty_list_is_an_answer_unless_it_is_asked_to_fail(db: TestDatabase) {
+async fn an_empty_list_succeeds_without_fail_if_empty(db: TestDatabase) {
     let list = |more: &[&str]| Whizbang::new(&db).args(["dlq", "list"]).args(more).run();
     let output = list(&["-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"], json!([]));
@@ -339,7 +354,7 @@ async fn an_empty_list_is_an_answer_unless_it_is_asked_to_fail(db: TestDatabase)
         unknown.stderr
     );
 }
-on_every_era!(an_empty_list_is_an_answer_unless_it_is_asked_to_fail);
+on_every_era!(an_empty_list_succeeds_without_fail_if_empty);
 
 async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
     for number in 0..7 {
@@ -350,13 +365,12 @@ async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
     let mut seen = Vec::new();
     let mut after: Option<String> = None;
     loop {
-        let cursor = after
-            .iter()
-            .flat_map(|cursor| ["--after".to_owned(), cursor.clone()]);
-        let output = Whizbang::new(&db)
-            .args(["dlq", "list", "--limit", "3", "-o", "json"])
-            .args(cursor)
-            .run();
+        let mut program = Whizbang::new(&db).args(["dlq", "list", "--limit", "3", "-o", "json"]);
+        if let Some(cursor) = &after {
+            program = program.args(["--after", cursor]);
+        }
+        let output = program.run();
+
         let json = output.expect_status(0).json();
         seen.extend(
             json["data"]
@@ -399,10 +413,12 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
         .failed(&"a long error text ".repeat(20))
         .attempts(12);
     let id = db.insert(row).await;
+
     let shown = Whizbang::new(&db)
         .args(["poison", "list", "--no-color"])
         .spawn_on_terminal()
         .finish();
+
     let widest = shown
         .stdout
         .lines()
@@ -422,8 +438,8 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
         shown.stdout
     );
 
-    let left_out = "use --wide";
-    assert!(shown.stdout.contains(left_out), "{}", shown.stdout);
+    let wide_hint = "use --wide";
+    assert!(shown.stdout.contains(wide_hint), "{}", shown.stdout);
 
     // Piped output is never truncated.
     let piped = Whizbang::new(&db)
@@ -431,15 +447,14 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
         .run()
         .expect_status(0);
     assert!(
-        piped.stdout.contains("CREATED_AT") && !piped.stdout.contains(left_out),
+        piped.stdout.contains("CREATED_AT") && !piped.stdout.contains(wide_hint),
         "{}",
         piped.stdout
     );
 }
-
 on_every_era!(a_list_fits_the_terminal_and_says_what_it_left_out);
 
-async fn an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
+async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let unknown = Uuid::now_v7().to_string();
     let run = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
@@ -487,9 +502,9 @@ async fn an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones(db: TestData
 
     run(&["promote", &unknown, "--reason", "r", "--yes"]).expect_status(6);
 }
-on_every_era!(an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones);
+on_every_era!(an_unknown_id_exits_6_alone_and_3_among_known_ones);
 
-async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatabase) {
+async fn utc_and_local_affect_only_tables(db: TestDatabase) {
     let id = db
         .insert(Row::outbox().column("created_at", "2026-01-02T03:04:05.000006Z"))
         .await
@@ -535,7 +550,7 @@ async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatab
         .run()
         .expect_status(2);
 }
-on_every_era!(utc_and_local_choose_the_clock_of_tables_and_nothing_else);
+on_every_era!(utc_and_local_affect_only_tables);
 
 /// Plans a replay whose message loses its tenant, and returns the operation.
 async fn lossy_plan(db: &TestDatabase) -> String {
@@ -569,12 +584,13 @@ async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
             .args(more)
             .run()
             .expect_status(0)
-            .stderr
     };
+
     let dry_run = apply(&["--dry-run"]);
-    assert!(!dry_run.contains("--yes"), "{dry_run}");
-    screens.add_text("dry run", dry_run);
-    screens.add_text("real run", apply(&[]));
+    assert!(!dry_run.stderr.contains("--yes"), "{}", dry_run.stderr);
+    screens.add(&dry_run);
+
+    screens.add(&apply(&[]));
 }
 on_every_era!(a_stored_plan_keeps_its_warnings);
 

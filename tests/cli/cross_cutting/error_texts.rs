@@ -28,7 +28,13 @@ async fn reports_carry_no_secrets_in_any_format() {
     let db = TestDatabase::new(Era::EPlus).await;
     let body = json!({
         "h": [{"sc": {"v": {"Sc": {"t": "acme", "c": "erika@example.com"}}}}],
-        "p": {"apiKey": "mauve", "pwd": "mauve", "cvv": "mauve", "note": ERROR, "erika@example.com": 4111111111111111_u64},
+        "p": {
+            "apiKey": "mauve",
+            "pwd": "mauve",
+            "cvv": "mauve",
+            "note": ERROR,
+            "erika@example.com": 4111111111111111_u64,
+        },
     });
     let id = db
         .insert(DeadLetter::outbox().at("-1h").body(body).error(ERROR))
@@ -141,9 +147,9 @@ async fn find_ignores_case_and_json_escapes() {
         .await;
     db.insert(Row::outbox().failed(text)).await;
 
-    for sought in ["SAY \"hi\" TO", "c:\\größe", "山田"] {
+    for search_text in ["SAY \"hi\" TO", "c:\\größe", "山田"] {
         let found = Whizbang::new(&db)
-            .args(["find", sought, "--within", "1m", "-o", "json"])
+            .args(["find", search_text, "--within", "1m", "-o", "json"])
             .run();
         assert_eq!(
             found.expect_status(0).json()["data"]
@@ -151,7 +157,7 @@ async fn find_ignores_case_and_json_escapes() {
                 .unwrap()
                 .len(),
             2,
-            "{sought}"
+            "{search_text}"
         );
     }
 }

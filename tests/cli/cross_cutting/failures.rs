@@ -1,4 +1,4 @@
-//! Trouble: each kind has its own exit code, message and hint, and nothing is half done.
+//! Each kind of failure has its own exit code, message and hint, and leaves nothing half done.
 
 use nix::sys::signal::Signal;
 use sqlx::Executor;
@@ -15,24 +15,24 @@ use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(
-    a_role_without_privileges,
-    a_read_only_server,
-    a_lock_on_a_table_held_too_long,
-    a_row_that_a_worker_holds,
+    a_role_without_privileges_is_refused,
+    a_read_only_server_allows_only_reads_and_dry_runs,
+    waiting_for_a_locked_table_times_out,
+    waiting_for_a_locked_row_times_out,
     a_failed_change_leaves_a_record_that_its_id_finds,
-    a_statement_that_takes_too_long,
+    a_slow_statement_times_out,
     a_command_that_takes_too_long_is_stopped_on_the_server_too,
     ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done,
-    several_schemas_and_none_named,
-    a_wrong_schema,
-    a_change_whose_commit_is_lost_asks_the_server_what_became_of_it,
+    one_of_several_schemas_must_be_named,
+    an_unknown_schema_is_reported,
+    a_change_whose_commit_is_lost_asks_the_server_for_its_outcome,
 );
 // It needs PgBouncer.
 on_every_era!(slow: a_pooler_in_transaction_mode_serves_reads_and_changes);
 // It takes long: two eras are enough.
 on_eras!([era_c C, era_e_plus EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
 
-fn at(url: &str) -> Whizbang {
+fn connecting_to(url: &str) -> Whizbang {
     Whizbang::without_database().env("WHIZBANG_DATABASE_URL", url)
 }
 
@@ -44,8 +44,8 @@ fn park(program: Whizbang, id: Uuid) -> Whizbang {
 
 /// Asserts the exit code, and that standard output is empty. Returns the error and its hints.
 #[track_caller]
-fn trouble(output: Output, status: i32) -> String {
-    let output = output.expect_status(status);
+fn expect_error(output: &Output, status: i32) -> String {
+    assert_eq!(output.status, status, "{output:#?}");
     assert_eq!(output.stdout, "");
 
     let lines = output
@@ -61,16 +61,23 @@ fn trouble(output: Output, status: i32) -> String {
     error
 }
 
-/// Like [`trouble`], for an error that quotes `text` from PostgreSQL. Returns only the hints.
+/// Checks a failure with [`expect_error`], and adds the error and its hints to the snapshot.
 #[track_caller]
-fn server_trouble(output: Output, status: i32, text: &str) -> String {
-    let error = trouble(output, status);
+fn add_error(screens: &mut Screens, output: &Output, status: i32) {
+    screens.add_part(output, "error", expect_error(output, status));
+}
+
+/// Like [`add_error`], for an error that quotes `text` from PostgreSQL. Adds only the hints.
+#[track_caller]
+fn add_server_error(screens: &mut Screens, output: &Output, status: i32, text: &str) {
+    let error = expect_error(output, status);
     assert!(error.contains(text), "no '{text}' in {error}");
-    error
+
+    let hints: Vec<&str> = error
         .lines()
         .filter(|line| line.contains("hint:"))
-        .collect::<Vec<_>>()
-        .join("\n")
+        .collect();
+    screens.add_part(output, "hints", hints.join("\n"));
 }
 
 /// Holds a lock in a transaction that never ends by itself.
@@ -105,62 +112,74 @@ pub async fn until(db: &TestDatabase, condition: &str) {
 }
 
 #[test]
-fn a_database_that_is_named_nowhere() {
+fn a_missing_connection_setting_is_reported() {
     let mut screens = Screens::new();
+
     let output = Whizbang::without_database()
         .env("PGHOST", "/nowhere")
         .env("PGUSER", "oncall")
         .args(["dlq", "list"])
         .run();
-    screens.add_text("error", trouble(output, 8));
+
+    add_error(&mut screens, &output, 8);
 }
 
 #[test]
-fn a_server_that_is_not_there() {
+fn an_unreachable_server_is_reported() {
     let mut screens = Screens::new();
-    let output = at("postgresql://oncall@127.0.0.1:1/orders")
+
+    let output = connecting_to("postgresql://oncall@127.0.0.1:1/orders")
         .args(["dlq", "list"])
         .run();
-    screens.add_text("error", trouble(output, 8));
+
+    add_error(&mut screens, &output, 8);
 }
 
 #[tokio::test]
-async fn a_wrong_password() {
+async fn a_wrong_password_is_reported_but_not_shown() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
     url.set_password(Some("wrong-horse")).unwrap();
-    let output = at(url.as_str()).args(["dlq", "list"]).run();
+
+    let output = connecting_to(url.as_str()).args(["dlq", "list"]).run();
+
     assert!(!output.stderr.contains("wrong-horse"));
-    screens.add_text("error", trouble(output, 8));
+    add_error(&mut screens, &output, 8);
 }
 
 #[tokio::test]
-async fn an_unknown_database() {
+async fn an_unknown_database_is_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
     let url = db.url().replace(db.name(), "no_such_database");
-    let output = at(&url).args(["dlq", "list"]).run();
-    screens.add_text("hints", server_trouble(output, 8, "no_such_database"));
+
+    let output = connecting_to(&url).args(["dlq", "list"]).run();
+
+    add_server_error(&mut screens, &output, 8, "no_such_database");
 }
 
-async fn a_wrong_schema(db: TestDatabase) {
+async fn an_unknown_schema_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
+
     let output = Whizbang::new(&db)
         .args(["dlq", "list", "--schema", "elsewhere"])
         .run();
-    screens.add_text("error", trouble(output, 7));
+
+    add_error(&mut screens, &output, 7);
 }
 
 #[tokio::test]
-async fn a_database_without_any_service() {
+async fn a_database_without_a_service_is_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
+
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
-    screens.add_text("error", trouble(output, 7));
+
+    add_error(&mut screens, &output, 7);
 }
 
-async fn several_schemas_and_none_named(db: TestDatabase) {
+async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     db.execute(
@@ -169,20 +188,26 @@ async fn several_schemas_and_none_named(db: TestDatabase) {
     .await;
 
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
-    screens.add_text("read", trouble(output, 2));
-    screens.add_text("change", trouble(park(Whizbang::new(&db), id).run(), 2));
+    add_error(&mut screens, &output, 2);
+
+    let output = park(Whizbang::new(&db), id).run();
+    add_error(&mut screens, &output, 2);
 
     let output = park(Whizbang::new(&db), id).args(["--all-schemas"]).run();
-    screens.add_text("change of all schemas", trouble(output, 2));
+    add_error(&mut screens, &output, 2);
 }
 
-async fn a_role_without_privileges(db: TestDatabase) {
+async fn a_role_without_privileges_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let (role, url) = db.create_role().await;
     let before = db.checksum_wh_tables().await;
-    screens.add_text("read", trouble(at(&url).args(["dlq", "list"]).run(), 9));
-    screens.add_text("change", trouble(park(at(&url), id).run(), 9));
+
+    let output = connecting_to(&url).args(["dlq", "list"]).run();
+    add_error(&mut screens, &output, 9);
+
+    let output = park(connecting_to(&url), id).run();
+    add_error(&mut screens, &output, 9);
 
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, public TO {role};
@@ -191,14 +216,15 @@ async fn a_role_without_privileges(db: TestDatabase) {
     ))
     .await;
 
-    at(&url).args(["dlq", "list"]).run().expect_status(0);
-    screens.add_text(
-        "change by a reader",
-        server_trouble(park(at(&url), id).run(), 9, "permission denied"),
-    );
+    connecting_to(&url)
+        .args(["dlq", "list"])
+        .run()
+        .expect_status(0);
+    let output = park(connecting_to(&url), id).run();
+    add_server_error(&mut screens, &output, 9, "permission denied");
 
     // The plan needs no privilege to change anything.
-    let preview = park(at(&url), id)
+    let preview = park(connecting_to(&url), id)
         .args(["--dry-run", "-o", "json"])
         .run()
         .expect_status(0)
@@ -207,7 +233,7 @@ async fn a_role_without_privileges(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
-async fn a_read_only_server(db: TestDatabase) {
+async fn a_read_only_server_allows_only_reads_and_dry_runs(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
@@ -216,18 +242,14 @@ async fn a_read_only_server(db: TestDatabase) {
         db.name()
     ))
     .await;
+
     Whizbang::new(&db)
         .args(["dlq", "list"])
         .run()
         .expect_status(0);
-    screens.add_text(
-        "hints",
-        server_trouble(
-            park(Whizbang::new(&db), id).run(),
-            9,
-            "read-only transaction",
-        ),
-    );
+
+    let output = park(Whizbang::new(&db), id).run();
+    add_server_error(&mut screens, &output, 9, "read-only transaction");
 
     let preview = park(Whizbang::new(&db), id)
         .args(["--dry-run", "-o", "json"])
@@ -238,41 +260,44 @@ async fn a_read_only_server(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
-async fn a_lock_on_a_table_held_too_long(db: TestDatabase) {
+async fn waiting_for_a_locked_table_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let _holder = hold(&db, LOCK_TABLE).await;
+
     let output = Whizbang::new(&db)
         .args(["dlq", "list", "--lock-timeout", "200ms"])
         .run();
-    screens.add_text("hints", server_trouble(output, 6, "lock timeout"));
+
+    add_server_error(&mut screens, &output, 6, "lock timeout");
 }
 
-async fn a_row_that_a_worker_holds(db: TestDatabase) {
+async fn waiting_for_a_locked_row_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let _holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+
     let output = park(Whizbang::new(&db), id)
         .args(["--lock-timeout", "200ms"])
         .run();
-    screens.add_text("hints", server_trouble(output, 6, "lock timeout"));
+
+    add_server_error(&mut screens, &output, 6, "lock timeout");
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
 async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
+
     let _held = hold(
         &db,
         &format!("SELECT FROM {SCHEMA}.wh_outbox WHERE message_id = '{id}' FOR UPDATE"),
     )
     .await;
-    assert_eq!(
-        park(Whizbang::new(&db), id)
-            .args(["--lock-timeout", "200ms"])
-            .run()
-            .status,
-        6
-    );
+
+    park(Whizbang::new(&db), id)
+        .args(["--lock-timeout", "200ms"])
+        .run()
+        .expect_status(6);
 
     let args = ["audit", "list", "--target", &id.to_string(), "-o", "json"];
     let list = Whizbang::new(&db).args(args).run().expect_status(0).json();
@@ -284,24 +309,27 @@ async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
     );
 }
 
-async fn a_statement_that_takes_too_long(db: TestDatabase) {
+async fn a_slow_statement_times_out(db: TestDatabase) {
     let mut screens = Screens::new();
     let _holder = hold(&db, LOCK_TABLE).await;
     let limits = ["--statement-timeout", "200ms", "--lock-timeout", "20s"];
+
     let output = Whizbang::new(&db).args(["dlq", "list"]).args(limits).run();
-    screens.add_text("hints", server_trouble(output, 10, "statement timeout"));
+
+    add_server_error(&mut screens, &output, 10, "statement timeout");
 }
 
 async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+
     let output = park(Whizbang::new(&db), id)
         .args(["--timeout", "500ms", "--lock-timeout", "20s"])
         .run();
 
     // How far the command gets depends on timing, so there is no snapshot.
-    let error = trouble(output, 10);
+    let error = expect_error(&output, 10);
     assert!(error.contains("--timeout"), "{error}");
 
     until_it_is_gone(&db).await;
@@ -314,11 +342,12 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+
     let program = park(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
     let running = program.spawn();
     until_it_waits(&db).await;
     running.signal(Signal::SIGINT);
-    screens.add_text("error", trouble(running.wait(), 130));
+    add_error(&mut screens, &running.wait(), 130);
 
     until_it_is_gone(&db).await;
     drop(holder);
@@ -331,19 +360,19 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
 }
 
 #[tokio::test]
-async fn a_terminal_that_is_gone_stops_it_on_the_server_too_unless_nohup_started_it() {
+async fn a_hangup_stops_it_on_the_server_too_except_under_nohup() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(Row::outbox()).await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
+
     let waiting = || park(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
 
     // The test runner may ignore SIGHUP, and child processes would inherit that.
     let running = waiting().through(["env", "--default-signal=HUP"]).spawn();
     until_it_waits(&db).await;
     running.signal(Signal::SIGHUP);
-    screens.add_text("error", trouble(running.wait(), 130));
-
+    add_error(&mut screens, &running.wait(), 130);
     until_it_is_gone(&db).await;
 
     let running = waiting().through(["nohup"]).spawn();
@@ -362,10 +391,11 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
     let id = db.insert(Row::outbox()).await;
     let untouched = db.checksum_wh_tables().await;
     let records = "SELECT count(*) FROM whizbang_operator.audit";
+
     for round_trips in 0..60 {
         let proxy = Proxy::new(&db);
         proxy.cut_after(round_trips);
-        let program = park(at(proxy.url()), id);
+        let program = park(connecting_to(proxy.url()), id);
         let output = program.run();
         let parked = db.checksum_wh_tables().await != untouched;
         assert_eq!(
@@ -400,12 +430,12 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
     panic!("it never came to an end");
 }
 
-async fn a_change_whose_commit_is_lost_asks_the_server_what_became_of_it(db: TestDatabase) {
+async fn a_change_whose_commit_is_lost_asks_the_server_for_its_outcome(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let proxy = Proxy::new(&db);
     proxy.lose_the_answer_to_commit();
 
-    let output = park(at(proxy.url()), id).run().expect_status(8);
+    let output = park(connecting_to(proxy.url()), id).run().expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
 
     let operation: Uuid = db
@@ -433,12 +463,12 @@ async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase)
     // Others keep the pooler's two sessions busy in turn, so that a transaction seldom meets the
     // session of the last.
     let programs: Vec<_> = (0..4)
-        .map(|_| at(pooler.url()).args(["dlq", "list", "-o", "json"]))
+        .map(|_| connecting_to(pooler.url()).args(["dlq", "list", "-o", "json"]))
         .collect();
     let running: Vec<_> = programs.iter().map(Whizbang::spawn).collect();
 
     for id in ids {
-        let report = park(at(pooler.url()), id)
+        let report = park(connecting_to(pooler.url()), id)
             .args(["--accept-deletion", "-o", "json"])
             .run();
         assert_eq!(

@@ -22,7 +22,7 @@ const WRITERS: [&[&str]; 3] = [
 ];
 
 #[track_caller]
-fn refused_briefly(output: Output, status: i32) {
+fn assert_status_and_short_stderr(output: Output, status: i32) {
     assert!(output.stderr.len() < 4_000, "{} bytes", output.stderr.len());
     output.expect_status(status);
 }
@@ -31,6 +31,7 @@ fn refused_briefly(output: Output, status: i32) {
 async fn links_are_followed_and_pipes_are_left_alone() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
+
     for writer in WRITERS {
         let program = Whizbang::new(&db).args(writer).args(["out.prom"]);
         let [out, link, real] =
@@ -68,10 +69,11 @@ fn toml_files_are_limited() {
         |text: &str, bytes: usize| format!("{text}#{}", "a".repeat(bytes - text.len() - 1));
     for (bytes, status) in [(MIB, 0), (MIB + 1, 78)] {
         let program = Whizbang::without_database().config(&padded("", bytes));
-        refused_briefly(program.args(["config", "check"]).run(), status);
+        assert_status_and_short_stderr(program.args(["config", "check"]).run(), status);
+
         let program = Whizbang::without_database().args(["runbook", "book.toml", "--check"]);
         fs::write(program.home().join("book.toml"), padded(runbook, bytes)).unwrap();
-        refused_briefly(program.run(), status);
+        assert_status_and_short_stderr(program.run(), status);
     }
 }
 
@@ -119,7 +121,8 @@ async fn a_line_past_the_limit_stops_the_command() {
     let mut file = File::create(program.home().join("ids")).unwrap();
     write!(file, "{id}").unwrap();
     file.write_all(&vec![b' '; 128 * MIB + 1 - 36]).unwrap();
-    refused_briefly(program.run(), 2);
+
+    assert_status_and_short_stderr(program.run(), 2);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 2")
             .await,

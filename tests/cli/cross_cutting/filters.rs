@@ -8,6 +8,7 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
@@ -48,8 +49,8 @@ fn done(output: &Output) -> u64 {
     output.json()["summary"]["done"].as_u64().unwrap()
 }
 
-/// What a list has, without what was never there.
-fn listed(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> {
+/// The rows of a list.
+fn list_rows(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> {
     let words = [&list[..], filter, &["--limit", "1000"]].concat();
     program(db, &words).run().expect_status(0).json()["data"]
         .as_array()
@@ -57,7 +58,7 @@ fn listed(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> {
         .clone()
 }
 
-fn counted(db: &TestDatabase, noun: &str, filter: &[&str]) -> u64 {
+fn histogram_total(db: &TestDatabase, noun: &str, filter: &[&str]) -> u64 {
     let words = [&[noun, "histogram", "--by", "reason"], filter].concat();
     let histogram = program(db, &words).run().expect_status(0).json();
     histogram["data"]
@@ -78,11 +79,10 @@ async fn fill_work_rows(db: &TestDatabase) -> Uuid {
                 .row()
                 .failed(CAUSES[nth % 2])
                 .scheduled_in("1h")
-                .reason([1, 5][nth % 2]);
-            let row = row
+                .reason([1, 5][nth % 2])
                 .attempts([0, 3, 12, 40][nth % 4])
-                .failures([0, 3, 12, 40][nth % 4]);
-            let row = row.at(["-1h", "-3days"][usize::from(nth > 4)]);
+                .failures([0, 3, 12, 40][nth % 4])
+                .at(if nth > 4 { "-3days" } else { "-1h" });
             let row = if nth < 3 { row.stream(stream) } else { row };
             let row = match table {
                 WorkTable::Outbox => row
@@ -107,7 +107,7 @@ async fn fill_work_rows(db: &TestDatabase) -> Uuid {
 
 async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     let stream = fill_work_rows(&db).await.to_string();
-    let all = listed(&db, ["poison", "list"], &["--min-attempts", "0"]);
+    let all = list_rows(&db, ["poison", "list"], &["--min-attempts", "0"]);
     assert_eq!(all.len(), 24);
 
     let signature = all[0]["signature"].as_str().unwrap();
@@ -143,37 +143,48 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     ];
 
     for (filter, expected) in filters {
-        let any = [filter, &["--min-attempts", "0"]].concat();
-        let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) {
-            filter
-        } else {
-            &any
-        };
-        let found = listed(&db, ["poison", "list"], any).len();
+        let found = list_poison(&db, filter).len();
         assert!(expected.contains(&found), "{filter:?}: {found}");
-        assert_eq!(counted(&db, "poison", filter), found as u64, "{filter:?}");
+        assert_eq!(
+            histogram_total(&db, "poison", filter),
+            found as u64,
+            "{filter:?}"
+        );
 
         let plan = change(&db, &[&["park", "--all"], filter, &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         assert_eq!(matched(&plan), found as u64, "{filter:?}");
 
-        let by = |by: &str| -> u64 {
+        let count_by = |dimension: &str| -> u64 {
             let lines = plan.json()["data"].as_array().unwrap().clone();
             lines
                 .iter()
-                .filter(|line| line["by"] == by)
+                .filter(|line| line["by"] == dimension)
                 .map(|line| line["count"].as_u64().unwrap())
                 .sum()
         };
 
-        for what in ["all", "table", "reason", "type", "signature"] {
-            assert_eq!(by(what), found as u64, "{filter:?} by {what}");
+        for dimension in ["all", "table", "reason", "type", "signature"] {
+            assert_eq!(
+                count_by(dimension),
+                found as u64,
+                "{filter:?} by {dimension}"
+            );
         }
     }
 }
 
-/// Nothing claims such a row, and `retry` is its cure.
+/// What `poison list` finds, with any number of attempts unless the filter restricts it.
+fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
+    let mut filter = filter.to_vec();
+    if !filter.iter().any(|word| word.contains("attempt")) {
+        filter.extend(["--min-attempts", "0"]);
+    }
+    list_rows(db, ["poison", "list"], &filter)
+}
+
+/// Nothing claims such a row, and `retry` repairs it.
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {
@@ -208,16 +219,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     ];
 
     for (filter, expected) in filters {
-        let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) {
-            &[]
-        } else {
-            &["--min-attempts", "0"]
-        };
-        assert_eq!(
-            listed(&db, ["poison", "list"], &[filter, any].concat()).len(),
-            expected,
-            "{filter:?}"
-        );
+        assert_eq!(list_poison(&db, filter).len(), expected, "{filter:?}");
 
         let plan = change(&db, &[&["retry", "--all", "--dry-run"], filter].concat())
             .run()
@@ -231,12 +233,12 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         &["release"],
         &["promote", "--generation", "g"],
     ] {
-        for which in [&["--type", "Lost.*"][..], &[&ids[0], &ids[1]]] {
-            let refused = change(&db, &[verb, which, &["--yes"]].concat())
+        for selection in [&["--type", "Lost.*"][..], &[&ids[0], &ids[1]]] {
+            let refused = change(&db, &[verb, selection, &["--yes"]].concat())
                 .run()
                 .expect_status(6);
             for row in refused.json()["data"].as_array().unwrap() {
-                assert_eq!(row["code"], "state-missing", "{verb:?} {which:?}");
+                assert_eq!(row["code"], "state-missing", "{verb:?} {selection:?}");
             }
         }
     }
@@ -244,14 +246,11 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stateless = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s \
                      USING (message_id) WHERE s IS NULL";
     assert_eq!(db.scalar::<i64>(stateless).await, 2);
-    assert_eq!(
-        done(
-            &change(&db, &["retry", "--all", "--yes"])
-                .run()
-                .expect_status(0)
-        ),
-        3
-    );
+
+    let retried = change(&db, &["retry", "--all", "--yes"])
+        .run()
+        .expect_status(0);
+    assert_eq!(done(&retried), 3);
     assert_eq!(db.scalar::<i64>(stateless).await, 0);
 }
 
@@ -262,11 +261,9 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
             let letter = table
                 .dead_letter()
                 .error(CAUSES[nth % 2])
-                .reason([1, 5][nth % 2]);
-            let letter = letter
+                .reason([1, 5][nth % 2])
                 .attempts([0, 10, 12][nth % 3])
-                .generation(["1.4.2", "1.4.3"][nth % 2]);
-            let letter = letter
+                .generation(["1.4.2", "1.4.3"][nth % 2])
                 .status([0, 2, 4][nth % 3])
                 .metadata(serde_json::json!({"tenant": nth % 2}));
 
@@ -280,7 +277,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     }
 
     let stream = stream.to_string();
-    let all = listed(&db, ["dlq", "list"], &[]);
+    let all = list_rows(&db, ["dlq", "list"], &[]);
     assert_eq!(all.len(), 18);
 
     let signature = all[0]["signature"].as_str().unwrap();
@@ -303,11 +300,15 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
 
     for (filter, expected) in filters {
         assert_eq!(
-            listed(&db, ["dlq", "list"], filter).len(),
+            list_rows(&db, ["dlq", "list"], filter).len(),
             expected,
             "{filter:?}"
         );
-        assert_eq!(counted(&db, "dlq", filter), expected as u64, "{filter:?}");
+        assert_eq!(
+            histogram_total(&db, "dlq", filter),
+            expected as u64,
+            "{filter:?}"
+        );
 
         let plan = change(
             &db,
@@ -339,7 +340,7 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
         };
         lines.iter().map(count).collect()
     };
-    let groups = counts(listed(&db, ["dlq", "groups"], &[]), "signature");
+    let groups = counts(list_rows(&db, ["dlq", "groups"], &[]), "signature");
     assert_eq!(groups.values().copied().max(), Some(5));
 
     let plan = change(&db, &["dlq", "give-up", "--all", "--dry-run"])
@@ -350,32 +351,51 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
     assert_eq!(counts(lines, "value"), groups);
 }
 
+/// Counts the work rows whose type or projection is `Sel.*` and that meet `condition`.
+async fn count_selected_rows(db: &TestDatabase, condition: &str) -> i64 {
+    let inbox = if db.era() >= Era::D {
+        "wh_inbox AS i JOIN wh_inbox_state USING (message_id)"
+    } else {
+        "wh_inbox"
+    };
+
+    db.scalar(&format!(
+        "SELECT (SELECT count(*) FROM wh_outbox WHERE message_type LIKE 'Sel.%' AND {condition})
+              + (SELECT count(*) FROM {inbox} WHERE message_type LIKE 'Sel.%' AND {condition})
+              + (SELECT count(*) FROM wh_perspective_events
+                 WHERE perspective_name LIKE 'Sel.%' AND {condition})"
+    ))
+    .await
+}
+
+/// Plans a change, and has someone else apply it. The options of the plan still count.
+fn plan_and_apply(db: &TestDatabase, words: &[&str]) -> Output {
+    let plan = change(db, &[words, &["--plan-only"]].concat())
+        .run()
+        .expect_status(0)
+        .json();
+    let operation = plan["summary"]["operation_id"].as_str().unwrap();
+
+    let apply = [
+        "operation",
+        "apply",
+        operation,
+        "--yes",
+        "--chunk",
+        "4",
+        "--actor",
+        "bea",
+    ];
+    change(db, &apply).run()
+}
+
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
-    if db.era() == crate::support::era::Era::EPlus {
+    if db.era() == Era::EPlus {
         // `park` refuses an inbox row that the service's maintenance would dead-letter.
         db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)")
             .await;
     }
-
-    let is = async |condition: &str| -> i64 {
-        let inbox = match db.era() {
-            crate::support::era::Era::D
-            | crate::support::era::Era::E
-            | crate::support::era::Era::EPlus => {
-                "wh_inbox AS i JOIN wh_inbox_state USING (message_id)"
-            }
-            _ => "wh_inbox",
-        };
-
-        db.scalar(&format!(
-            "SELECT (SELECT count(*) FROM wh_outbox WHERE message_type LIKE 'Sel.%' AND {condition})
-             + (SELECT count(*) FROM {inbox} WHERE message_type LIKE 'Sel.%' AND {condition})
-             + (SELECT count(*) FROM wh_perspective_events WHERE perspective_name LIKE 'Sel.%'
-               AND {condition})"
-        ))
-        .await
-    };
 
     let steps: [(&[&str], &str, i64); 5] = [
         (
@@ -418,34 +438,13 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     for (nth, (verb, after, expected)) in steps.into_iter().enumerate() {
         let words = [verb, &["--type", "Sel.*", "--chunk", "5"]].concat();
         let changed = if nth % 2 == 0 {
-            // The options are those of the plan, whoever applies it.
-            let plan = change(&db, &[&words[..], &["--plan-only"]].concat())
-                .run()
-                .expect_status(0);
-            let operation = plan.json()["summary"]["operation_id"]
-                .as_str()
-                .unwrap()
-                .to_owned();
-
-            change(
-                &db,
-                &[
-                    "operation",
-                    "apply",
-                    &operation,
-                    "--yes",
-                    "--chunk",
-                    "4",
-                    "--actor",
-                    "bea",
-                ],
-            )
-            .run()
+            plan_and_apply(&db, &words)
         } else {
             change(&db, &[&words[..], &["--yes"]].concat()).run()
         };
+
         assert_eq!(done(&changed.expect_status(0)), 18, "{verb:?}");
-        assert_eq!(is(after).await, expected, "{verb:?}");
+        assert_eq!(count_selected_rows(&db, after).await, expected, "{verb:?}");
     }
 
     assert_eq!(
@@ -456,7 +455,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         18
     );
 
-    // What nobody holds is released from nobody.
+    // No row is leased, so there is nothing to release.
     let released = change(&db, &["release", "--all", "--yes"])
         .run()
         .expect_status(0);
@@ -476,7 +475,7 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
     }
 
     let parked = async |db: &TestDatabase| -> (i64, i64) {
-        let inbox = if db.era() >= crate::support::era::Era::D {
+        let inbox = if db.era() >= Era::D {
             "wh_inbox_state"
         } else {
             "wh_inbox"
@@ -563,13 +562,13 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     .run();
     assert_eq!(done(&noted.expect_status(0)), 2);
 
-    let with: i64 = db
+    let noted_letters: i64 = db
         .scalar(
             "SELECT count(*) FROM wh_dead_letters WHERE operator_notes LIKE '%seen by the vendor%'",
         )
         .await;
 
-    assert_eq!(with, 2);
+    assert_eq!(noted_letters, 2);
 }
 
 async fn an_invalid_regular_expression_is_named(db: TestDatabase) {

@@ -31,8 +31,11 @@ impl Shop {
         }
 
         let config = format!(
-            "[profile.orders]\nurl = '{}'\n[profile.payments]\nurl = '{}'\n[profile.gone]\nurl = '{}'\n\
-             [fleet.shop]\nprofiles = ['orders', 'payments']\n[fleet.broken]\nprofiles = ['gone', 'orders', 'payments']\n\
+            "[profile.orders]\nurl = '{}'\n\
+             [profile.payments]\nurl = '{}'\n\
+             [profile.gone]\nurl = '{}'\n\
+             [fleet.shop]\nprofiles = ['orders', 'payments']\n\
+             [fleet.broken]\nprofiles = ['gone', 'orders', 'payments']\n\
              [fleet.dark]\nprofiles = ['gone']\n",
             orders.operator_url(),
             payments.operator_url(),
@@ -124,7 +127,7 @@ fn column(rows: &Value, key: &str) -> Value {
 }
 
 #[tokio::test]
-async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place() {
+async fn a_list_has_one_order_and_one_cursor_even_if_rows_tie() {
     let shop = Shop::new().await;
     let id = Uuid::from_u128;
     for (db, ids) in [(&shop.orders, [1, 3, 4]), (&shop.payments, [2, 4, 5])] {
@@ -183,7 +186,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
 }
 
 #[tokio::test]
-async fn every_look_names_the_database_that_fails_and_shows_the_others() {
+async fn every_read_names_the_database_that_fails_and_shows_the_others() {
     let shop = Shop::new().await;
     for (db, profile) in [(&shop.orders, "orders"), (&shop.payments, "payments")] {
         db.insert(DeadLetter::outbox().error(TIMEOUT)).await;
@@ -198,7 +201,7 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
             .expect_status(0);
     }
 
-    for look in [
+    for command in [
         "overview",
         "find broker",
         "dlq list",
@@ -213,31 +216,33 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
         "report --since 1h",
     ] {
         let report = shop
-            .run(&format!("{look} --fleet broken -o json"))
+            .run(&format!("{command} --fleet broken -o json"))
             .expect_status(3)
             .json();
         let profiles = column(&report["data"], "profile").to_string();
         assert!(
             profiles.contains("orders") && profiles.contains("payments"),
-            "{look}: {report}"
+            "{command}: {report}"
         );
 
         let fleet = &report["summary"]["fleet"];
         assert_eq!(
             column(fleet, "answered"),
             json!([false, true, true]),
-            "{look}"
+            "{command}"
         );
-        assert_eq!(column(fleet, "exit_code"), json!([8, 0, 0]), "{look}");
+        assert_eq!(column(fleet, "exit_code"), json!([8, 0, 0]), "{command}");
         assert!(
             fleet[0]["error"]
                 .as_str()
                 .unwrap()
                 .contains("no_such_database"),
-            "{look}"
+            "{command}"
         );
 
-        let table = shop.run(&format!("{look} --fleet broken")).expect_status(3);
+        let table = shop
+            .run(&format!("{command} --fleet broken"))
+            .expect_status(3);
         assert!(
             table.stdout.contains("payments") && table.stderr.contains("error: gone: "),
             "{table:?}"
@@ -257,7 +262,7 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
 }
 
 #[tokio::test]
-async fn something_found_anywhere_counts_and_empty_means_everywhere() {
+async fn found_means_in_any_database_and_empty_means_in_all() {
     let shop = Shop::new().await;
     let stream = Uuid::now_v7();
     let explain = format!("stream blocked {stream} --fleet shop");
@@ -279,7 +284,8 @@ async fn something_found_anywhere_counts_and_empty_means_everywhere() {
 async fn sagas_are_listed_from_the_services_that_have_them() {
     let mut shop = Shop::new().await;
     shop.config += "[saga.checkout]\nterminal = ['DONE']\nsla = '30m'\n\
-                    query = \"SELECT 'a' AS saga_id, 'PAID' AS state, timestamptz '2020-01-01' AS started_at\"\n";
+                    query = \"SELECT 'a' AS saga_id, 'PAID' AS state, \
+                    timestamptz '2020-01-01' AS started_at\"\n";
     assert_eq!(
         shop.pages("saga stuck --limit 1", "saga_id"),
         [json!(["orders", "a"]), json!(["payments", "a"])]
@@ -293,7 +299,7 @@ async fn sagas_are_listed_from_the_services_that_have_them() {
 }
 
 #[tokio::test]
-async fn databases_are_asked_at_the_same_time() {
+async fn databases_are_queried_concurrently() {
     let shop = Shop::new().await;
     let mut holders = Vec::new();
     for db in [&shop.orders, &shop.payments] {
@@ -453,7 +459,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
             output.stdout.lines().last().unwrap(),
             format!("whizbang {change} --profile orders --reason r")
         );
-        screens.add_text(change, &output.stderr);
+        screens.add_stderr(&output);
     }
 
     shop.run(&format!("replay --fleet shop --reason r --yes -- {letter}"))
@@ -497,8 +503,10 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     let shared = shop.orders.operator_url();
     let other = shop.payments.operator_url();
     shop.config = format!(
-        "[profile.orders]\nurl = '{shared}'\nschema = 'orders_svc'\n[profile.billing]\nurl = '{shared}'\nschema = '{BILLING}'\n\
-         [profile.payments]\nurl = '{other}'\n[fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"
+        "[profile.orders]\nurl = '{shared}'\nschema = 'orders_svc'\n\
+         [profile.billing]\nurl = '{shared}'\nschema = '{BILLING}'\n\
+         [profile.payments]\nurl = '{other}'\n\
+         [fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"
     );
 
     let letter = shop.orders.insert(DeadLetter::alone()).await;
@@ -592,10 +600,12 @@ async fn a_repair_starts_no_program() {
     let folder = tempfile::tempdir().unwrap();
     let trace = folder.path().join("a");
     shop.config += &format!(
-        "[saga.checkout]\nterminal = ['DONE']\nprofiles = ['payments']\nquery = \"SELECT 'a' AS saga_id, 'PAID' AS state\"\n\
+        "[saga.checkout]\nterminal = ['DONE']\nprofiles = ['payments']\n\
+         query = \"SELECT 'a' AS saga_id, 'PAID' AS state\"\n\
          [saga.checkout.probes.provider]\ncommand = ['/usr/bin/touch', '{}/{{saga_id}}']\n",
         folder.path().display()
     );
+
     assert_eq!(
         shop.proposal("saga compensate a", "").await["profile"],
         "payments"
@@ -607,16 +617,12 @@ async fn a_repair_starts_no_program() {
 async fn each_verdict_of_a_report_names_its_profile() {
     let mut screens = Screens::new();
     let shop = Shop::new().await;
-    let text = shop
-        .run("report --within 1m --fleet shop")
-        .expect_status(0)
-        .stdout;
+
+    let output = shop.run("report --within 1m --fleet shop").expect_status(0);
 
     for profile in ["(orders): ", "(payments): "] {
-        screens.add_text(
-            "verdict",
-            text.lines().rfind(|line| line.contains(profile)).unwrap(),
-        );
+        let verdict = output.stdout.lines().rfind(|line| line.contains(profile));
+        screens.add_part(&output, "verdict", verdict.unwrap());
     }
 }
 
@@ -624,6 +630,7 @@ async fn each_verdict_of_a_report_names_its_profile() {
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
     shop.orders.insert(DeadLetter::alone()).await;
+
     let replay = shop.command("replay --all --reason r --fleet shop");
     let mut terminal = replay.spawn_on_terminal();
     terminal.expect("whizbang replay --all --profile orders --reason r");
@@ -639,6 +646,7 @@ fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
             .args(line.split(' '))
             .run()
     };
+
     let alone = run("config check");
     let in_fleet = run("config check --fleet shop").expect_status(78);
     assert!(alone.stdout.contains("bank") && in_fleet.stdout.contains("bank"));
@@ -647,7 +655,7 @@ fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
 }
 
 #[test]
-fn mistakes_are_found_before_any_database_is_asked() {
+fn mistakes_are_found_before_any_database_is_queried() {
     let mut screens = Screens::new();
     for (profiles, line, status) in [
         ("['a']", "--fleet shp", 78),
@@ -669,7 +677,8 @@ fn mistakes_are_found_before_any_database_is_asked() {
             .args(line.split(' '))
             .run()
             .expect_status(status);
-        screens.add_text("profiles", profiles);
+
+        screens.add_text("config.toml", format!("profiles = {profiles}"));
         screens.add(&output);
     }
 }

@@ -1,4 +1,4 @@
-//! What people bring on standard input and in files, and what their spreadsheets get.
+//! Ids from standard input and files, and CSV for spreadsheets.
 
 use serde_json::json;
 
@@ -21,11 +21,12 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     let park = |list: &str| {
         Whizbang::new(&db).args(["park", list, "--reason", "r", "--yes", "-o", "json"])
     };
+
     let output = park("-")
         .stdin(format!("\"{}\"\n\nnull\n", ids[0]))
         .run()
         .expect_status(3);
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
     assert_eq!(
         (
             &output.json()["summary"]["done"],
@@ -51,7 +52,7 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
 }
 
 #[tokio::test]
-async fn a_spreadsheet_gets_no_formula_from_an_error_text_unless_it_is_asked_for() {
+async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
     let db = TestDatabase::new(Era::EPlus).await;
     let formula = "=HYPERLINK(A1)";
     db.insert(DeadLetter::outbox().error(formula)).await;
@@ -60,6 +61,7 @@ async fn a_spreadsheet_gets_no_formula_from_an_error_text_unless_it_is_asked_for
         let args = [&["dlq", "list", "-o", "csv", "--columns", "error"], more].concat();
         Whizbang::new(&db).args(args).run().expect_status(0).stdout
     };
+
     assert_eq!(list(&[]), format!("error\r\n'{formula}\r\n"));
     assert_eq!(list(&["--exact"]), format!("error\r\n{formula}\r\n"));
 

@@ -19,6 +19,7 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     let offset = i64::from(now.hour()) - 12;
     let day = now.ordinal0();
     let zone = format!("AAA{offset}BBB,{day}/2,{}/2", (day + 100) % 365);
+
     for (time, status) in [
         ("today 02:30", 2),
         ("02:30", 2),
@@ -45,7 +46,8 @@ async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
     let config = r#"
         [saga.order]
         query = """SELECT saga_id, 'PAYING' AS state, now() - age::interval AS started_at
-                   FROM (VALUES ('late', '9 h'), ('odd', '5 h'), ('paid', '2 h')) AS v (saga_id, age)"""
+                   FROM (VALUES ('late', '9 h'), ('odd', '5 h'), ('paid', '2 h'))
+                     AS v (saga_id, age)"""
         terminal = ["DONE"]
         sla = "30m"
 
@@ -68,6 +70,7 @@ async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
         .args(args)
         .run()
         .expect_status(0);
+
     let kept: Vec<_> = rows(&output)
         .iter()
         .map(|row| row["saga_id"].clone())
@@ -79,18 +82,19 @@ async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
 async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("other")).await;
+
     for value in ["-1 left", "a\tb", "c\nd's \\ é", "e --reason f"] {
         let id = db
             .insert(DeadLetter::outbox().error(&format!("failed: {value}")))
             .await;
-        let groups = Whizbang::new(&db)
+        let list = Whizbang::new(&db)
             .args(["dlq", "list", &format!("--error-contains={value}")])
             .run();
-        let suggested = groups
+        let suggested = list
             .stderr
             .lines()
             .find_map(|line| line.split_once("whizbang dlq groups "));
-        let (_, flags) = suggested.unwrap_or_else(|| panic!("{groups:?}"));
+        let (_, flags) = suggested.unwrap_or_else(|| panic!("{list:?}"));
         let script = format!("exec \"$0\" dlq list -o ids {flags}");
         let pasted = Whizbang::new(&db)
             .through(["bash", "-c", &script])

@@ -2,6 +2,7 @@
 //! no others.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -9,7 +10,7 @@ use whizbang::testing::Cli;
 use whizbang::testing::Outline;
 use whizbang::testing::kinds;
 
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -129,11 +130,11 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("promote", "ROW CHANGE"),
 ];
 
-fn leaves(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
+fn collect_leaf_commands(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
     for sub in command.get_subcommands() {
         let path = format!("{path} {}", sub.get_name()).trim_start().to_owned();
         if sub.has_subcommands() {
-            leaves(sub, &path, found);
+            collect_leaf_commands(sub, &path, found);
         } else {
             found.insert(path);
         }
@@ -143,7 +144,7 @@ fn leaves(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
 #[test]
 fn no_report_is_left_out_of_the_test_of_reports() {
     let mut commands = BTreeSet::new();
-    leaves(&Cli::whole(), "", &mut commands);
+    collect_leaf_commands(&Cli::whole(), "", &mut commands);
     let tested = ARGUMENTS
         .iter()
         .map(|(command, _)| *command)
@@ -157,18 +158,15 @@ fn no_report_is_left_out_of_the_test_of_reports() {
 }
 
 /// Each flag that changes share must take effect, be refused, or draw a warning that names it.
-fn check_that_no_flag_is_ignored(
-    command: &str,
-    dry_run: impl Fn(&[&str]) -> crate::support::command::Output,
-) {
+fn check_that_no_flag_is_ignored(command: &str, dry_run: impl Fn(&[&str]) -> Output) {
     let program = Cli::whole();
-    let definition = command
-        .split(' ')
-        .fold(&program, |above, name| above.find_subcommand(name).unwrap());
+    let definition = command.split(' ').fold(&program, |parent, name| {
+        parent.find_subcommand(name).unwrap()
+    });
     let argument = |flag: &str| {
         definition
             .get_arguments()
-            .find(|one| one.get_long() == flag.strip_prefix("--"))
+            .find(|argument| argument.get_long() == flag.strip_prefix("--"))
     };
     let mut flags: Vec<&[&str]> = vec![&["--expect", "999"]];
 
@@ -197,111 +195,136 @@ fn check_that_no_flag_is_ignored(
     }
 }
 
-async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
-    let stream = Uuid::now_v7();
-    let row = db
-        .insert(
-            Row::outbox()
-                .stream(stream)
-                .failed("boom")
-                .attempts(3)
-                .scheduled_in("1h"),
-        )
-        .await;
+/// The value of each placeholder in [`ARGUMENTS`].
+type Placeholders = BTreeMap<&'static str, String>;
 
+/// Makes a change, and returns the id of its operation.
+fn change(db: &TestDatabase, words: &[&str]) -> String {
+    let report = Whizbang::new(db)
+        .args(words.iter().copied())
+        .args(["--yes", "--reason", "r", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
+    report["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
+}
+
+async fn add_work_rows(db: &TestDatabase) -> Placeholders {
+    let stream = Uuid::now_v7();
+    let failed = Row::outbox()
+        .stream(stream)
+        .failed("boom")
+        .attempts(3)
+        .scheduled_in("1h");
+    let row = db.insert(failed).await;
     db.insert(Row::outbox().stream(stream)).await;
     let leased = db
         .insert(Row::inbox().leased_by(Uuid::now_v7(), "-1h"))
         .await;
-    let parked = db.insert(Row::outbox()).await;
 
-    let change = |words: &[&str]| {
-        Whizbang::new(&db)
-            .args(words.iter().copied())
-            .args(["--yes", "--reason", "r", "-o", "json"])
-            .run()
-    };
+    let parked = db.insert(Row::outbox()).await.to_string();
+    let operation = change(db, &["park", &parked]);
 
-    let made = change(&["park", &parked.to_string()])
-        .expect_status(0)
-        .json();
-    saga::create_tables(&db).await;
-    saga::repair::prepare(&db).await;
+    Placeholders::from([
+        ("STREAM", stream.to_string()),
+        ("ROW", row.to_string()),
+        ("LEASED", leased.to_string()),
+        ("PARKED", parked),
+        ("OPERATION", operation),
+    ])
+}
 
+async fn add_stuck_saga(db: &TestDatabase) -> Placeholders {
+    saga::create_tables(db).await;
+    saga::repair::prepare(db).await;
     let stuck = saga::checkout(1, "PAID")
         .times("-2h", "-1h")
-        .insert(&db)
+        .insert(db)
         .await;
     db.execute(&format!("INSERT INTO captures VALUES ('{stuck}', 5)"))
         .await;
 
-    let complete = ["saga", "complete", &stuck, "--reason", "r", "--yes"];
-    Whizbang::new(&db)
+    Whizbang::new(db)
         .config(&saga::repair::by_sql())
-        .args(complete)
+        .args(["saga", "complete", &stuck, "--reason", "r", "--yes"])
         .run()
         .expect_status(5);
-
-    let awaits =
-        "SELECT operation_id FROM whizbang_operator.operations WHERE state = 'awaiting-approval'";
-    let awaits: Uuid = db.scalar(awaits).await;
-    let held = db.insert(DeadLetter::outbox()).await;
-    let dead = db.insert(DeadLetter::outbox().generation(GENERATION)).await;
-
-    let other = db
-        .insert(
-            DeadLetter::outbox()
-                .message_type("Many.Placed")
-                .body(json!({"total": 1})),
+    let awaiting_approval: Uuid = db
+        .scalar(
+            "SELECT operation_id FROM whizbang_operator.operations \
+             WHERE state = 'awaiting-approval'",
         )
         .await;
 
-    let mut planned = Vec::new();
-    for name in ["First", "Second", "Third"] {
-        db.insert(DeadLetter::outbox().message_type(name)).await;
-        let plan = [
-            "replay",
-            "--type",
-            name,
-            "--plan-only",
-            "--allow-lossy",
-            "--allow-out-of-order",
-        ];
+    Placeholders::from([("SAGA", stuck), ("AWAITS", awaiting_approval.to_string())])
+}
 
-        let plan = Whizbang::new(&db)
-            .args(plan)
+async fn add_dead_letters(db: &TestDatabase) -> Placeholders {
+    let held = db.insert(DeadLetter::outbox()).await;
+    let dead = db.insert(DeadLetter::outbox().generation(GENERATION)).await;
+    let other = DeadLetter::outbox()
+        .message_type("Many.Placed")
+        .body(json!({"total": 1}));
+    let other = db.insert(other).await;
+
+    Placeholders::from([
+        ("HELD", held.to_string()),
+        ("DEAD", dead.to_string()),
+        ("OTHER", other.to_string()),
+    ])
+}
+
+async fn add_operations(db: &TestDatabase) -> Placeholders {
+    let mut operations = Placeholders::new();
+
+    for (placeholder, name) in [("FIRST", "First"), ("SECOND", "Second"), ("THIRD", "Third")] {
+        db.insert(DeadLetter::outbox().message_type(name)).await;
+        let plan = Whizbang::new(db)
+            .args(["replay", "--type", name, "--plan-only"])
+            .args(["--allow-lossy", "--allow-out-of-order"])
             .args(["--reason", "r", "-o", "ids"])
             .run()
             .expect_status(0);
-        planned.push(plan.stdout.trim().to_owned());
+        operations.insert(placeholder, plan.stdout.trim().to_owned());
     }
 
     let gone = db
         .insert(DeadLetter::outbox().message_type("Gone"))
         .await
         .to_string();
-    let settled = change(&["replay", &gone, "--allow-lossy", "--allow-out-of-order"])
-        .expect_status(0)
-        .json();
+    let settled = change(
+        db,
+        &["replay", &gone, "--allow-lossy", "--allow-out-of-order"],
+    );
     db.execute("DELETE FROM wh_outbox WHERE message_type = 'Gone'")
         .await;
-    db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+    operations.insert("SETTLED", settled);
 
-    let purged = change(&["dlq", "purge", "--older-than", "1d"])
-        .expect_status(0)
-        .json();
     db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+    operations.insert(
+        "PURGED",
+        change(db, &["dlq", "purge", "--older-than", "1d"]),
+    );
 
-    let edited = db.insert(DeadLetter::outbox()).await;
-    Whizbang::new(&db)
+    // The tested `dlq purge` needs something to delete, too.
+    db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+    operations
+}
+
+async fn add_finding(db: &TestDatabase) -> Uuid {
+    Whizbang::new(db)
         .args(["invariant", "check", "lease-of-gone-instance"])
         .run()
         .expect_status(1);
+    db.scalar("SELECT finding_id FROM whizbang_operator.findings")
+        .await
+}
 
-    let finding: Uuid = db
-        .scalar("SELECT finding_id FROM whizbang_operator.findings")
-        .await;
-    let exported = Whizbang::new(&db)
+fn write_files(db: &TestDatabase, folder: &Path) -> Placeholders {
+    let exported = Whizbang::new(db)
         .args(["dlq", "export", "--generation", GENERATION])
         .run();
     let line = exported.stdout.lines().next().unwrap().replacen(
@@ -309,77 +332,35 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
         "\"dead_letter_id\":\"f",
         1,
     );
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("letters.ndjson");
+    let file = folder.join("letters.ndjson");
     std::fs::write(&file, line).unwrap();
 
-    let book = folder.path().join("book.toml");
+    let book = folder.join("book.toml");
     std::fs::write(&book, "[[step]]\nname = \"look\"\nrun = [\"overview\"]\n").unwrap();
-    let words = [
-        ("BOOK", book.to_str().unwrap().to_owned()),
+
+    Placeholders::from([
         ("FILE", file.to_str().unwrap().to_owned()),
-        ("SAGA", stuck),
-        ("AWAITS", awaits.to_string()),
-        ("EDITED", edited.to_string()),
-        (
-            "PURGED",
-            purged["summary"]["operation_id"]
-                .as_str()
-                .unwrap()
-                .to_owned(),
-        ),
-        (
-            "SETTLED",
-            settled["summary"]["operation_id"]
-                .as_str()
-                .unwrap()
-                .to_owned(),
-        ),
-        ("FIRST", planned[0].clone()),
-        ("SECOND", planned[1].clone()),
-        ("THIRD", planned[2].clone()),
-        ("STREAM", stream.to_string()),
-        ("ROW", row.to_string()),
-        ("LEASED", leased.to_string()),
-        ("PARKED", parked.to_string()),
-        ("DEAD", dead.to_string()),
-        ("OTHER", other.to_string()),
-        ("HELD", held.to_string()),
-        ("FINDING", finding.to_string()),
-        (
-            "OPERATION",
-            made["summary"]["operation_id"].as_str().unwrap().to_owned(),
-        ),
-    ];
+        ("BOOK", book.to_str().unwrap().to_owned()),
+    ])
+}
 
-    let mut seen = BTreeSet::new();
-    for (command, arguments) in ARGUMENTS {
-        let arguments: Vec<&str> = arguments
-            .split_whitespace()
-            .map(|word| {
-                words
-                    .iter()
-                    .find(|(name, _)| *name == word)
-                    .map_or(word, |(_, value)| value)
-            })
-            .collect();
+/// Runs a command, and checks its report. A change is first tried as a dry run. Returns the names
+/// of the reports' kinds.
+fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<String> {
+    let (arguments, modes): (&[&str], &[&[&str]]) = match arguments.split_last() {
+        Some((&"CHANGE", rest)) => (
+            rest,
+            &[&["--reason", "r", "--dry-run"], &["--reason", "r", "--yes"]],
+        ),
+        _ => (arguments, &[&[]]),
+    };
 
-        let (arguments, modes): (Vec<&str>, &[&[&str]]) = match arguments.split_last() {
-            Some((&"CHANGE", rest)) => (
-                rest.to_vec(),
-                &[&["--reason", "r", "--dry-run"], &["--reason", "r", "--yes"]],
-            ),
-            _ => (arguments, &[&[]]),
-        };
-
-        let run = |flags: &[&str]| {
-            let program = Whizbang::new(&db);
-            let needs_owner = ["migrate run", "policy set"].contains(command);
-            if needs_owner {
-                program.by_owner()
-            } else {
-                program
-            }
+    let run = |flags: &[&str]| {
+        let mut program = Whizbang::new(db);
+        if ["migrate run", "policy set"].contains(&command) {
+            program = program.by_owner();
+        }
+        program
             .config(&saga::repair::by_sql())
             .args(command.split(' '))
             .args(arguments.iter().copied())
@@ -387,25 +368,44 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             .args(["-o", "json"])
             .stdin("{}")
             .run()
-        };
-        if let [dry_run, _] = modes {
-            check_that_no_flag_is_ignored(command, |flag| run(&[dry_run, flag].concat()));
-        }
+    };
+    if let [dry_run, _] = modes {
+        check_that_no_flag_is_ignored(command, |flag| run(&[dry_run, flag].concat()));
+    }
 
-        for mode in modes {
-            let output = run(mode);
-            let told = format!("{command} {arguments:?} {mode:?}");
+    let mut kind_names = Vec::new();
+    for mode in modes {
+        let output = run(mode);
+        let context = format!("{command} {arguments:?} {mode:?}");
 
-            // One row is leased by an instance that is gone.
-            let violated = *command == "invariant check" && output.status == 1;
-            assert!(
-                violated || [0, 3].contains(&output.status),
-                "{told}: {output:#?}"
-            );
+        // One row is leased by an instance that is gone.
+        let violated = command == "invariant check" && output.status == 1;
+        assert!(
+            violated || [0, 3].contains(&output.status),
+            "{context}: {output:#?}"
+        );
+        kind_names.push(check_report(&output.json(), &context));
+    }
+    kind_names
+}
 
-            let kind = checked(&output.json(), &told);
-            seen.insert(kind);
-        }
+async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
+    let folder = tempfile::tempdir().unwrap();
+    let mut placeholders = add_work_rows(&db).await;
+    placeholders.extend(add_stuck_saga(&db).await);
+    placeholders.extend(add_dead_letters(&db).await);
+    placeholders.extend(add_operations(&db).await);
+    placeholders.insert("EDITED", db.insert(DeadLetter::outbox()).await.to_string());
+    placeholders.insert("FINDING", add_finding(&db).await.to_string());
+    placeholders.extend(write_files(&db, folder.path()));
+
+    let mut seen = BTreeSet::new();
+    for (command, arguments) in ARGUMENTS {
+        let arguments: Vec<&str> = arguments
+            .split_whitespace()
+            .map(|word| placeholders.get(word).map_or(word, String::as_str))
+            .collect();
+        seen.extend(check_command(&db, command, &arguments));
     }
 
     // The demo, fleets and `connect` have their own tests.
@@ -416,7 +416,6 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
         "message-journey",
         "profile",
     ];
-
     let all: BTreeSet<&str> = kinds()
         .iter()
         .map(|kind| kind.name)
@@ -430,8 +429,8 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
 }
 
 /// Checks a report against its kind, and returns the kind's name.
-fn checked(report: &Value, told: &str) -> String {
-    let known: BTreeMap<&str, Outline> =
+fn check_report(report: &Value, context: &str) -> String {
+    let kinds_by_name: BTreeMap<&str, Outline> =
         kinds().into_iter().map(|kind| (kind.name, kind)).collect();
     let keys = |value: &Value| {
         value
@@ -444,14 +443,14 @@ fn checked(report: &Value, told: &str) -> String {
     assert_eq!(
         keys(report),
         ["kind", "version", "generated_at", "data", "page", "summary"],
-        "{told}"
+        "{context}"
     );
 
     let name = report["kind"].as_str().unwrap();
-    let kind = known
+    let kind = kinds_by_name
         .get(name)
-        .unwrap_or_else(|| panic!("{told}: unknown kind {name}"));
-    assert_eq!(report["version"], kind.version, "{told}");
+        .unwrap_or_else(|| panic!("{context}: unknown kind {name}"));
+    assert_eq!(report["version"], kind.version, "{context}");
 
     let columns: Vec<&str> = kind
         .columns
@@ -462,8 +461,8 @@ fn checked(report: &Value, told: &str) -> String {
 
     let rows = report["data"]
         .as_array()
-        .unwrap_or_else(|| panic!("{told}: data is no array"));
-    let empty = [
+        .unwrap_or_else(|| panic!("{context}: data is no array"));
+    let may_be_empty = [
         "migrate run",
         "config check",
         "audit prune",
@@ -471,27 +470,27 @@ fn checked(report: &Value, told: &str) -> String {
         "stream erase",
     ]
     .iter()
-    .any(|command| told.starts_with(command));
+    .any(|command| context.starts_with(command));
     assert!(
-        empty || !rows.is_empty(),
-        "{told}: no rows to look at: {report}"
+        may_be_empty || !rows.is_empty(),
+        "{context}: no rows to look at: {report}"
     );
 
     for row in rows {
-        assert_eq!(keys(row), columns, "{told}");
+        assert_eq!(keys(row), columns, "{context}");
     }
 
     for key in keys(&report["summary"]) {
         assert!(
             kind.summary.iter().any(|(known, _)| *known == key),
-            "{told}: summary has {key}"
+            "{context}: summary has {key}"
         );
     }
 
     let page = &report["page"];
     assert!(
         page.is_null() || keys(page) == ["limit", "count", "next"],
-        "{told}: {page}"
+        "{context}: {page}"
     );
 
     name.to_owned()

@@ -42,7 +42,7 @@ async fn fill(db: &TestDatabase) {
     .await;
 }
 
-async fn filled() -> TestDatabase {
+async fn filled_database() -> TestDatabase {
     let db = TestDatabase::new(Era::D).await;
     fill(&db).await;
     db
@@ -57,6 +57,7 @@ fn run(db: &TestDatabase, line: &str) -> Output {
 
 async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
     fill(&db).await;
+
     for line in [
         "overview",
         "dlq groups --wide",
@@ -152,9 +153,10 @@ async fn slow_down_types(db: &TestDatabase) {
 }
 
 #[tokio::test]
-async fn a_complete_reading_that_runs_out_of_time_names_the_quick_one() {
-    let db = filled().await;
+async fn a_complete_read_that_times_out_suggests_quick() {
+    let db = filled_database().await;
     slow_down_types(&db).await;
+
     let count = "dlq histogram --by type -o json --statement-timeout 1s";
     let notes = run(&db, count).expect_status(10).stderr;
     assert!(notes.contains("`--quick`"), "{notes}");
@@ -162,7 +164,7 @@ async fn a_complete_reading_that_runs_out_of_time_names_the_quick_one() {
 
 #[tokio::test]
 async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
-    let db = filled().await;
+    let db = filled_database().await;
     let status = |depth: &str| {
         let report = run(&db, &format!("doctor {depth} -o json")).json();
         let mut findings = report["data"].as_array().unwrap().iter();
@@ -176,7 +178,7 @@ async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
 
 #[tokio::test]
 async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
-    let db = filled().await;
+    let db = filled_database().await;
     assert_eq!(
         run(&db, "dlq groups -o json").json()["summary"]["total"],
         24
@@ -204,7 +206,8 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
 #[tokio::test]
 async fn check_exits_as_a_complete_count_does() {
     let mut screens = Screens::new();
-    let db = filled().await;
+    let db = filled_database().await;
+
     let proven = run(&db, "check poison -c 5").expect_status(2);
     screens.add(&proven);
 
@@ -218,20 +221,22 @@ async fn check_exits_as_a_complete_count_does() {
 #[tokio::test]
 async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let mut screens = Screens::new();
-    let db = filled().await;
-    let screen = run(&db, "overview").stdout;
-    assert!(screen.contains("20+"), "{screen}");
-    screens.add_text("part", screen);
+    let db = filled_database().await;
+
+    let partial = run(&db, "overview");
+    assert!(partial.stdout.contains("20+"), "{}", partial.stdout);
+    screens.add(&partial);
 
     let whole = Whizbang::new(&db).args(["overview"]).run();
     assert!(!whole.stderr.contains(WARNING), "{}", whole.stderr);
-    screens.add_text("whole", whole.stdout);
+    screens.add(&whole);
 }
 
 #[tokio::test]
 async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     let mut screens = Screens::new();
-    let db = filled().await;
+    let db = filled_database().await;
+
     screens.add(&run(&db, "dlq groups --signature 0123456789abcdef"));
 
     let stream = Uuid::from_u128(1);
@@ -255,6 +260,7 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
 async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
     let db = TestDatabase::new(Era::EPlus).await;
     fill(&db).await;
+
     let part = run(&db, "doctor");
     assert!(
         part.stderr.contains(WARNING) && !part.stdout.contains("outbox-position"),

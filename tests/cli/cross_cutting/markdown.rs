@@ -136,9 +136,9 @@ fn dead_letters_can_be_tried_on_staging() {
             .spawn()
     };
 
-    [&production, &staging]
-        .iter()
-        .for_each(|demo| drop(demo.run(&["demo", "start"]).expect_status(0)));
+    for demo in [&production, &staging] {
+        demo.run(&["demo", "start"]).expect_status(0);
+    }
     let [export, import, replay] = commands[..] else {
         panic!("{commands:?}")
     };

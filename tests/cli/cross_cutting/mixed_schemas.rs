@@ -2,7 +2,7 @@
 //! and table is added or removed in turn, and every read command must still work.
 
 use clap::Command;
-use serde_json::{Value, json};
+use serde_json::Value;
 use uuid::Uuid;
 use whizbang::testing::Cli;
 
@@ -67,7 +67,7 @@ const TABLES: [(&str, &str); 12] = [
 ];
 
 /// Commands to skip: they change something, need no database, or read only our own schema.
-const NO_LOOK: &[&str] = &[
+const SKIPPED_COMMANDS: &[&str] = &[
     "runbook",
     "runner",
     "connect",
@@ -121,16 +121,16 @@ fn failed_checks_are_recognized_by_their_current_wording() {
 }
 
 /// All read commands, without their ids.
-fn looks() -> Vec<String> {
-    fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
+fn read_commands() -> Vec<String> {
+    fn collect_leaves(command: &Command, path: &str, found: &mut Vec<String>) {
         for sub in command.get_subcommands() {
             let path = format!("{path} {}", sub.get_name()).trim_start().to_owned();
-            if NO_LOOK.contains(&path.as_str()) {
+            if SKIPPED_COMMANDS.contains(&path.as_str()) {
                 continue;
             }
 
             if sub.has_subcommands() {
-                leaves(sub, &path, found);
+                collect_leaves(sub, &path, found);
             } else {
                 found.push(path);
             }
@@ -138,7 +138,7 @@ fn looks() -> Vec<String> {
     }
 
     let mut found = Vec::new();
-    leaves(&Cli::whole(), "", &mut found);
+    collect_leaves(&Cli::whole(), "", &mut found);
     found
 }
 
@@ -156,22 +156,17 @@ async fn fill(db: &TestDatabase) -> Ids {
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let mut work = Vec::new();
     for table in WorkTable::ALL {
-        let row = table
+        let mut row = table
             .row()
             .stream(stream)
             .attempts(12)
             .failures(12)
             .failed("boom")
             .scheduled_in("4m");
-
-        work.push(
-            db.insert(if table == WorkTable::Perspective {
-                row.event(event)
-            } else {
-                row
-            })
-            .await,
-        );
+        if table == WorkTable::Perspective {
+            row = row.event(event);
+        }
+        work.push(db.insert(row).await);
     }
 
     let dead = db.insert(DeadLetter::outbox().stream(stream)).await;
@@ -183,10 +178,10 @@ async fn fill(db: &TestDatabase) -> Ids {
     }
 }
 
-fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
-    for look in looks {
-        let words: Vec<String> = look.split(' ').map(str::to_owned).collect();
-        let asked: Vec<String> = match look.as_str() {
+fn assert_commands_work(db: &TestDatabase, commands: &[String], ids: &Ids, state: &str) {
+    for command in commands {
+        let words: Vec<String> = command.split(' ').map(str::to_owned).collect();
+        let arguments: Vec<String> = match command.as_str() {
             "stream blocked" | "stream show" => vec![ids.stream.to_string()],
             "message show" | "classify" => ids
                 .work
@@ -202,27 +197,27 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             _ => Vec::new(),
         };
 
-        let (format, report) = match look.as_str() {
+        let (format, report) = match command.as_str() {
             "migrate plan" | "migrate grants" | "metrics" | "message report" => ("table", false),
             "audit export" | "dlq export" => ("ndjson", false),
             _ => ("json", true),
         };
         let output = Whizbang::new(db)
             .args(words)
-            .args(asked)
+            .args(arguments)
             .args(["-o", format])
             .run();
 
         // The exit code of `check` is its state; 3 would mean unknown.
-        let answered = match look.as_str() {
+        let answered = match command.as_str() {
             "check" => output.status < 3,
             "invariant check" => output.status < 2,
             _ => output.status == 0,
         };
-        assert!(answered, "{look} {state}: {output:#?}");
+        assert!(answered, "{command} {state}: {output:#?}");
         assert!(
             !output.stdout.contains("\"state\":\"unknown\""),
-            "{look} {state}: {output:#?}"
+            "{command} {state}: {output:#?}"
         );
 
         if report {
@@ -231,9 +226,9 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             assert_eq!(
                 keys,
                 ["kind", "version", "generated_at", "data", "page", "summary"],
-                "{look}"
+                "{command}"
             );
-            assert!(report["data"].is_array(), "{look}: {report}");
+            assert!(report["data"].is_array(), "{command}: {report}");
 
             let failed = report["data"].as_array().unwrap().iter().any(|row| {
                 row["verdict"] == "unknown"
@@ -241,22 +236,22 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
                         .as_str()
                         .is_some_and(|finding| finding.starts_with(FAILED_CHECK))
             });
-            assert!(!failed, "{look} {state}: {report}");
+            assert!(!failed, "{command} {state}: {report}");
         }
     }
 }
 
 async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     let ids = fill(&db).await;
-    let looks = looks();
-    assert!(looks.len() > 15, "{looks:?}");
+    let commands = read_commands();
+    assert!(commands.len() > 15, "{commands:?}");
 
-    answers(&db, &looks, &ids, "in the era itself");
+    assert_commands_work(&db, &commands, &ids, "in the era itself");
 
     // These look at our own schema alone.
-    let looks: Vec<String> = looks
+    let commands: Vec<String> = commands
         .into_iter()
-        .filter(|look| !look.starts_with("audit") && look != "migrate status")
+        .filter(|command| !command.starts_with("audit") && command != "migrate status")
         .collect();
 
     let schema_of = |table: &str| {
@@ -273,7 +268,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
             continue;
         }
 
-        let here: bool = db
+        let exists: bool = db
             .scalar(&format!(
                 "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = '{relation}'::regclass
                  AND attname = '{column}' AND NOT attisdropped)"
@@ -284,9 +279,13 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         let back = format!("ALTER TABLE {relation} RENAME COLUMN was_{column} TO {column}");
         let add = format!("ALTER TABLE {relation} ADD COLUMN {column} {kind}");
         let drop = format!("ALTER TABLE {relation} DROP COLUMN {column}");
-        let (change, undo) = if here { (&away, &back) } else { (&add, &drop) };
+        let (change, undo) = if exists {
+            (&away, &back)
+        } else {
+            (&add, &drop)
+        };
         db.execute(change).await;
-        answers(&db, &looks, &ids, &format!("after {change}"));
+        assert_commands_work(&db, &commands, &ids, &format!("after {change}"));
         db.execute(undo).await;
     }
 
@@ -305,13 +304,10 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
             )
         };
         db.execute(&change).await;
-        answers(&db, &looks, &ids, &format!("after {change}"));
+        assert_commands_work(&db, &commands, &ids, &format!("after {change}"));
         db.execute(&undo).await;
     }
 
-    assert_eq!(
-        json!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await),
-        json!(1),
-        "it only looked"
-    );
+    let rows: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
+    assert_eq!(rows, 1, "the commands only read");
 }

@@ -24,20 +24,32 @@ fn change(db: &TestDatabase, words: &[&str]) -> Output {
     run(db, &[words, &["--reason", "r", "--yes"]].concat())
 }
 
-/// What `doctor` says about the unknown.
-fn found(db: &TestDatabase) -> (String, String) {
-    let findings = run(db, &["doctor", "-o", "json"]).expect_status(0).json();
-    let found = findings["data"]
+/// Runs `doctor`. Returns its output, and the JSON pointer of its row about unknown parts of the
+/// schema.
+fn doctor(db: &TestDatabase) -> (Output, String) {
+    let output = run(db, &["doctor", "-o", "json"]).expect_status(0);
+    let index = output.json()["data"]
         .as_array()
         .unwrap()
         .iter()
-        .find(|one| one["check"] == "unknown-schema")
+        .position(|row| row["check"] == "unknown-schema")
         .unwrap();
+    (output, format!("/data/{index}"))
+}
 
-    (
-        found["status"].as_str().unwrap().to_owned(),
-        found["finding"].as_str().unwrap().to_owned(),
-    )
+/// Asserts the status that `doctor` gives the schema, and adds its finding to the snapshot.
+#[track_caller]
+fn assert_doctor_finds(screens: &mut Screens, db: &TestDatabase, status: &str) {
+    let (output, pointer) = doctor(db);
+    let report = output.json();
+    let row = report.pointer(&pointer).unwrap();
+
+    assert_eq!(row["status"], status);
+    screens.add_part(
+        &output,
+        "finding of unknown-schema",
+        row["finding"].as_str().unwrap(),
+    );
 }
 
 async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
@@ -46,14 +58,12 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
         .await;
 
     let list = run(&db, &["poison", "list"]).expect_status(0);
-    screens.add_text("poison list", &list.stderr);
+    screens.add(&list);
 
-    let (status, finding) = found(&db);
-    assert_eq!(status, "warning");
-    screens.add_text("finding", finding);
+    assert_doctor_finds(&mut screens, &db, "warning");
 
     let before = db.checksum_wh_tables().await;
-    found(&db);
+    doctor(&db);
     assert_eq!(
         db.checksum_wh_tables().await,
         before,
@@ -84,9 +94,7 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     )
     .await;
 
-    let (status, finding) = found(&db);
-    assert_eq!(status, "problem");
-    screens.add_text("finding", finding);
+    assert_doctor_finds(&mut screens, &db, "problem");
 
     let parked = db
         .insert(Row::outbox().stream(Uuid::now_v7()))
@@ -102,11 +110,11 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 
     change(&db, &["park", "--allow-unknown-schema", &parked]).expect_status(0);
-    let row = WorkTable::Outbox;
+    let table = WorkTable::Outbox;
     let parked: bool = db
         .scalar(&format!(
             "SELECT scheduled_for = 'infinity' FROM {}",
-            row.name()
+            table.name()
         ))
         .await;
 

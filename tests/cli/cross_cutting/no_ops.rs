@@ -74,14 +74,14 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
 }
 
 #[tokio::test]
-async fn what_a_flag_or_a_status_brings_in_still_counts() {
+async fn rows_that_a_flag_or_a_status_includes_still_count() {
     let db = TestDatabase::new(Era::C).await;
     give_up_120(&db).await;
 
     change(&db, &["replay", "--all", "--override-disposition"]).expect_status(2);
-    let asked_for =
+    let by_status =
         change(&db, &["replay", "--status", "given-up", "--expect", "120"]).expect_status(6);
-    assert_eq!(asked_for.json()["data"][0]["code"], "given-up");
+    assert_eq!(by_status.json()["data"][0]["code"], "given-up");
 
     let ignored = Whizbang::new(&db)
         .args(["replay", "--all", "--reason", "nightly", "--yes"])

@@ -217,6 +217,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
+
     assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("problem")]);
 
     let acknowledge = [
@@ -284,15 +285,15 @@ async fn without_stored_state_every_run_posts_and_says_so() {
         .await;
 
     let webhook = Webhook::start();
-    let down = || {
+    let unreachable_server = || {
         Whizbang::without_database().env("WHIZBANG_DATABASE_URL", "postgres://ann:pw@127.0.0.1:1/x")
     };
 
     for (program, status) in [
         (Whizbang::new(&db), 1),
         (Whizbang::new(&db), 1),
-        (down(), 3),
-        (down(), 3),
+        (unreachable_server(), 3),
+        (unreachable_server(), 3),
     ] {
         let (output, posts) = webhook.run(program, "json", &["check", "dead-letters"]);
         assert!(output.expect_status(status).stderr.contains("on every run"));
@@ -307,7 +308,7 @@ async fn without_stored_state_every_run_posts_and_says_so() {
 }
 
 #[tokio::test]
-async fn text_from_the_database_stays_text_and_payloads_stay_home() {
+async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
     let hold = [

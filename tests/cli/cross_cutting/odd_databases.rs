@@ -26,7 +26,7 @@ fn rows(db: &TestDatabase, line: &str) -> Vec<Value> {
 }
 
 /// Sets a parameter for new sessions.
-async fn set(db: &TestDatabase, setting: &str) {
+async fn set_parameter(db: &TestDatabase, setting: &str) {
     db.execute(&format!("ALTER DATABASE {} SET {setting}", db.name()))
         .await;
 }
@@ -51,7 +51,8 @@ async fn find_searches_documents_of_any_depth() {
     db.insert(Row::outbox()).await;
     db.execute(
         r#"UPDATE wh_outbox SET event_data =
-           ('{"p":{"ref":"TREE-1","c":' || repeat('{"c":[', 200) || '"LEAF-2"' || repeat(']}', 200) || '}}')::jsonb"#,
+           ('{"p":{"ref":"TREE-1","c":' || repeat('{"c":[', 200) || '"LEAF-2"'
+             || repeat(']}', 200) || '}}')::jsonb"#,
     )
     .await;
 
@@ -111,6 +112,7 @@ async fn our_sql_works_in_other_encodings() {
     for encoding in ["LATIN1", "KOI8R"] {
         let db = in_encoding(encoding).await;
         let id = db.insert(DeadLetter::alone().error("timeout")).await;
+
         whizbang(&db, "invariant check none")
             .config(config)
             .run()
@@ -181,7 +183,8 @@ async fn backslashes_mean_the_same_without_standard_conforming_strings() {
             .stdout
     };
     let before = grants();
-    set(&db, "standard_conforming_strings = off").await;
+
+    set_parameter(&db, "standard_conforming_strings = off").await;
     assert_eq!(grants(), before);
 
     let config = "[[invariant]]\nname = 'plain'\n\
@@ -198,13 +201,14 @@ async fn an_answer_survives_the_idle_session_timeout() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await;
     let hold = whizbang(&db, &format!("dlq hold {id} --reason wait"));
-    set(&db, "idle_session_timeout = '1s'").await;
+    set_parameter(&db, "idle_session_timeout = '1s'").await;
 
     let mut terminal = hold.spawn_on_terminal();
     terminal.expect("[y/N]");
     db.until(NO_SESSION).await;
     terminal.send_line("y");
     terminal.finish().expect_status(0);
+
     assert_eq!(rows(&db, "dlq list --status held").len(), 1);
 }
 
@@ -231,7 +235,7 @@ async fn loops_outlast_a_restart_of_the_server() {
 async fn a_failed_edit_keeps_the_text() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id: Uuid = db.insert(DeadLetter::alone()).await;
-    let kept = |editor: &str| -> (Output, String) {
+    let edit_with = |editor: &str| -> (Output, String) {
         let folder = tempfile::tempdir().unwrap();
         let edit = whizbang(&db, &format!("dlq edit {id} --reason typo --yes"));
         let output = edit
@@ -260,7 +264,7 @@ async fn a_failed_edit_keeps_the_text() {
         (r#"echo '{"p": 1}' >"#, 2),
         (r#"f() { echo '{"p": 1}' > "$1"; false; }; f"#, 5),
     ] {
-        let (output, text) = kept(editor);
+        let (output, text) = edit_with(editor);
         assert_eq!((output.status, text.trim()), (status, r#"{"p": 1}"#));
     }
 }

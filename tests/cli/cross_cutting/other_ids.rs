@@ -10,8 +10,8 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era!(
-    a_stream_is_not_called_unknown_where_a_message_is_asked_for,
-    an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_asked_for,
+    a_stream_id_is_recognized_where_a_message_is_expected,
+    an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected,
     every_command_explains_an_id_of_the_wrong_kind,
     an_unknown_id_is_no_match,
     what_the_service_deleted_is_known_from_the_record,
@@ -24,9 +24,14 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
     Whizbang::new(db).args(words.iter().copied()).run()
 }
 
+/// Runs a change with a reason and without a prompt.
+fn change(db: &TestDatabase, words: &[&str]) -> Output {
+    run(db, &[words, &["--reason", "r", "--yes"]].concat())
+}
+
 /// Runs the first backquoted command on standard error, as printed.
 #[track_caller]
-fn follow(db: &TestDatabase, output: &Output) -> Output {
+fn run_suggested_command(db: &TestDatabase, output: &Output) -> Output {
     let command = output
         .stderr
         .split('`')
@@ -41,42 +46,42 @@ fn follow(db: &TestDatabase, output: &Output) -> Output {
     run(db, &words).expect_status(0)
 }
 
-async fn a_stream_is_not_called_unknown_where_a_message_is_asked_for(db: TestDatabase) {
+async fn a_stream_id_is_recognized_where_a_message_is_expected(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let row = db.insert(Row::outbox().stream(stream).parked()).await;
+
     let shown = run(&db, &["message", "show", &stream.to_string()]).expect_status(6);
     screens.add(&shown);
-    assert!(follow(&db, &shown).stdout.contains(&row.to_string()));
+    assert!(
+        run_suggested_command(&db, &shown)
+            .stdout
+            .contains(&row.to_string())
+    );
 
-    let refused = run(
-        &db,
-        &["park", &stream.to_string(), "--reason", "r", "--yes"],
-    )
-    .expect_status(6);
+    let refused = change(&db, &["park", &stream.to_string()]).expect_status(6);
     screens.add(&refused);
 }
 
 async fn an_unknown_id_is_no_match(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = Uuid::now_v7().to_string();
+
     for verb in [&["replay"][..], &["park"], &["dlq", "hold"]] {
-        let told = run(&db, &[verb, &[&id, "--reason", "r", "--yes"]].concat()).expect_status(6);
-        screens.add(&told);
+        let output = run(&db, &[verb, &[&id, "--reason", "r", "--yes"]].concat()).expect_status(6);
+        screens.add(&output);
         assert!(
-            told.stdout.contains(&format!("`whizbang find {id}`")),
+            output.stdout.contains(&format!("`whizbang find {id}`")),
             "{}",
-            told.stdout
+            output.stdout
         );
     }
 }
 
-async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_asked_for(
-    db: TestDatabase,
-) {
+async fn an_operation_or_schedule_id_is_recognized_where_a_stream_is_expected(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
-    run(&db, &["park", &row, "--reason", "r", "--yes"]).expect_status(0);
+    change(&db, &["park", &row]).expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -91,7 +96,7 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
         let shown = run(&db, &["stream", command, &operation.to_string()]).expect_status(6);
         screens.add(&shown);
         assert!(
-            follow(&db, &shown).stdout.contains(&row),
+            run_suggested_command(&db, &shown).stdout.contains(&row),
             "{}",
             shown.stderr
         );
@@ -99,7 +104,9 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
         let shown = run(&db, &["stream", command, &schedule.to_string()]).expect_status(6);
         screens.add(&shown);
         assert!(
-            follow(&db, &shown).stdout.contains(&occurrence.to_string()),
+            run_suggested_command(&db, &shown)
+                .stdout
+                .contains(&occurrence.to_string()),
             "{}",
             shown.stderr
         );
@@ -119,24 +126,12 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;
     let instance = db.insert(Row::gone_instance()).await;
     let schedule = db.insert(Row::schedule(1)).await;
-    run(
-        &db,
-        &[
-            "retry",
-            &row.to_string(),
-            "--at",
-            "+2h",
-            "--reason",
-            "r",
-            "--yes",
-        ],
-    )
-    .expect_status(0);
+    change(&db, &["retry", &row.to_string(), "--at", "+2h"]).expect_status(0);
 
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
-    let of_dead_letters: [&[&str]; 5] = [
+    let dead_letter_verbs: [&[&str]; 5] = [
         &["dlq", "hold"],
         &["dlq", "unhold"],
         &["dlq", "give-up"],
@@ -144,7 +139,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         &["replay"],
     ];
 
-    let of_rows: [&[&str]; 4] = [
+    let work_row_verbs: [&[&str]; 4] = [
         &["park"],
         &["retry"],
         &["release"],
@@ -152,23 +147,18 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     ];
 
     for id in [stream, dead_stream, event, instance, schedule, operation] {
-        for words in of_dead_letters.iter().chain(&of_rows) {
-            let id = id.to_string();
-            let words = [*words, &[&id, "--reason", "r", "--yes"]].concat();
-            let refused = run(&db, &words).expect_status(6);
-            screens.add_text(&words.join(" "), refused.stdout);
+        for words in dead_letter_verbs.iter().chain(&work_row_verbs) {
+            let refused = change(&db, &[*words, &[&id.to_string()]].concat()).expect_status(6);
+            screens.add(&refused);
         }
 
         let shown = run(&db, &["dlq", "show", &id.to_string()]).expect_status(6);
         screens.add(&shown);
     }
 
-    for words in of_dead_letters {
-        let refused = run(
-            &db,
-            &[words, &[&row.to_string(), "--reason", "r", "--yes"]].concat(),
-        );
-        screens.add_text(&words.join(" "), refused.expect_status(6).stdout);
+    for words in dead_letter_verbs {
+        let refused = change(&db, &[words, &[&row.to_string()]].concat()).expect_status(6);
+        screens.add(&refused);
     }
 
     for words in [
@@ -180,16 +170,8 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         screens.add(&shown);
     }
 
-    let elsewhere = [
-        "park",
-        &row.to_string(),
-        "--table",
-        "inbox",
-        "--reason",
-        "r",
-        "--yes",
-    ];
-    screens.add(&run(&db, &elsewhere).expect_status(6));
+    let wrong_table = change(&db, &["park", &row.to_string(), "--table", "inbox"]);
+    screens.add(&wrong_table.expect_status(6));
 }
 
 async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
@@ -213,11 +195,9 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         .scalar("SELECT dead_letter_id FROM wh_dead_letters")
         .await;
     let dead = dead.to_string();
-    let elsewhere = ["replay", &row, "--table", "inbox", "--reason", "r", "--yes"];
-    screens.add_text(
-        "replay from the inbox",
-        run(&db, &elsewhere).expect_status(6).stdout,
-    );
+
+    let wrong_table = change(&db, &["replay", &row, "--table", "inbox"]);
+    screens.add(&wrong_table.expect_status(6));
 
     db.execute("DELETE FROM wh_dead_letters").await;
     let shown = run(&db, &["message", "show", &dead])
@@ -233,19 +213,18 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         ["dlq", "show", &row],
         ["stream", "show", &dead],
     ] {
-        let told = run(&db, &words).expect_status(6);
+        let output = run(&db, &words).expect_status(6);
         assert!(
-            follow(&db, &told).stdout.contains("bad address"),
+            run_suggested_command(&db, &output)
+                .stdout
+                .contains("bad address"),
             "{}",
-            told.stderr
+            output.stderr
         );
     }
 
     for (verb, id) in [("park", &row), ("replay", &dead)] {
-        let refused = run(&db, &[verb, id, "--reason", "r", "--yes"])
-            .expect_status(6)
-            .stdout;
-        screens.add_text(verb, refused);
+        screens.add(&change(&db, &[verb, id]).expect_status(6));
     }
 }
 
@@ -267,10 +246,12 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
             "-o",
             "json",
         ];
-        let report = run(&db, &words).expect_status(6).json();
+        let output = run(&db, &words).expect_status(6);
+
+        let report = output.json();
         let message = report["data"][0]["message"].as_str().unwrap();
         assert!(message.contains(&item.to_string()), "{message}");
-        screens.add_text(verb, message);
+        screens.add_field(&output, "/data/0/message");
     }
 }
 

@@ -39,12 +39,14 @@ async fn parked(db: &TestDatabase) -> i64 {
 }
 
 #[tokio::test]
-async fn the_target_is_shown_and_yes_goes_on() {
+async fn the_target_is_shown_and_yes_skips_the_prompt() {
     let (db, id) = database_with_a_row().await;
+
     let output = production(&db)
         .args(["park", &id, "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
+
     let shown = output.stderr.lines().next().unwrap();
     assert!(
         shown.contains("production") && shown.contains(db.name()) && shown.contains("orders_svc"),
@@ -56,6 +58,7 @@ async fn the_target_is_shown_and_yes_goes_on() {
 #[tokio::test]
 async fn without_a_terminal_it_is_not_approved() {
     let (db, id) = database_with_a_row().await;
+
     assert_eq!(
         production(&db)
             .args(["park", &id, "--reason", "r"])
@@ -69,6 +72,7 @@ async fn without_a_terminal_it_is_not_approved() {
 #[tokio::test]
 async fn the_name_of_the_database_has_to_be_typed() {
     let (db, id) = database_with_a_row().await;
+
     for (typed, status, expected) in [("y", 5, 0), (db.name(), 0, 1)] {
         let program = production(&db).args(["park", &id, "--reason", "r"]);
         let mut terminal = program.spawn_on_terminal();
@@ -88,6 +92,7 @@ async fn the_name_of_the_database_has_to_be_typed() {
 #[tokio::test]
 async fn a_password_is_never_shown() {
     let (db, id) = database_with_a_row().await;
+
     let url = format!("{}&password=hunter2", db.operator_url());
     let config = format!("[profile.live]\nurl = '{url}'\nenvironment = 'production'\n");
     let program = Whizbang::new(&db)
@@ -106,13 +111,14 @@ async fn a_password_is_never_shown() {
         ])
         .run()
         .expect_status(0);
+
     assert!(!format!("{}{}", output.stdout, output.stderr).contains("hunter2"));
 
-    let kept: i64 = db
+    let records_with_password: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%hunter2%'")
         .await;
 
-    assert_eq!(kept, 0);
+    assert_eq!(records_with_password, 0);
 }
 
 #[tokio::test]
@@ -127,14 +133,13 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
     };
 
     let park = |program: Whizbang| program.args(["park", &id, "--reason", "r", "--yes"]).run();
-    let told = park(Whizbang::new(&db).config(&config("Production")))
-        .expect_status(0)
-        .stderr;
+    let overridden = park(Whizbang::new(&db).config(&config("Production"))).expect_status(0);
+    let warning = &overridden.stderr;
     assert!(
-        told.contains("WHIZBANG_DATABASE_URL") && told.contains(db.name()),
-        "{told}"
+        warning.contains("WHIZBANG_DATABASE_URL") && warning.contains(db.name()),
+        "{warning}"
     );
-    screens.add_text("overridden", told);
+    screens.add(&overridden);
 
     for program in [
         Whizbang::new(&db).config(&config("staging")),
@@ -145,7 +150,7 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
             .config(&config("production"))
             .args(["--database-url", &db.operator_url()]),
     ] {
-        screens.add_text("no override", park(program).stderr);
+        screens.add_stderr(&park(program));
     }
 
     let read = Whizbang::new(&db)

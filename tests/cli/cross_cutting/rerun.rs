@@ -79,14 +79,19 @@ async fn mark_purged(db: &TestDatabase, stream: Uuid, projection: &str) {
     .await;
 }
 
-/// What `dlq show` says about a replay.
-fn outlook(db: &TestDatabase, letter: &str) -> String {
-    let shown = Whizbang::new(db)
+fn show(db: &TestDatabase, letter: &str) -> Output {
+    Whizbang::new(db)
         .args(["dlq", "show", letter, "-o", "json"])
         .run()
         .expect_status(0)
-        .json();
-    shown["data"][0]["replay"].as_str().unwrap().to_owned()
+}
+
+/// What `dlq show` says about a replay.
+fn outlook(db: &TestDatabase, letter: &str) -> String {
+    show(db, letter).json()["data"][0]["replay"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 /// Exports all dead letters, and deletes them.
@@ -167,7 +172,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     }
 
     assert_eq!(db.checksum_wh_tables().await, before);
-    screens.add_text("outlook", outlook(&db, &pending));
+    screens.add_field(&show(&db, &pending), "/data/0/replay");
 
     done(&db, &["dlq", "give-up", &pending]);
 }
@@ -179,6 +184,7 @@ async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
         .await
         .to_string();
     mark_purged(&db, stream, PERSPECTIVE).await;
+
     done(&db, &["replay", &letter, OUT_OF_ORDER]);
 }
 
@@ -294,8 +300,13 @@ async fn set_lifecycle(db: &TestDatabase, stream: Uuid, state: &str, sealed_at: 
 
 fn event_letter(stream: Uuid, is_event: bool) -> Row {
     let envelope = json!({
-        "event_data": {"p": {}}, "metadata": {}, "envelope_type": "E", "is_event": is_event, "flags": 0,
-        "scope": null, "priority": 150,
+        "event_data": {"p": {}},
+        "metadata": {},
+        "envelope_type": "E",
+        "is_event": is_event,
+        "flags": 0,
+        "scope": null,
+        "priority": 150,
     });
     DeadLetter::outbox()
         .stream(stream)
@@ -309,6 +320,7 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
 
     let event = db.insert(event_letter(stream, true)).await.to_string();
     let command = db.insert(event_letter(stream, false)).await.to_string();
+
     assert_eq!(
         refusal(&db, &["replay", &event, OUT_OF_ORDER]),
         "stream-sealed"
@@ -317,7 +329,7 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
         refusal(&db, &["dlq", "retry-by-service", &event]),
         "stream-sealed"
     );
-    screens.add_text("outlook", outlook(&db, &event));
+    screens.add_field(&show(&db, &event), "/data/0/replay");
 
     done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
@@ -361,6 +373,7 @@ async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
         .await
         .to_string();
     db.execute("DELETE FROM wh_event_body").await;
+
     assert_eq!(
         refusal(&db, &["replay", &letter, OUT_OF_ORDER]),
         "event-body-missing"
@@ -458,6 +471,7 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(events[1]).stream(stream))
         .await
         .to_string();
+
     assert_eq!(refusal(&db, &["replay", &letter]), "out-of-order");
     assert_eq!(
         done(&db, &["replay", &letter, OUT_OF_ORDER])["after"]["placed"],
@@ -468,6 +482,7 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
 async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase) {
     let at_cap = db.insert(Row::inbox().attempts(10)).await.to_string();
     let past_cap = db.insert(Row::inbox().attempts(11)).await.to_string();
+
     done(&db, &["park", &at_cap, "--accept-deletion"]);
     assert_eq!(
         refusal(&db, &["park", &past_cap, "--accept-deletion"]),

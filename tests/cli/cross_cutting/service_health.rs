@@ -77,10 +77,10 @@ fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evi
     let sample = format!("check=\"{check}\"}} {state}");
     assert!(run(db, &["metrics"]).stdout.contains(&sample), "{sample}");
 
-    let names_it = |row: &Value| {
+    let reports_problem = |row: &Value| {
         row["status"] == "problem" && row["finding"].as_str().unwrap().contains(evidence)
     };
-    assert!(data(db, &["doctor"]).iter().any(names_it));
+    assert!(data(db, &["doctor"]).iter().any(reports_problem));
 
     for args in [
         &["stream", "blocked"][..],
@@ -110,6 +110,7 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
     .await;
 
     assert_ok(&db, "schedules");
+
     db.execute("UPDATE wh_schedules SET status = 0").await;
     assert_reported(&db, "schedules", 1, stream, "nightly-invoice");
     run(&db, &["check"]).expect_status(1);
@@ -157,9 +158,14 @@ async fn an_instance_on_standby_does_not_count_as_working() {
 
     let working = db.insert(Row::live_instance()).await;
     assert_ok(&db, "instances");
-    let why = lane(&db, stream)["why"].to_string();
+
+    let output = run(
+        &db,
+        &["stream", "blocked", &stream.to_string(), "-o", "json"],
+    );
+    let why = output.json()["data"][0]["why"].to_string();
     assert!(why.contains(&working.to_string()), "{why}");
-    screens.add_text("why", why);
+    screens.add_field(&output, "/data/0/why");
 }
 
 async fn require_a_map(db: &TestDatabase) {
@@ -176,6 +182,7 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
     let db = running_service().await;
     let stream = waiting_message(&db).await;
     assert_ok(&db, "partition-map");
+
     require_a_map(&db).await;
     assert_reported(&db, "partition-map", 2, stream, "partition_ownership_mode");
     assert_eq!(lane(&db, stream)["cause"], "partition-map-invalid");
@@ -211,6 +218,7 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     .await;
 
     assert_ok(&db, "roles");
+
     db.execute(
         "UPDATE wh_role_assignments SET last_vacated_at = now() - interval '20 days', \
          progress_window = NULL",
@@ -236,6 +244,7 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
     .await;
 
     assert_ok(&db, "rewinds");
+
     db.execute(
         "UPDATE wh_perspective_cursors SET rewind_first_flagged_at = now() - interval '3 days'",
     )
@@ -290,6 +299,7 @@ async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase
     };
     db.execute(&set("dedup_retention_days", "90")).await;
     assert_ok(&db, "maintenance");
+
     db.insert(Row::outbox().at("-20d").processed("-20d")).await;
     run(&db, &["check", "maintenance"]).expect_status(1);
     db.execute(&set("debug_mode", "true")).await;
@@ -313,6 +323,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
         .to_string();
 
     assert_ok(&db, "event-bodies");
+
     db.execute("DELETE FROM wh_event_body").await;
     assert_reported(&db, "event-bodies", 1, stream, &item);
     assert_eq!(
@@ -386,7 +397,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
             .stderr
             .lines()
             .filter(|line| line.starts_with("warning:"));
-        screens.add_text(&args.join(" "), warnings.collect::<Vec<_>>().join("\n"));
+        screens.add_part(&output, "warnings", warnings.collect::<Vec<_>>().join("\n"));
         assert_eq!(output.stderr.matches("warning:").count(), 1, "{output:#?}");
     }
 

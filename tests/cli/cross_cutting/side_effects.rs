@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use crate::cross_cutting::rerun::{change, done, import, move_to_file, operation, promote};
 use crate::on_eras;
+use crate::support::command::Output;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -23,9 +24,9 @@ on_eras!(
     undoing_an_import_keeps_collective_progress,
 );
 
-/// Undoes the last change, and returns the warnings.
-fn undo_warnings(db: &TestDatabase) -> String {
-    change(db, &["undo"]).expect_status(0).json()["summary"]["warnings"].to_string()
+/// Undoes the last change.
+fn undo(db: &TestDatabase) -> Output {
+    change(db, &["undo"]).expect_status(0)
 }
 
 async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: TestDatabase) {
@@ -52,7 +53,9 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
         replayed["warnings"].to_string().contains("history"),
         "{replayed}"
     );
-    assert!(undo_warnings(&db).contains("history"));
+
+    let warnings = undo(&db).json()["summary"]["warnings"].to_string();
+    assert!(warnings.contains("history"));
 }
 
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
@@ -68,7 +71,7 @@ async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
         done(&db, &["park", &row])["after"]["side_effects"],
         "unknown"
     );
-    screens.add_text("warnings", undo_warnings(&db));
+    screens.add_field(&undo(&db), "/summary/warnings");
 }
 
 /// Adds a collective item that one handler has finished and another has begun. Returns the item and
@@ -77,10 +80,10 @@ async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     db.execute(&format!(
-        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed,
-           applied_at)
-         VALUES ('{event}', 'AddBonus', gen_random_uuid(), false, now()), ('{event}', 'Rename',
-           gen_random_uuid(), true, now())"
+        "INSERT INTO wh_collective_apply_progress
+           (event_id, entry_key, through_id, completed, applied_at)
+         VALUES ('{event}', 'AddBonus', gen_random_uuid(), false, now()),
+                ('{event}', 'Rename', gen_random_uuid(), true, now())"
     ))
     .await;
 
@@ -102,8 +105,10 @@ async fn progress(db: &TestDatabase) -> Value {
 async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
     let (item, _) = half_applied(&db).await;
     let before = db.checksum_wh_tables().await;
+
     let promoted = promote(&db, item);
     assert_eq!(progress(&db).await.as_array().unwrap().len(), 3);
+
     done(&db, &["undo", &promoted]);
     assert_eq!(db.checksum_wh_tables().await, before);
 }

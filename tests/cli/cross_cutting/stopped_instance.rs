@@ -1,7 +1,7 @@
 //! One of two instances stops. Work that the service takes over needs no operator until the
 //! takeover is overdue.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use uuid::Uuid;
 
 use crate::on_every_era;
@@ -81,19 +81,19 @@ fn json(db: &TestDatabase, args: &[&str]) -> Value {
     run(db, &[args, &["-o", "json"]].concat()).json()
 }
 
-/// The heads that need somebody, as each command counts them; they must agree.
+/// The number of stalled streams. Every command that counts them must agree.
 #[track_caller]
-fn need_somebody(db: &TestDatabase) -> i64 {
+fn stalled_streams(db: &TestDatabase) -> i64 {
     let overview = json(db, &["overview"])["data"][0]["stalled_streams"]
         .as_i64()
         .unwrap();
     let listed = json(db, &["stream", "blocked", "--stalled", "--limit", "100"]);
     let metrics = run(db, &["metrics"]).expect_status(0).stdout;
-    let counted = |line: &str| line.rsplit(' ').next().unwrap().parse::<i64>().unwrap();
+    let sample_value = |line: &str| line.rsplit(' ').next().unwrap().parse::<i64>().unwrap();
     let metric = metrics
         .lines()
         .filter(|line| line.starts_with("whizbang_stalled_streams{"))
-        .map(counted);
+        .map(sample_value);
     let check = run(db, &["check", "blocked-streams"]);
     let state = i32::from(overview > 0) + i32::from(overview > 10);
     assert_eq!(check.status, state, "{}", check.stdout);
@@ -106,15 +106,44 @@ fn need_somebody(db: &TestDatabase) -> i64 {
     overview
 }
 
-#[track_caller]
-fn explained(db: &TestDatabase, stream: Uuid) -> (Value, String, Vec<String>) {
-    let lane = json(db, &["stream", "blocked", &stream.to_string()])["data"][0].clone();
-    let remedies = lane["remedies"].as_array().unwrap().iter();
-    let names = remedies
-        .map(|remedy| remedy["remedy"].as_str().unwrap().to_owned())
-        .collect();
-    let text = format!("{} {} {}", lane["verdict"], lane["why"], lane["remedies"]);
-    (lane, text, names)
+/// What `stream blocked` says about one stream.
+struct Explanation {
+    output: Output,
+    lane: Value,
+    /// The verdict, its reasons and the remedies.
+    text: String,
+    remedies: Vec<String>,
+}
+
+impl Explanation {
+    #[track_caller]
+    fn for_stream(db: &TestDatabase, stream: Uuid) -> Self {
+        let output = run(
+            db,
+            &["stream", "blocked", &stream.to_string(), "-o", "json"],
+        );
+        let lane = output.json()["data"][0].clone();
+        let remedies = lane["remedies"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|remedy| remedy["remedy"].as_str().unwrap().to_owned())
+            .collect();
+        let text = format!("{} {} {}", lane["verdict"], lane["why"], lane["remedies"]);
+
+        Self {
+            output,
+            lane,
+            text,
+            remedies,
+        }
+    }
+
+    fn add_to(&self, screens: &mut Screens) {
+        for field in ["verdict", "why", "remedies"] {
+            screens.add_field(&self.output, &format!("/data/0/{field}"));
+        }
+    }
 }
 
 async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: TestDatabase) {
@@ -124,59 +153,57 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
         stream,
         worked_on,
     } = service(&db).await;
-    assert_eq!(need_somebody(&db), 1);
+    assert_eq!(stalled_streams(&db), 1);
 
     silent_since(&db, owner, "-45s").await;
-    assert_eq!(need_somebody(&db), 1);
+    assert_eq!(stalled_streams(&db), 1);
 
-    let told = owner.to_string();
+    let owner_id = owner.to_string();
     for args in [&["overview"][..], &["stream", "blocked"]] {
-        let notes = run(&db, args).expect_status(0).stderr;
-        assert!(notes.contains(&told), "{notes}");
-        screens.add_text(&args.join(" "), notes);
+        let output = run(&db, args).expect_status(0);
+        assert!(output.stderr.contains(&owner_id), "{}", output.stderr);
+        screens.add_stderr(&output);
     }
 
     assert!(
         run(&db, &["check", "instances", "blocked-streams"])
             .stdout
-            .contains(&told)
+            .contains(&owner_id)
     );
 
-    let (lane, text, remedies) = explained(&db, stream);
+    let stopped = Explanation::for_stream(&db, stream);
+    assert_eq!(stopped.lane["cause"], "instance-stopped");
+    assert_eq!(stopped.lane["stalled"], false);
+    assert!(stopped.text.contains(&owner_id), "{}", stopped.text);
     assert_eq!(
-        (&lane["cause"], &lane["stalled"]),
-        (&json!("instance-stopped"), &json!(false))
+        stopped.remedies,
+        ["wait"],
+        "a healthy message is no dead letter"
     );
-    assert!(text.contains(&told), "{text}");
-    screens.add_text("stopped", text);
-    assert_eq!(remedies, ["wait"], "a healthy message is no dead letter");
+    stopped.add_to(&mut screens);
 
-    let (lane, text, remedies) = explained(&db, worked_on);
-    assert_eq!(
-        (&lane["cause"], &lane["stalled"]),
-        (&json!("dead-lease-instance-gone"), &json!(false))
-    );
-    assert!(text.contains(&told), "{text}");
-    assert_eq!(remedies, ["wait"]);
+    let leased = Explanation::for_stream(&db, worked_on);
+    assert_eq!(leased.lane["cause"], "dead-lease-instance-gone");
+    assert_eq!(leased.lane["stalled"], false);
+    assert!(leased.text.contains(&owner_id), "{}", leased.text);
+    assert_eq!(leased.remedies, ["wait"]);
 
     silent_since(&db, owner, "-16m").await;
-    assert_eq!(need_somebody(&db), 1 + OWNED);
+    assert_eq!(stalled_streams(&db), 1 + OWNED);
 
-    let (lane, text, remedies) = explained(&db, stream);
-    assert_eq!(
-        (&lane["cause"], &lane["stalled"]),
-        (&json!("unclaimed-owned-by-another"), &json!(true))
-    );
-    assert!(text.contains(" 1m"), "{text}");
-    screens.add_text("overdue", text);
-    assert_eq!(remedies, ["wait"]);
+    let overdue = Explanation::for_stream(&db, stream);
+    assert_eq!(overdue.lane["cause"], "unclaimed-owned-by-another");
+    assert_eq!(overdue.lane["stalled"], true);
+    assert!(overdue.text.contains(" 1m"), "{}", overdue.text);
+    assert_eq!(overdue.remedies, ["wait"]);
+    overdue.add_to(&mut screens);
 
     // An instance that has just started has had no time for it yet.
     db.execute(&format!(
         "UPDATE wh_service_instances SET started_at = now() WHERE instance_id <> '{owner}'"
     ))
     .await;
-    assert_eq!(need_somebody(&db), 1);
+    assert_eq!(stalled_streams(&db), 1);
 }
 
 async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
@@ -188,7 +215,7 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
     } = service(&db).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
         .await;
-    assert_eq!(need_somebody(&db), 1);
+    assert_eq!(stalled_streams(&db), 1);
 
     let overview = run(&db, &["overview"]).expect_status(0);
     assert!(
@@ -196,22 +223,21 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
         "{}",
         overview.stderr
     );
-    screens.add_text("needs", &json(&db, &["overview"])["data"][0]["needs"]);
+    screens.add_field(&run(&db, &["overview", "-o", "json"]), "/data/0/needs");
 
     for stream in [stream, worked_on] {
-        let (lane, text, remedies) = explained(&db, stream);
-        assert_eq!(
-            (&lane["cause"], &lane["stalled"]),
-            (&json!("unclaimed-no-instance"), &json!(false))
-        );
-        screens.add_text("explanation", text);
-        assert_eq!(remedies, ["wait"]);
+        let explanation = Explanation::for_stream(&db, stream);
+        assert_eq!(explanation.lane["cause"], "unclaimed-no-instance");
+        assert_eq!(explanation.lane["stalled"], false);
+        assert_eq!(explanation.remedies, ["wait"]);
+        explanation.add_to(&mut screens);
     }
 
     // An item with many attempts may be what crashes the instances.
     db.execute("UPDATE wh_perspective_events SET attempts = 5")
         .await;
-    assert!(explained(&db, worked_on).2.contains(&"promote".to_owned()));
+    let remedies = Explanation::for_stream(&db, worked_on).remedies;
+    assert!(remedies.contains(&"promote".to_owned()));
 }
 
 async fn a_lease_of_an_instance_that_stopped_is_no_finding_at_once(db: TestDatabase) {

@@ -36,18 +36,17 @@ fn words(command: &str) -> Vec<String> {
         .collect()
 }
 
-async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
+/// Fills the database, and returns command lines whose output suggests other commands. `twice` gets
+/// a row in two tables.
+async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<String>> {
     db.insert(DeadLetter::outbox().status(4)).await;
     let live = db
         .insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
         .await;
 
-    let [old, twice, parked, waiting] = [
-        Uuid::now_v7(),
-        Uuid::now_v7(),
-        Uuid::now_v7(),
-        Uuid::now_v7(),
-    ];
+    let old = Uuid::now_v7();
+    let parked = Uuid::now_v7();
+    let waiting = Uuid::now_v7();
     db.insert(Row::inbox().id(old).at("-6d")).await;
     db.insert(Row::inbox().id(twice).at("-6d")).await;
     db.insert(Row::outbox().id(twice)).await;
@@ -68,52 +67,52 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     let endless = db
         .insert(Row::outbox().column("instance_id", live.to_string()))
         .await;
-    let id = |id: Uuid| id.to_string();
-    let mut lines: Vec<Vec<String>> = [
-        (vec!["park"], old),
-        (vec!["park", "--table", "inbox"], twice),
-        (vec!["unpark"], waiting),
-        (vec!["park"], dead),
-        (vec!["retry"], dead),
-        (vec!["promote"], dead),
-        (vec!["dlq", "unhold"], held),
-    ]
-    .into_iter()
-    // From era E on that is a message on its way, about which there is nothing to do.
-    .chain((db.era() < Era::E).then(|| (vec!["replay"], begun)))
-    .map(|(verb, named)| {
-        let change = ["--dry-run", "--reason", "test", "-o", "json"].map(str::to_owned);
-        verb.into_iter()
-            .map(str::to_owned)
-            .chain([id(named)])
-            .chain(change)
-            .collect()
-    })
-    .collect();
 
-    let mut looks = vec![
+    let mut changes = vec![
+        ("park", old),
+        ("park --table inbox", twice),
+        ("unpark", waiting),
+        ("park", dead),
+        ("retry", dead),
+        ("promote", dead),
+        ("dlq unhold", held),
+    ];
+    let mut reads = vec![
         ("message", parked),
         ("message", endless),
         ("message", twice),
     ];
+
+    // From era E on that is a message on its way, about which there is nothing to do.
     if db.era() < Era::E {
-        looks.push(("dlq", begun));
+        changes.push(("replay", begun));
+        reads.push(("dlq", begun));
     }
 
-    lines.extend(looks.into_iter().map(|(noun, named)| {
-        [noun, "show", &id(named), "-o", "json"]
-            .map(str::to_owned)
-            .into()
-    }));
+    let mut lines = Vec::new();
+    for (verb, id) in changes {
+        lines.push(words(&format!(
+            "{verb} {id} --dry-run --reason test -o json"
+        )));
+    }
+    for (noun, id) in reads {
+        lines.push(words(&format!("{noun} show {id} -o json")));
+    }
+    lines
+}
+
+async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
+    let twice = Uuid::now_v7();
+    let lines = lines_with_suggestions(&db, twice).await;
 
     for line in &lines {
         let output = Whizbang::new(&db)
             .args(line)
             .args(["--schema", SCHEMA])
             .run();
-        let said = [output.stdout.as_str(), &output.stderr].concat();
-        let printed = commands(&said);
-        assert!(!printed.is_empty(), "{line:?}: {said}");
+        let text = [output.stdout.as_str(), &output.stderr].concat();
+        let printed = commands(&text);
+        assert!(!printed.is_empty(), "{line:?}: {text}");
 
         for command in printed {
             assert!(
@@ -121,21 +120,21 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
                 "{line:?}: {command}"
             );
             assert!(
-                !line.contains(&id(twice))
+                !line.contains(&twice.to_string())
                     || line[0] == "message"
                     || command.contains("--table inbox"),
                 "{command}"
             );
 
             let words = words(command);
-            let dry: &[&str] = if words.iter().any(|word| word == "--reason") {
+            let dry_run: &[&str] = if words.iter().any(|word| word == "--reason") {
                 &["--dry-run", "-o", "json"]
             } else {
                 &[]
             };
             let pasted = Whizbang::new(&db)
                 .args(&words[1..])
-                .args(dry.iter().copied())
+                .args(dry_run.iter().copied())
                 .run()
                 .expect_status(0);
             assert!(
@@ -152,21 +151,44 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
         .run()
         .expect_status(0);
     let remedy = format!("`whizbang migrate run --schema {SCHEMA} --reason '..'`");
-    let told = output
+    let text = output
         .stdout
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ");
-    assert!(told.contains(&remedy), "{told}");
+    assert!(text.contains(&remedy), "{text}");
+}
+
+/// Replaces each `{placeholder}` of a command with a value that fits it.
+fn fill_placeholders(command: &str) -> String {
+    let mut parts = command.split('{');
+    let mut filled = parts.next().unwrap().to_owned();
+    for part in parts {
+        let (name, rest) = part.split_once('}').unwrap();
+        let value = match name {
+            "repairs" => "3",
+            "name" => "poison",
+            "reasons" => "throttled,transport-exception",
+            "place_name" => "work",
+            _ if filled.ends_with("--table ") => "inbox",
+            "within" => "30s",
+            "filter" => "--type x",
+            "signature" => "f330e5307ef2f8c2",
+            _ if filled.ends_with(' ') => "0198c9a4-0000-7000-8000-000000000001",
+            // A flag, or nothing.
+            _ => "",
+        };
+        filled = [&filled, value, rest].concat();
+    }
+    filled
 }
 
 /// Parses every command in the sources, with an id for each placeholder.
 #[test]
 fn every_printed_command_is_one_that_the_program_takes() {
-    let id = "0198c9a4-0000-7000-8000-000000000001";
     let mut seen = 0;
     let mut mentioned = 0;
-    let mut wrong = Vec::new();
+    let mut rejected = Vec::new();
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {
@@ -177,10 +199,10 @@ fn every_printed_command_is_one_that_the_program_takes() {
             }
 
             let text = fs::read_to_string(&path).unwrap();
-            let own = path.ends_with("domain/printed.rs");
+            let defines_the_macro = path.ends_with("domain/printed.rs");
             for line in text
                 .lines()
-                .filter(|line| !own && !line.trim_start().starts_with("//"))
+                .filter(|line| !defines_the_macro && !line.trim_start().starts_with("//"))
             {
                 let printed = line
                     .split("command!(\"")
@@ -192,32 +214,11 @@ fn every_printed_command_is_one_that_the_program_takes() {
                     printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
                 {
                     seen += 1;
-                    let mut parts = command.split('{');
-                    let mut filled = parts.next().unwrap().to_owned();
-                    for part in parts {
-                        let (name, rest) = part.split_once('}').unwrap();
-                        let value = match name {
-                            "repairs" => "3",
-                            "name" => "poison",
-                            "reasons" => "throttled,transport-exception",
-                            "place_name" => "work",
-                            _ if filled.ends_with("--table ") => "inbox",
-                            "within" => "30s",
-                            "filter" => "--type x",
-                            "signature" => "f330e5307ef2f8c2",
-                            _ if filled.ends_with(' ') => id,
-                            // A flag, or nothing.
-                            _ => "",
-                        };
-
-                        filled = [&filled, value, rest].concat();
-                    }
-
-                    let line = Command::new(filled).line();
+                    let line = Command::new(fill_placeholders(command)).line();
                     match Cli::try_parse_from(words(&line)) {
                         Ok(_) => {}
                         Err(error) if error.kind() == ErrorKind::DisplayHelp => {}
-                        Err(error) => wrong.push(format!("{}: {line}: {error}", path.display())),
+                        Err(error) => rejected.push(format!("{}: {line}: {error}", path.display())),
                     }
                 }
 
@@ -243,6 +244,6 @@ fn every_printed_command_is_one_that_the_program_takes() {
         }
     }
 
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(rejected.is_empty(), "{}", rejected.join("\n"));
     assert!(seen > 60 && mentioned > 10, "{seen} {mentioned}");
 }

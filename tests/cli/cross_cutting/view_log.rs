@@ -14,7 +14,7 @@ use crate::support::screens::Screens;
 on_every_era!(whatever_shows_a_body_in_production_leaves_a_record);
 
 /// The program with a profile for `environment`.
-fn at(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizbang {
+fn in_environment(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizbang {
     let profile = format!(
         "[profile.p]\nurl = '{url}'\nschema = 'orders_svc'\nenvironment = '{environment}'\n"
     );
@@ -25,11 +25,11 @@ fn at(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizban
 }
 
 fn production(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    at("production", &db.operator_url(), db, args)
+    in_environment("production", &db.operator_url(), db, args)
 }
 
 /// The recorded looks, newest first; `more` narrows them.
-fn looks(db: &TestDatabase, more: &[&str]) -> Vec<Value> {
+fn recorded_looks(db: &TestDatabase, more: &[&str]) -> Vec<Value> {
     let list = [&["audit", "list", "--action", "look", "-o", "json"], more].concat();
     let listed = Whizbang::new(db).args(list).run().expect_status(0).json();
     listed["data"].as_array().unwrap().clone()
@@ -77,19 +77,19 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         &edit,
     ];
 
-    for (before, command) in commands.into_iter().enumerate() {
-        let reason = format!("look {before}");
+    for (index, command) in commands.into_iter().enumerate() {
+        let reason = format!("look {index}");
         let program = production(&db, &[command, &["--reason", &reason]].concat());
         let shown = program.stdin(r#"{"sku": "A-2"}"#).run();
         shown.expect_status(0);
 
-        let known = looks(
+        let records = recorded_looks(
             &db,
-            &["--target", if before % 2 == 0 { &letter } else { &message }],
+            &["--target", if index % 2 == 0 { &letter } else { &message }],
         );
         assert_eq!(
-            (known.len(), &known[0]["reason"]),
-            (before + 1, &json!(reason)),
+            (records.len(), &records[0]["reason"]),
+            (index + 1, &json!(reason)),
             "{command:?}"
         );
     }
@@ -102,17 +102,28 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         production(&db, quiet).run().expect_status(0);
     }
 
-    assert_eq!(looks(&db, &[]).len(), commands.len());
+    assert_eq!(recorded_looks(&db, &[]).len(), commands.len());
 
-    let kept: i64 = db
+    let records_with_body: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%Maria%'")
         .await;
-    assert_eq!(kept, 0, "what was seen is no part of the record");
+    assert_eq!(
+        records_with_body, 0,
+        "what was seen is no part of the record"
+    );
 
     production(&db, &["audit", "verify"]).run().expect_status(0);
+    assert_a_look_is_no_change(&mut screens, &db, &message, &letter);
+}
 
-    // A look is not a change: it is not on the message's timeline and cannot be undone.
-    let timeline = production(&db, &["message", "show", &message, "-o", "json"])
+/// A look is not on the message's timeline and cannot be undone.
+fn assert_a_look_is_no_change(
+    screens: &mut Screens,
+    db: &TestDatabase,
+    message: &str,
+    letter: &str,
+) {
+    let timeline = production(db, &["message", "show", message, "-o", "json"])
         .run()
         .json();
     assert!(
@@ -120,30 +131,25 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         "{timeline}"
     );
 
-    let undone = production(&db, &["undo", "--reason", "r", "--yes"])
+    let undone = production(db, &["undo", "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
-    screens.add_text("undo", &undone.stderr);
+    screens.add(&undone);
 
-    let look = looks(&db, &[])[0]["operation_id"]
+    let look = recorded_looks(db, &[])[0]["operation_id"]
         .as_str()
         .unwrap()
         .to_owned();
-    let refused = production(&db, &["undo", &look, "--reason", "r", "--yes"])
+    let refused = production(db, &["undo", &look, "--reason", "r", "--yes"])
         .run()
         .expect_status(6);
-    screens.add_text("undo of a look", &refused.stderr);
+    screens.add(&refused);
 
-    let told = production(&db, &["audit", "show", &look])
+    let shown = production(db, &["audit", "show", &look])
         .run()
         .expect_status(0);
-    screens.add_text(
-        "what was seen",
-        told.stderr
-            .lines()
-            .find(|line| line.contains(&letter))
-            .unwrap(),
-    );
+    let line = shown.stderr.lines().find(|line| line.contains(letter));
+    screens.add_part(&shown, "what was seen", line.unwrap());
 }
 
 #[tokio::test]
@@ -184,8 +190,8 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
     dead_letter(&db).await;
     dead_letter(&db).await;
 
-    let by = ["--where", "payload.customer.name=Maria Lopez"];
-    production(&db, &[&["dlq", "export"], &by[..]].concat())
+    let where_flag = ["--where", "payload.customer.name=Maria Lopez"];
+    production(&db, &[&["dlq", "export"], &where_flag[..]].concat())
         .run()
         .expect_status(0);
 
@@ -209,7 +215,7 @@ async fn the_policy_says_where_looks_are_recorded() {
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str| {
-        let shown = at(
+        let shown = in_environment(
             environment,
             &db.operator_url(),
             &db,
@@ -217,7 +223,7 @@ async fn the_policy_says_where_looks_are_recorded() {
         )
         .run();
         assert!(!shown.expect_status(0).stderr.contains("warning"));
-        looks(&db, &[]).len()
+        recorded_looks(&db, &[]).len()
     };
 
     let set = |args: &[&str]| {
@@ -233,7 +239,8 @@ async fn the_policy_says_where_looks_are_recorded() {
 
     set(&["--never", "--environment", "production"]);
     assert_eq!(look("production"), 1);
-    screens.add_text("policy set", set(&["--over", "0"]).stdout);
+
+    screens.add(&set(&["--over", "0"]));
     assert_eq!((look("staging"), look("production")), (2, 3));
 
     set(&["--over", "1"]);
@@ -246,7 +253,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str, url: &str| -> Output {
-        let shown = at(
+        let shown = in_environment(
             environment,
             url,
             &db,
@@ -258,11 +265,11 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         shown
     };
 
-    let warns = |url: &str, why: &str| {
-        let told = look("production", url).stderr;
+    let assert_warns = |url: &str, why: &str| {
+        let stderr = look("production", url).stderr;
         assert!(
-            told.contains("warning: ") && told.contains(why),
-            "{why}: {told}"
+            stderr.contains("warning: ") && stderr.contains(why),
+            "{why}: {stderr}"
         );
     };
 
@@ -273,35 +280,34 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         .run();
     db.execute(&grants.expect_status(0).stdout).await;
     assert!(!look("production", &reader).stderr.contains("warning"));
-    assert_eq!(looks(&db, &[])[0]["database_role"], role);
+    assert_eq!(recorded_looks(&db, &[])[0]["database_role"], role);
 
     let read_only = format!(
         "{}&options=-c%20default_transaction_read_only%3Don",
         db.operator_url()
     );
-    warns(&read_only, "read-only transaction");
+    assert_warns(&read_only, "read-only transaction");
 
     let mut busy = db.connect().await;
     sqlx::raw_sql("BEGIN; SELECT FROM whizbang_operator.audit_head FOR UPDATE")
         .execute(&mut busy)
         .await
         .unwrap();
-    warns(&db.operator_url(), "lock");
+    assert_warns(&db.operator_url(), "lock");
     sqlx::raw_sql("ROLLBACK").execute(&mut busy).await.unwrap();
+
     db.execute(&format!(
         "REVOKE ALL ON SCHEMA whizbang_operator FROM {role}"
     ))
     .await;
-    warns(&reader, "whizbang migrate grants");
+    assert_warns(&reader, "whizbang migrate grants");
+
     db.execute("DROP FUNCTION whizbang_operator.record_look")
         .await;
-    screens.add_text(
-        "older schema",
-        look("production", &db.operator_url()).stderr,
-    );
+    screens.add_stderr(&look("production", &db.operator_url()));
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    warns(&db.operator_url(), "whizbang migrate run");
+    assert_warns(&db.operator_url(), "whizbang migrate run");
     assert!(
         !look("staging", &db.operator_url())
             .stderr

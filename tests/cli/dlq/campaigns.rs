@@ -2,7 +2,6 @@
 //! `dlq release-cohort`.
 
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
@@ -14,7 +13,7 @@ use crate::support::screens::Screens;
 
 on_eras!([era_d D, era_e E, era_e_plus EPlus]
     a_campaign_is_shown_and_a_replay_into_it_warns,
-    a_released_cohort_is_recorded_and_comes_back_by_an_undo,
+    releasing_a_cohort_is_recorded_and_can_be_undone,
     one_refused_member_keeps_the_whole_cohort_held,
 );
 
@@ -35,6 +34,7 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::new();
     let probe = db.insert(held()).await;
     let other = db.insert(held()).await;
+
     let before = run(&db, &["dlq", "campaigns", "-o", "json"])
         .expect_status(0)
         .json();
@@ -62,11 +62,10 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
         (&json!(ERROR), &json!("pending"), &json!(true))
     );
 
-    let letter = |id: Uuid| {
-        run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).json()["data"][0].clone()
-    };
-    screens.add_text("campaign of a probe", &letter(probe)["campaign"]);
-    screens.add_text("campaign of another", &letter(other)["campaign"]);
+    for id in [probe, other] {
+        let shown = run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]);
+        screens.add_field(&shown, "/data/0/campaign");
+    }
 
     let replay = run(
         &db,
@@ -79,9 +78,8 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
             "-o",
             "json",
         ],
-    )
-    .json();
-    screens.add_text("warnings", format!("{:#}", replay["data"][0]["warnings"]));
+    );
+    screens.add_field(&replay, "/data/0/warnings");
 
     // The probes succeeded, and the rest is released in waves.
     db.execute(
@@ -97,7 +95,7 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     assert_eq!(released["running"], true, "some are still held");
 }
 
-async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabase) {
+async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     for _ in 0..3 {
         db.insert(held()).await;
     }
@@ -119,6 +117,7 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
         program.args(more.iter().copied()).run()
     };
     release(&["--dry-run"]).expect_status(0);
+
     assert_eq!(db.checksum_wh_tables().await, before);
 
     release(&["--yes"]).expect_status(0);
@@ -128,15 +127,13 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
 
     run(&db, &["undo", "--reason", "r", "--yes"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert!(
-        run(
-            &db,
-            &["dlq", "release-cohort", "none", "--reason", "r", "--yes"]
-        )
-        .expect_status(6)
-        .stderr
-        .contains("dlq campaigns")
-    );
+
+    let unknown = run(
+        &db,
+        &["dlq", "release-cohort", "none", "--reason", "r", "--yes"],
+    )
+    .expect_status(6);
+    assert!(unknown.stderr.contains("dlq campaigns"));
 }
 
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
@@ -146,6 +143,7 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     db.insert(held().occurrence_of(schedule, 1)).await;
 
     let before = db.checksum_wh_tables().await;
+
     let release = run(
         &db,
         &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"],
@@ -159,6 +157,7 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
 async fn a_service_without_campaigns_says_when_they_were_introduced() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
+
     let shown = run(&db, &["dlq", "campaigns"]).expect_status(0);
     screens.add(&shown);
 

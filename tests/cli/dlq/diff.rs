@@ -11,7 +11,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era!(
-    two_dead_letters_differ_place_by_place,
+    two_dead_letters_are_compared_path_by_path,
     equal_documents_have_no_differences_however_they_are_written,
     a_secret_that_changed_is_reported_and_not_shown,
     one_dead_letter_is_compared_with_its_event,
@@ -34,7 +34,7 @@ fn report(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Value {
         .json()
 }
 
-async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
+async fn two_dead_letters_are_compared_path_by_path(db: TestDatabase) {
     let left = db
         .insert(
             DeadLetter::outbox()
@@ -50,10 +50,18 @@ async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
                 .metadata(json!({"hops": 2})),
         )
         .await;
+
     let found = report(&db, &[left, right], &[]);
     assert_eq!(found["kind"], "dead-letter-diff");
 
-    let change = |path: &str, change: &str, left: Value, right: Value| json!({"path": path, "change": change, "left": left, "right": right});
+    let change = |path: &str, change: &str, left: Value, right: Value| {
+        json!({
+            "path": path,
+            "change": change,
+            "left": left,
+            "right": right,
+        })
+    };
     let mut rows = found["data"].as_array().unwrap().clone();
     rows.sort_by_key(|row| row["path"].to_string());
     assert_eq!(
@@ -114,14 +122,15 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
 }
 
 async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
-    let with = |secret: &str| {
+    let with_secret = |secret: &str| {
         DeadLetter::outbox()
             .body(json!({"user": {"password": secret, "name": "Ann"}, "card": {"number": secret}}))
     };
     let ids = [
-        db.insert(with("hunter2")).await,
-        db.insert(with("correct horse")).await,
+        db.insert(with_secret("hunter2")).await,
+        db.insert(with_secret("correct horse")).await,
     ];
+
     let output = diff(&db, &ids, &["-o", "json"]).expect_status(0);
     assert!(
         !output.stdout.contains("hunter2") && !output.stdout.contains("horse"),
@@ -195,12 +204,13 @@ async fn the_id_of_a_message_means_its_newest_dead_letter(db: TestDatabase) {
     };
     let first = db.insert(letter(1)).await;
     let second = db.insert(letter(2)).await;
+
     let output = diff(&db, &[first, message], &["-o", "json"]).expect_status(0);
     assert_eq!(
         output.json()["summary"]["right"],
         format!("dead letter {second}")
     );
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
     assert_eq!(output.json()["data"][0]["right"], 2);
 }
 

@@ -20,15 +20,15 @@ on_newer_eras!(a_message_id_names_its_only_unrecovered_dead_letter);
 on_every_era!(
     a_cursor_that_begins_with_a_minus_sign_is_accepted,
     a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest,
-    hold_keeps_a_dead_letter_from_the_service_over_deploys_too,
+    a_hold_outlasts_deploys,
     unhold_brings_back_the_recovery_time_from_before_the_hold,
     a_recovery_time_from_before_another_hold_is_not_brought_back,
     another_services_dead_letter_is_not_handed_to_this_one,
     handing_over_a_dead_letter_of_unknown_owner_needs_assume_own,
-    what_was_given_up_stays_so_without_override,
+    a_given_up_dead_letter_needs_override_disposition,
     retry_by_service_notifies_the_live_instances,
     retry_by_service_at_a_time_leaves_it_until_then,
-    retry_by_service_goes_by_the_server_s_clock,
+    retry_by_service_uses_the_server_clock,
     an_occurrence_that_runs_at_most_once_is_kept_from_the_service,
     notes_are_appended_with_time_and_actor,
     a_recovered_dead_letter_is_refused,
@@ -48,7 +48,7 @@ on_every_era!(
 on_every_era!(
     always:
     hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
-    unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay,
+    unhold_warns_of_a_lossy_recovery_and_offers_replay,
     a_hold_by_another_service_is_ignored,
     another_dead_letter_that_brings_the_message_back_is_reported,
 );
@@ -138,14 +138,15 @@ async fn is_due(db: &TestDatabase, id: Uuid) -> bool {
     .await
 }
 
-async fn records(db: &TestDatabase) -> i64 {
+async fn audit_records(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM whizbang_operator.audit")
         .await
 }
 
-async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestDatabase) {
+async fn a_hold_outlasts_deploys(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.dead_letter()).await;
+
         run(&db, &["hold", &id.to_string()]).expect_status(0);
         assert_eq!(state(&db, id).await, (2, 2));
 
@@ -170,6 +171,7 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
 async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
+
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
     assert_eq!(state(&db, id).await, (2, 0));
 
@@ -188,7 +190,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
     );
 }
 
-async fn unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay(db: TestDatabase) {
+async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
@@ -211,6 +213,7 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
         .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
         .await;
     let id_text = id.to_string();
+
     run(&db, &["hold", &id_text]).expect_status(0);
     run(&db, &["hold", &id_text, "--until-deploy"]).expect_status(0);
     run(&db, &["unhold", &id_text]).expect_status(0);
@@ -221,7 +224,7 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
     assert!(same && !is_due(&db, id).await);
 }
 
-async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
+async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     let mut screens = Screens::new();
     let by_operator = db.insert(DeadLetter::outbox()).await;
     let by_service = db.insert(DeadLetter::outbox().status(4)).await;
@@ -267,19 +270,21 @@ async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
         .listen(&format!("wh_work_i_{instance}"))
         .await
         .unwrap();
+
     run(&db, &["retry-by-service", &id.to_string()]).expect_status(0);
 
-    let ring = tokio::time::timeout(Duration::from_secs(10), listener.recv())
+    let notification = tokio::time::timeout(Duration::from_secs(10), listener.recv())
         .await
         .unwrap()
         .unwrap();
-    assert_eq!(ring.payload(), "deadletter");
+    assert_eq!(notification.payload(), "deadletter");
     assert_eq!(state(&db, id).await, (0, 1));
     assert!(is_due(&db, id).await);
 }
 
 async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
     let id = db.insert(DeadLetter::perspective()).await;
+
     run(
         &db,
         &[
@@ -293,10 +298,10 @@ async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
 
     assert!(!is_due(&db, id).await);
 
-    let then: bool = db
+    let is_due_then: bool = db
         .scalar("SELECT EXISTS (SELECT FROM fetch_dead_letters_due('2126-01-01T00:00:00Z', 10))")
         .await;
-    assert!(then);
+    assert!(is_due_then);
 
     run(
         &db,
@@ -305,8 +310,9 @@ async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
     .expect_status(2);
 }
 
-async fn retry_by_service_goes_by_the_server_s_clock(db: TestDatabase) {
+async fn retry_by_service_uses_the_server_clock(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
+
     let late = Whizbang::new(&db).now("2020-01-01T00:00:00Z");
     late.args([
         "dlq",
@@ -321,11 +327,11 @@ async fn retry_by_service_goes_by_the_server_s_clock(db: TestDatabase) {
     .run()
     .expect_status(0);
 
-    let then: bool = db
+    let is_due_then: bool = db
         .scalar("SELECT next_recovery_at > now() + interval '1h' FROM wh_dead_letters")
         .await;
 
-    assert!(then);
+    assert!(is_due_then);
 }
 
 async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestDatabase) {
@@ -379,6 +385,7 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     let id = db
         .insert(DeadLetter::outbox().column("operator_notes", "as it was"))
         .await;
+
     run(&db, &["note", &id.to_string(), "called the broker team"]).expect_status(0);
     run(&db, &["note", &id.to_string(), "they answered: größer"]).expect_status(0);
 
@@ -469,6 +476,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
 async fn the_same_dead_letter_by_two_ids_is_done_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let id = db.insert(DeadLetter::outbox().source(message)).await;
+
     let output = run(
         &db,
         &[
@@ -493,6 +501,7 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
     let id = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
     let input = format!("{unknown}\nno-id\u{1b}[2J\n{id}\n");
+
     let output = dlq(&db, &["hold", "-", "-o", "json"])
         .stdin(input)
         .run()
@@ -543,9 +552,11 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
 async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox().status(4)).await;
     let before = db.checksum_wh_tables().await;
+
     run(&db, &["unhold", &id.to_string()]).expect_status(6);
+
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(records(&db).await, 1);
+    assert_eq!(audit_records(&db).await, 1);
 
     let recorded: String = db
         .scalar(
@@ -560,6 +571,7 @@ async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
 async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
+
     Whizbang::new(&db)
         .args(["dlq", "hold", &id, "--yes"])
         .run()
@@ -580,6 +592,7 @@ async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
         .args(["dlq", "hold", "x", "--yes", "--reason", "r"])
         .run()
         .expect_status(2);
+
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -600,17 +613,17 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let first = start();
     let second = start();
     let running = [first.spawn(), second.spawn()];
-    let waiting = "SELECT count(*) FROM pg_stat_activity \
-                   WHERE datname = current_database() AND wait_event_type = 'Lock'";
-    while db.scalar::<i64>(waiting).await < 2 {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    db.until(
+        "SELECT count(*) >= 2 FROM pg_stat_activity \
+         WHERE datname = current_database() AND wait_event_type = 'Lock'",
+    )
+    .await;
 
     lock.rollback().await.unwrap();
-    let mut ends: Vec<i32> = running.map(|running| running.wait().status).to_vec();
-    ends.sort_unstable();
-    assert_eq!(ends, [0, 6]);
-    assert_eq!(records(&db).await, 2);
+    let mut statuses: Vec<i32> = running.map(|running| running.wait().status).to_vec();
+    statuses.sort_unstable();
+    assert_eq!(statuses, [0, 6]);
+    assert_eq!(audit_records(&db).await, 2);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -634,16 +647,12 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     .await;
 
     let before = db.checksum_wh_tables().await;
+
     let hold = dlq(&db, &["hold", &id]).env("WHIZBANG_DATABASE_URL", url);
     let output = hold.run().expect_status(9);
-    screens.add_text(
-        "error",
-        output
-            .stderr
-            .lines()
-            .find(|line| line.starts_with("error"))
-            .unwrap(),
-    );
+
+    let error = output.stderr.lines().find(|line| line.starts_with("error"));
+    screens.add_part(&output, "error", error.unwrap());
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -656,7 +665,7 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     ))
     .await;
     hold.run().expect_status(0);
-    assert_eq!(records(&db).await, 1);
+    assert_eq!(audit_records(&db).await, 1);
 }
 
 #[tokio::test]
@@ -678,6 +687,7 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
 
     db.insert(DeadLetter::inbox().source(message).at("-1m"))
         .await;
+
     let refused =
         run(&db, &["retry-by-service", &first.to_string(), "-o", "json"]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "other-incarnation");
@@ -716,8 +726,10 @@ async fn a_broken_audit_stops_every_change(db: TestDatabase) {
         .await;
 
     let before = db.checksum_wh_tables().await;
+
     let output = run(&db, &["hold", &id]).expect_status(11);
-    screens.add_text("stderr", &output.stderr);
+
+    screens.add(&output);
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -736,6 +748,7 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
     )))
     .await
     .unwrap();
+
     run(
         &db,
         &["hold", &first.to_string(), "--lock-timeout", "100ms"],
@@ -773,6 +786,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
 
     let row = "SELECT to_jsonb(d) FROM wh_dead_letters AS d";
     let before: Value = db.scalar(row).await;
+
     run(&db, &["give-up", &id.to_string()]).expect_status(0);
     assert_ne!(db.scalar::<Value>(row).await, before);
 
@@ -800,7 +814,8 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
 
     for verb in ["hold", "give-up"] {
         let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
-        screens.add_text(verb, only_warning_about(&output, other));
+        assert_only_warning_is_about(&output, other);
+        screens.add_field(&output, "/data/0/warnings");
     }
 
     let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
@@ -822,24 +837,21 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
             .await
             .to_string();
         let output = run(&db, &["hold", &newest, "-o", "json"]).expect_status(0);
-        screens.add_text(
-            &format!("the other has status {status}"),
-            only_warning_about(&output, other),
-        );
+        assert_only_warning_is_about(&output, other);
+        screens.add_field(&output, "/data/0/warnings");
 
         run(&db, &["unhold", &other.to_string()]).expect_status(6);
     }
 }
 
 #[track_caller]
-fn only_warning_about(output: &Output, id: Uuid) -> String {
-    let mut warnings: Vec<String> =
+fn assert_only_warning_is_about(output: &Output, id: Uuid) {
+    let warnings: Vec<String> =
         serde_json::from_value(output.json()["data"][0]["warnings"].clone()).unwrap();
     assert!(
         warnings.len() == 1 && warnings[0].contains(&id.to_string()),
         "{warnings:?}"
     );
-    warnings.remove(0)
 }
 
 /// Verbs that let the service run a message, now or later.
@@ -861,9 +873,9 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
             .insert(table.dead_letter().source(message).at("-1h").status(2))
             .await;
 
-        let refused = |code: &str, named: Option<Uuid>| {
+        let assert_refused = |code: &str, named: Option<Uuid>| {
             for verb in HANDOVERS {
-                let given = [
+                let flags = [
                     "--override-disposition",
                     "--break-at-most-once",
                     "--assume-own",
@@ -872,7 +884,7 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
                 ];
 
                 let output =
-                    run(&db, &[verb, &[&older.to_string()], &given].concat()).expect_status(6);
+                    run(&db, &[verb, &[&older.to_string()], &flags].concat()).expect_status(6);
                 let item = &output.json()["data"][0];
                 assert_eq!(item["code"], code, "{verb:?} {table:?}: {item}");
 
@@ -888,18 +900,18 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
                 );
             }
         };
-        refused("other-incarnation", Some(newer));
+        assert_refused("other-incarnation", Some(newer));
 
-        let of_newer = format!("WHERE dead_letter_id = '{newer}'");
+        let where_newer = format!("WHERE dead_letter_id = '{newer}'");
         let recovered = "SET recovery_status = 3, recovered_at = now()";
-        db.execute(&format!("UPDATE wh_dead_letters {recovered} {of_newer}"))
+        db.execute(&format!("UPDATE wh_dead_letters {recovered} {where_newer}"))
             .await;
-        refused("ran-since", Some(newer));
-        db.execute(&format!("DELETE FROM wh_dead_letters {of_newer}"))
+        assert_refused("ran-since", Some(newer));
+
+        db.execute(&format!("DELETE FROM wh_dead_letters {where_newer}"))
             .await;
         db.insert(work).await;
-
-        refused("already-back", None);
+        assert_refused("already-back", None);
     }
 }
 
@@ -939,8 +951,8 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
         let before = db.checksum_wh_tables().await;
 
         for verb in HANDOVERS {
-            let given = ["--schema", "orders_svc", "--assume-own", "-o", "json"];
-            let output = run(&db, &[verb, &[&id], &given].concat()).expect_status(6);
+            let flags = ["--schema", "orders_svc", "--assume-own", "-o", "json"];
+            let output = run(&db, &[verb, &[&id], &flags].concat()).expect_status(6);
             assert_eq!(
                 output.json()["data"][0]["code"],
                 "foreign",
@@ -1007,7 +1019,7 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
 async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDatabase) {
     let later = "2126-01-01T00:00:00Z";
     // Held by us and then by the service, after a failed recovery or a deploy.
-    for since in [
+    for change_since_hold in [
         "",
         "recovery_attempts = recovery_attempts + 1",
         "retried_on_generations = '{next}'",
@@ -1017,11 +1029,11 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
             .await;
         run(&db, &["hold", &id.to_string()]).expect_status(0);
 
-        if since.is_empty() {
+        if change_since_hold.is_empty() {
             run(&db, &["unhold", &id.to_string()]).expect_status(0);
         } else {
             db.execute(&format!(
-                "UPDATE wh_dead_letters SET {since} WHERE dead_letter_id = '{id}'"
+                "UPDATE wh_dead_letters SET {change_since_hold} WHERE dead_letter_id = '{id}'"
             ))
             .await;
         }
@@ -1031,10 +1043,10 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
         let output = run(&db, &["unhold", &id.to_string()]).expect_status(0);
         assert!(
             !output.stdout.contains("2126-01-01"),
-            "{since}: {}",
+            "{change_since_hold}: {}",
             output.stdout
         );
-        assert!(is_due(&db, id).await, "{since}");
+        assert!(is_due(&db, id).await, "{change_since_hold}");
     }
 }
 
@@ -1046,7 +1058,7 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
         .to_string();
     run(&db, &["hold", &id]).expect_status(0);
 
-    let told = |schema: &str| {
+    let unhold_in = |schema: &str| {
         let args = [
             "unhold",
             &id,
@@ -1056,9 +1068,9 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
             schema,
         ];
 
-        run(&db, &args).expect_status(0).stdout
+        run(&db, &args).expect_status(0)
     };
-    assert!(told("orders_svc").contains("2126-01-01"));
+    assert!(unhold_in("orders_svc").stdout.contains("2126-01-01"));
 
     add_billing_service(&db).await;
     if db.era() != Era::B {
@@ -1069,9 +1081,9 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
         .await;
     }
 
-    let told = told("billing_svc");
-    assert!(!told.contains("2126-01-01"), "{told}");
-    screens.add_text("for the other service", told);
+    let output = unhold_in("billing_svc");
+    assert!(!output.stdout.contains("2126-01-01"), "{}", output.stdout);
+    screens.add(&output);
 }
 
 #[tokio::test]
@@ -1079,6 +1091,7 @@ async fn shared_dead_letters_of_several_services_have_no_known_owner() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::B).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
+
     let alone = run(&db, &["hold", &id]).expect_status(0);
     screens.add(&alone);
 

@@ -90,16 +90,49 @@ async fn letter(db: &TestDatabase, id: Uuid) -> Value {
     .await
 }
 
-fn differing(one: &Value, other: &Value) -> Vec<String> {
-    let one = one.as_object().unwrap();
-    let other = other.as_object().unwrap();
-    let mut names: Vec<String> = one
+fn differing(left: &Value, right: &Value) -> Vec<String> {
+    let left = left.as_object().unwrap();
+    let right = right.as_object().unwrap();
+    let mut names: Vec<String> = left
         .iter()
-        .filter(|(name, value)| other[*name] != **value)
+        .filter(|(name, value)| right[*name] != **value)
         .map(|(name, _)| name.clone())
         .collect();
     names.sort();
     names
+}
+
+/// Inserts a work row and promotes it. Returns the id of its dead letter.
+async fn promoted_letter(db: &TestDatabase, row: Row) -> Uuid {
+    let message = db.insert(row).await;
+    let report = Whizbang::new(db)
+        .args(["promote", "--reason", "r", "--yes"])
+        .args(["--generation", "1.0.0", "-o", "json"])
+        .args([message.to_string()])
+        .run()
+        .expect_status(0)
+        .json();
+    serde_json::from_value(report["data"][0]["dead_letter_id"].clone()).unwrap()
+}
+
+/// Checks the new body and status of an edited row, and returns the other columns in which it
+/// differs from a replayed one, apart from those that may. `time` is the column of its arrival.
+#[track_caller]
+fn compare_with_replay(mut edited: Value, replayed: &Value, time: &str) -> Vec<String> {
+    assert_eq!(edited["event_data"]["p"], json!({"sku": "B-2"}));
+    assert_eq!(edited["status"], replayed["status"].as_i64().unwrap() & !6);
+    edited["status"] = replayed["status"].clone();
+
+    // Each database is a service of its own.
+    if let Some(service) = replayed.get("source_service_id") {
+        edited["source_service_id"] = service.clone();
+    }
+
+    // Nothing came back: the old dead letter is given up, and the new message is one of its own.
+    let ignored = [time, "recovered_from_dead_letter_id", "chain_emitted_at"];
+    let mut differences = differing(&edited, replayed);
+    differences.retain(|name| !ignored.contains(&name.as_str()));
+    differences
 }
 
 async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
@@ -124,37 +157,16 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 }
 
                 letters.push(if promoted {
-                    db.insert(table.row().stream(stream).id(message).status(3).at("-1h"))
-                        .await;
-                    let words = [
-                        "promote",
-                        "--reason",
-                        "r",
-                        "--yes",
-                        "--generation",
-                        "1.0.0",
-                        "-o",
-                        "json",
-                    ];
-
-                    let output = Whizbang::new(db)
-                        .args(words)
-                        .args([message.to_string()])
-                        .run();
-                    let id = output.expect_status(0).json()["data"][0]["dead_letter_id"].clone();
-                    serde_json::from_value(id).unwrap()
+                    let row = table.row().stream(stream).id(message).status(3).at("-1h");
+                    promoted_letter(db, row).await
                 } else {
                     db.insert(table.dead_letter().stream(stream).source(message).at("-1h"))
                         .await
                 });
             }
 
-            let output = send(
-                &db,
-                letters[0],
-                r#"{"sku": "B-2"}"#,
-                &[OUT_OF_ORDER, "--allow-lossy"],
-            );
+            let flags = [OUT_OF_ORDER, "--allow-lossy"];
+            let output = send(&db, letters[0], r#"{"sku": "B-2"}"#, &flags);
 
             if stored && db.era() >= Era::E {
                 // The service would store the new message as another event.
@@ -166,54 +178,24 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
             }
 
             let new = new_message(&output.expect_status(0));
-            let replay = [
-                "replay",
-                "--reason",
-                "r",
-                "--yes",
-                OUT_OF_ORDER,
-                "--allow-lossy",
-            ];
-
             Whizbang::new(&other)
-                .args(replay)
+                .args(["replay", "--reason", "r", "--yes"])
+                .args(flags)
                 .args([letters[1].to_string()])
                 .run()
                 .expect_status(0);
 
-            let mut ours = row(&db, table.name(), new).await;
-            let theirs = row(&other, table.name(), message).await;
-            assert_eq!(ours["event_data"]["p"], json!({"sku": "B-2"}));
-            assert_eq!(ours["status"], theirs["status"].as_i64().unwrap() & !6);
-
-            ours["status"] = theirs["status"].clone();
-
-            // Each database is a service of its own.
-            if let Some(service) = theirs.get("source_service_id") {
-                ours["source_service_id"] = service.clone();
-            }
-
-            let mut differences = differing(&ours, &theirs);
-            // Nothing came back: the old dead letter is given up, and the new message is one of its
-            // own.
-            differences.retain(|name| {
-                ![time, "recovered_from_dead_letter_id", "chain_emitted_at"]
-                    .contains(&name.as_str())
-            });
+            let name = table.name();
+            let edited = row(&db, name, new).await;
+            let replayed = row(&other, name, message).await;
             assert_eq!(
-                differences,
+                compare_with_replay(edited, &replayed, time),
                 ["event_data", "message_id"],
                 "{table:?} {promoted} {stored}"
             );
 
-            let old: i64 = db
-                .scalar(&format!(
-                    "SELECT count(*) FROM {} WHERE message_id = '{message}'",
-                    table.name()
-                ))
-                .await;
-
-            assert_eq!(old, 0);
+            let old_rows = format!("SELECT count(*) FROM {name} WHERE message_id = '{message}'");
+            assert_eq!(db.scalar::<i64>(&old_rows).await, 0);
         }
     }
 
@@ -227,6 +209,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
     let before = letter(&db, id).await;
+
     let output = send(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
     let new = new_message(&output);
     let after = letter(&db, id).await;
@@ -242,31 +225,28 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         (&after["recovery_status"], &after["operator_disposition"]),
         (&json!(4), &json!(3))
     );
-    screens.add_text(
-        "warnings",
-        format!("{:#}", output.json()["data"][0]["warnings"]),
-    );
+    screens.add_field(&output, "/data/0/warnings");
 
     let notes = after["operator_notes"].as_str().unwrap();
     assert!(notes.contains(&new.to_string()), "{notes}");
-    screens.add_text("notes", notes);
+    screens.add_part(&output, "operator_notes", notes);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
             .await,
         1,
-        "nothing is left of the making"
+        "the edit leaves no temporary dead letter"
     );
 
     let image: Value = db
         .scalar("SELECT before FROM whizbang_operator.items")
         .await;
-    let made: Value = db.scalar("SELECT after FROM whizbang_operator.items").await;
+    let new_row: Value = db.scalar("SELECT after FROM whizbang_operator.items").await;
     assert_eq!(image, before, "the old body is kept");
     assert_eq!(
-        (&made["message_id"], &made["event_data"]["p"]),
+        (&new_row["message_id"], &new_row["event_data"]["p"]),
         (&json!(new), &json!({"sku": "B-2"}))
     );
-    assert_eq!(made["supersedes_message_id"], before["source_id"]);
+    assert_eq!(new_row["supersedes_message_id"], before["source_id"]);
 
     let operation = output.json()["summary"]["operation_id"]
         .as_str()
@@ -312,10 +292,10 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
     let edited = body.replace("1200", "12000");
     let output = send(&db, id, &edited, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
     let mut lines = output.stderr.lines();
-    let both = |line: &str| {
+    let shows_both_numbers = |line: &str| {
         line.matches("12345678901234567890.1200").count() == 2 && line.contains(".12000")
     };
-    assert!(lines.any(both), "{}", output.stderr);
+    assert!(lines.any(shows_both_numbers), "{}", output.stderr);
 
     let same: bool = db
         .scalar(&format!(
@@ -333,8 +313,10 @@ async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
         .scalar("SELECT (envelope -> 'event_data')::text FROM wh_dead_letters")
         .await;
     let before = db.checksum_wh_tables().await;
+
     let output = send(&db, id, &body, &[OUT_OF_ORDER]).expect_status(0);
-    screens.add_text("stderr", &output.stderr);
+
+    screens.add_stderr(&output);
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -348,7 +330,11 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     for body in ["", "{\"sku\": }", "{} {}", r#"{"sku": "\u0000"}"#] {
         let output = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
-        screens.add_text(&format!("body '{body}'"), &output.stderr);
+        screens.add_part(
+            &output,
+            &format!("stderr for the body '{body}'"),
+            &output.stderr,
+        );
     }
 
     edit(&db, id, &["--body", "/nowhere/body.json", "--yes"])
@@ -364,7 +350,11 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
     );
 
     let output = send(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
-    screens.add_text("an envelope without its id", &output.stderr);
+    screens.add_part(
+        &output,
+        "stderr for an envelope without its id",
+        &output.stderr,
+    );
 
     // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
     let null = send(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
@@ -485,11 +475,13 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::alone()).await;
     let before = db.checksum_wh_tables().await;
+
     let output = edit(&db, id, &["--body", "-", "--dry-run"])
         .stdin("{}")
         .run()
         .expect_status(0);
-    screens.add_text("message", &output.json()["data"][0]["message"]);
+
+    screens.add_field(&output, "/data/0/message");
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
@@ -519,7 +511,9 @@ fn on_terminal(db: &TestDatabase, id: Uuid, editor: &tempfile::TempDir) -> Whizb
 async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
     for (answer, status) in [("n", 5), ("y", 0)] {
         let id = db.insert(DeadLetter::outbox()).await;
-        let script = r#"stat -c %a "$1" "$(dirname "$1")" > "$TMPDIR/modes"; cp "$1" "$TMPDIR/seen"; echo '{"sku": "B-2"}' > "$1""#;
+        let script = r#"stat -c %a "$1" "$(dirname "$1")" > "$TMPDIR/modes"
+                        cp "$1" "$TMPDIR/seen"
+                        echo '{"sku": "B-2"}' > "$1""#;
         let editor = editor(script);
         let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
         terminal.expect("sku: ");
@@ -575,13 +569,14 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
 async fn sensitive_values_are_not_printed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"card": {"number": "4111"}, "note": {"password": "hunter2", "x": 1}}"#;
-    let told = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(0).stderr;
+
+    let stderr = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(0).stderr;
     assert!(
-        told.contains("note") && told.contains("[redacted]"),
-        "{told}"
+        stderr.contains("note") && stderr.contains("[redacted]"),
+        "{stderr}"
     );
     assert!(
-        !told.contains("4111") && !told.contains("hunter2"),
-        "{told}"
+        !stderr.contains("4111") && !stderr.contains("hunter2"),
+        "{stderr}"
     );
 }

@@ -13,11 +13,11 @@ use crate::support::services::add_billing_service;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(
-    every_column_goes_out_as_the_server_writes_it,
+    every_column_is_exported_as_the_server_writes_it,
     csv_has_every_column_and_distinguishes_null_from_empty,
     what_the_filter_leaves_out_is_not_exported,
     ids_of_dead_letters_and_of_messages_are_exported_alone,
-    a_file_is_whole_or_not_there_and_never_replaced_by_accident,
+    a_file_is_written_atomically_and_never_replaced_by_accident,
     no_transaction_is_open_while_the_reader_is_slow,
     an_export_needs_one_service_and_a_lossless_format,
 );
@@ -48,7 +48,7 @@ async fn expected(db: &TestDatabase) -> String {
         .unwrap_or_default()
 }
 
-async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
+async fn every_column_is_exported_as_the_server_writes_it(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(
         DeadLetter::outbox()
@@ -62,12 +62,14 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
         .await;
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope =
-           '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": \"\\u00e9\"}}}}'
+           '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \
+           \"b\": \"\\u00e9\"}}}}'
          WHERE dead_letter_id = '{odd}'"
     ))
     .await;
 
     db.insert(DeadLetter::perspective()).await;
+
     let output = export(&db, &[]).expect_status(0);
     assert_eq!(output.stdout, expected(&db).await);
     assert!(
@@ -75,7 +77,7 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
             .stdout
             .contains("1234567890123456789012345678901234567890.10")
     );
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 
     for line in output.stdout.lines() {
         serde_json::from_str::<Value>(line).unwrap();
@@ -206,10 +208,10 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
         output.stdout.len(),
         expected.len()
     );
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 }
 
-async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDatabase) {
+async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
     let program = |args: &[&str]| {
@@ -220,6 +222,7 @@ async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDat
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("letters.ndjson");
     let name = file.to_str().unwrap();
+
     let first = program(&[name]).run().expect_status(0);
     assert_eq!(first.stdout, "");
     assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);

@@ -18,8 +18,8 @@ on_every_era!(
     the_signature_of_a_group_finds_its_dead_letters,
     an_error_is_new_when_it_first_came_up_under_the_newest_generation,
     an_untyped_error_is_recognized_from_filtered_out_rows_too,
-    errors_that_say_nothing_are_a_group_without_a_signature,
-    the_greatest_groups_come_first_and_the_rest_is_counted,
+    empty_errors_are_a_group_without_a_signature,
+    the_largest_groups_come_first_and_the_rest_is_counted,
 );
 on_every_era!(always: groups_of_several_services_stay_apart);
 
@@ -273,7 +273,7 @@ async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatab
     );
 }
 
-async fn errors_that_say_nothing_are_a_group_without_a_signature(db: TestDatabase) {
+async fn empty_errors_are_a_group_without_a_signature(db: TestDatabase) {
     db.insert(DeadLetter::outbox().column("error_text", Value::Null))
         .await;
     db.insert(DeadLetter::inbox().error("  ")).await;
@@ -290,7 +290,7 @@ async fn errors_that_say_nothing_are_a_group_without_a_signature(db: TestDatabas
     assert_eq!(groups(&db, &["--signature", &signature]).len(), 1);
 }
 
-async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase) {
+async fn the_largest_groups_come_first_and_the_rest_is_counted(db: TestDatabase) {
     let mut screens = Screens::new();
     for (error, count) in [
         ("A.OneException: x", 1),
@@ -309,7 +309,7 @@ async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase
     assert_eq!(counts, [json!(3), json!(2), json!(1)]);
 
     let first = run(&db, &["--limit", "1"]).expect_status(0);
-    screens.add_text("stderr", &first.stderr);
+    screens.add_stderr(&first);
 
     let first = first.json();
     assert_eq!(

@@ -1,8 +1,6 @@
 //! `dlq import`: exported rows come back exactly, held, only once, and without overwriting
 //! anything.
 
-use std::time::Duration;
-
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -24,16 +22,16 @@ on_every_era!(
     a_value_that_does_not_fit_its_column_stops_the_whole_import,
     a_dry_run_imports_nothing,
     a_file_that_is_edited_after_the_question_is_not_imported,
-    many_come_in_chunk_by_chunk_as_one_operation,
+    a_large_import_is_one_operation_of_several_chunks,
     an_import_that_was_killed_is_resumed_from_its_file,
-    what_the_service_added_since_the_export_stays_empty,
+    a_column_added_since_the_export_stays_empty,
 );
 
 fn export(db: &TestDatabase) -> String {
-    whole(db, "ndjson")
+    export_as(db, "ndjson")
 }
 
-fn whole(db: &TestDatabase, format: &str) -> String {
+fn export_as(db: &TestDatabase, format: &str) -> String {
     Whizbang::new(db)
         .args(["dlq", "export", "-o", format])
         .run()
@@ -63,7 +61,7 @@ async fn csv_round_trips_exactly(db: TestDatabase) {
     let mut screens = Screens::new();
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
-    let csv = whole(&db, "csv");
+    let csv = export_as(&db, "csv");
     let count: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters").await;
     for more in [&[][..], &["--chunk", "1", "--max-items", "50"]] {
         clear(&db).await;
@@ -95,7 +93,7 @@ async fn clear(db: &TestDatabase) {
 }
 
 /// `lines` with a column of each changed.
-fn with(lines: &str, column: &str, value: &Value) -> String {
+fn with_column(lines: &str, column: &str, value: &Value) -> String {
     let change = |line: &str| {
         let mut row: Value = serde_json::from_str(line).unwrap();
         row[column] = value.clone();
@@ -156,6 +154,7 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
 
     let lines = export(&db);
     clear(&db).await;
+
     import(&db, &lines, &["--yes"]).expect_status(0);
 
     let due: i64 = db
@@ -234,7 +233,7 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
         ("error_text", json!("another")),
         ("envelope", json!({"event_data": {"orderId": 1}})),
     ] {
-        let output = import(&db, &with(&lines, column, &value), &["--yes"])
+        let output = import(&db, &with_column(&lines, column, &value), &["--yes"])
             .expect_status(6)
             .json();
         assert_eq!(output["data"][0]["code"], "differs");
@@ -243,8 +242,8 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 
     let id = json!(Uuid::now_v7());
-    let strange = with(
-        &with(&lines, "dead_letter_id", &id),
+    let strange = with_column(
+        &with_column(&lines, "dead_letter_id", &id),
         "source_table",
         &json!("wh_archive"),
     );
@@ -259,7 +258,7 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     let line = export(&db);
     clear(&db).await;
 
-    let extra = with(&line, "colour", &json!("red"));
+    let extra = with_column(&line, "colour", &json!("red"));
     let mut short: Value = serde_json::from_str(&line).unwrap();
     short.as_object_mut().unwrap().remove("generation");
 
@@ -267,8 +266,8 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
         (format!("{line}\n{}", &line[..70]), 2),
         (format!("{line}[1]\n"), 2),
         (format!("{line}{line}"), 2),
-        (with(&line, "dead_letter_id", &json!("x")), 2),
-        (with(&line, "envelope", &Value::Null), 2),
+        (with_column(&line, "dead_letter_id", &json!("x")), 2),
+        (with_column(&line, "envelope", &Value::Null), 2),
         (format!("{line}{extra}"), 7),
         (format!("{short}\n"), 7),
     ] {
@@ -282,7 +281,7 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     );
 
     let refused = import(&db, &line, &[]).expect_status(5);
-    screens.add_text("without --yes", &refused.stderr);
+    screens.add_stderr(&refused);
 
     Whizbang::new(&db)
         .args(["dlq", "import", "/no/such/file", "--reason", "r", "--yes"])
@@ -303,8 +302,8 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
         ("retried_on_generations", json!(7)),
         ("envelope", json!({"a": "\0"})),
     ] {
-        let bad = with(
-            &with(&line, "dead_letter_id", &json!(Uuid::now_v7())),
+        let bad = with_column(
+            &with_column(&line, "dead_letter_id", &json!(Uuid::now_v7())),
             column,
             &value,
         );
@@ -343,7 +342,7 @@ async fn a_dry_run_imports_nothing(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
+async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
     insert_some(&db).await;
     for _ in 0..4 {
         db.insert(DeadLetter::outbox()).await;
@@ -353,12 +352,12 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
     clear(&db).await;
 
     // Some of it is there, as after an import that broke off.
-    let begun: String = lines
+    let first_lines: String = lines
         .lines()
         .take(3)
         .map(|line| format!("{line}\n"))
         .collect();
-    import(&db, &begun, &["--yes", "--as-they-were"]).expect_status(0);
+    import(&db, &first_lines, &["--yes", "--as-they-were"]).expect_status(0);
 
     let output = import(&db, &lines, &["--yes", "--as-they-were", "--chunk", "2"])
         .expect_status(3)
@@ -410,15 +409,7 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
         .args(["dlq", "import", file.to_str().unwrap()])
         .args(words)
         .spawn();
-
-    while db
-        .scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
-        .await
-        < 3
-    {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-
+    db.until("SELECT count(*) >= 3 FROM wh_dead_letters").await;
     running.signal(Signal::SIGKILL);
     assert_eq!(running.wait().status, -9);
 
@@ -447,20 +438,22 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     assert_eq!(export(&db), lines);
 }
 
-async fn what_the_service_added_since_the_export_stays_empty(db: TestDatabase) {
+async fn a_column_added_since_the_export_stays_empty(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let mut line: Value = serde_json::from_str(&export(&db)).unwrap();
     line.as_object_mut()
         .unwrap()
         .remove("error_fingerprint_version");
     clear(&db).await;
+
     import(&db, &format!("{line}\n"), &["--yes"]).expect_status(0);
+
     let empty = "SELECT count(*) FROM wh_dead_letters WHERE error_fingerprint_version IS NULL";
     assert_eq!(db.scalar::<i64>(empty).await, 1);
 }
 
 /// Rewrites the CSV with `write`, adding `more` empty columns.
-fn again(csv: &str, write: &mut csv::WriterBuilder, more: usize) -> String {
+fn rewrite_csv(csv: &str, write: &mut csv::WriterBuilder, more: usize) -> String {
     let mut writer = write.from_writer(Vec::new());
     let mut reader = csv::ReaderBuilder::new()
         .has_headers(false)
@@ -488,7 +481,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
     let lines = export(&db);
-    let csv = whole(&db, "csv");
+    let csv = export_as(&db, "csv");
     let (heading, rows) = csv.split_once("\r\n").unwrap();
     let width = heading.split(',').count();
     let forms: [(&str, Vec<u8>); 9] = [
@@ -507,15 +500,19 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
         ("csv in UTF-16", utf16(&csv)),
         (
             "semicolons",
-            again(&csv, csv::WriterBuilder::new().delimiter(b';'), 0).into(),
+            rewrite_csv(&csv, csv::WriterBuilder::new().delimiter(b';'), 0).into(),
         ),
         (
             "tabs in UTF-16",
-            utf16(&again(&csv, csv::WriterBuilder::new().delimiter(b'\t'), 0)),
+            utf16(&rewrite_csv(
+                &csv,
+                csv::WriterBuilder::new().delimiter(b'\t'),
+                0,
+            )),
         ),
         (
             "everything in quotes",
-            again(
+            rewrite_csv(
                 &csv,
                 csv::WriterBuilder::new().quote_style(csv::QuoteStyle::Always),
                 0,
@@ -533,7 +530,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
         ),
         (
             "more columns than names",
-            again(&csv, &mut csv::WriterBuilder::new(), 2).into(),
+            rewrite_csv(&csv, &mut csv::WriterBuilder::new(), 2).into(),
         ),
     ];
 
@@ -567,7 +564,7 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     let line = export(&db);
     clear(&db).await;
     for text in [
-        with(&line, "dead_lettered_at", &json!("03.04.2026 10:00")).into_bytes(),
+        with_column(&line, "dead_lettered_at", &json!("03.04.2026 10:00")).into_bytes(),
         [line.as_bytes(), b"{\"a\": \"M\xfcller\"}\n"].concat(),
         format!("[{line}]").into_bytes(),
         b"PK\x03\x04 and so on".to_vec(),
@@ -580,9 +577,9 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
         screens.add(&refused);
     }
 
-    for empty in ["", "\n\n", whole(&db, "csv").as_str()] {
+    for empty in ["", "\n\n", export_as(&db, "csv").as_str()] {
         let output = import(&db, empty, &["--yes"]).expect_status(0);
-        screens.add_text("empty input", &output.stderr);
+        screens.add_stderr(&output);
     }
 
     assert_eq!(

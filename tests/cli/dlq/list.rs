@@ -8,6 +8,7 @@ use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
+use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::{on_eras, on_every_era};
@@ -16,6 +17,7 @@ on_every_era!(
     dead_letters_are_newest_first_and_unfiltered,
     both_first_page_statements_agree,
     every_filter_narrows_the_list,
+    filters_explain_local_times_empty_results_and_unknown_values,
     a_page_ends_with_a_cursor_that_leads_to_the_next,
     ages_use_the_server_clock,
     a_row_that_cannot_be_read_is_a_placeholder,
@@ -83,28 +85,24 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
     assert_eq!(data(&[]), data(&["--newer-than", "1000d"]));
 }
 
-async fn every_filter_narrows_the_list(db: TestDatabase) {
-    let mut screens = Screens::new();
-    let stream = Uuid::now_v7();
-    let wanted = db
-        .insert(
-            DeadLetter::outbox()
-                .message_type("Shop.Billing.InvoiceDue, Shop.Billing")
-                .destination("billing_in")
-                .stream(stream)
-                .reason(8)
-                .status(2)
-                .generation("9.9.9+abc")
-                .error(
-                    "Npgsql.NpgsqlException: 100% of the_pool is used\n   at \
-                     Shop.Billing.Store.Open()",
-                )
-                .body(json!({"customer": {"id": 42, "name": "Ann"}}))
-                .metadata(json!({"tenant": "acme"}))
-                .at("-3h"),
-        )
-        .await;
+/// A dead letter that differs from the default one in everything that a filter can ask for.
+fn distinctive_letter(stream: Uuid) -> Row {
+    DeadLetter::outbox()
+        .message_type("Shop.Billing.InvoiceDue, Shop.Billing")
+        .destination("billing_in")
+        .stream(stream)
+        .reason(8)
+        .status(2)
+        .generation("9.9.9+abc")
+        .error("Npgsql.NpgsqlException: 100% of the_pool is used\n   at Shop.Billing.Store.Open()")
+        .body(json!({"customer": {"id": 42, "name": "Ann"}}))
+        .metadata(json!({"tenant": "acme"}))
+        .at("-3h")
+}
 
+async fn every_filter_narrows_the_list(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let wanted = db.insert(distinctive_letter(stream)).await;
     let other = db.insert(DeadLetter::inbox().at("-10m")).await;
     assert_eq!(ids(&db, &[]), [other, wanted]);
 
@@ -149,6 +147,12 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     ] {
         assert_eq!(ids(&db, filter), [other], "{filter:?}");
     }
+}
+
+async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDatabase) {
+    let mut screens = Screens::new();
+    db.insert(distinctive_letter(Uuid::now_v7())).await;
+    db.insert(DeadLetter::inbox().at("-10m")).await;
 
     // The output says how a local time was interpreted.
     let local = Whizbang::new(&db)
@@ -269,9 +273,12 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
             .as_str()
             .unwrap()
             .to_owned();
-        let refused =
+        let mut refused =
             dlq_list(&db, &["--all-schemas", "--sort", other, "--after", &cursor]).expect_status(2);
-        screens.add_text(&format!("a cursor of {order} for {other}"), &refused.stderr);
+
+        // The cursor differs between runs.
+        refused.args = refused.args.replace(&cursor, "[cursor]");
+        screens.add(&refused);
     }
 
     let unknown = dlq_list(&db, &["--sort", "size"]).expect_status(2);
@@ -326,17 +333,14 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
         "interrupted"
     };
     let letter = DeadLetter::outbox;
-    let now = crate::support::row::time("0s");
+    let now = time("0s");
     let mut tables = String::new();
 
     for (row, word) in [
         (letter(), "service"),
+        (letter().column("next_recovery_at", time("-5m")), "service"),
         (
-            letter().column("next_recovery_at", crate::support::row::time("-5m")),
-            "service",
-        ),
-        (
-            letter().column("next_recovery_at", crate::support::row::time("3h 30m")),
+            letter().column("next_recovery_at", time("3h 30m")),
             "service",
         ),
         (letter().status(2).column("operator_disposition", 2), "held"),
@@ -360,23 +364,23 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
             (&json!(id), &json!(word))
         );
 
-        let table = dlq_list(&db, &["--limit", "1", "--columns", "next"])
-            .expect_status(0)
-            .stdout;
-        screens.add_text(word, table.lines().nth(1).unwrap());
-        tables.push_str(&table);
+        let table = dlq_list(&db, &["--limit", "1", "--columns", "next"]).expect_status(0);
+        screens.add_part(&table, word, table.stdout.lines().nth(1).unwrap());
+        tables.push_str(&table.stdout);
     }
 
     assert!(tables.contains("3h"), "{tables}");
 }
 
-async fn list_and_show_survive_odd_rows(db: TestDatabase) {
+const FORTY_DIGITS: &str = "1234567890123456789012345678901234567890";
+
+/// Inserts dead letters with extreme or invalid values, and returns their ids, newest first. The
+/// body of the dead letter `id` has a number of forty digits.
+async fn insert_odd_rows(db: &TestDatabase, id: Uuid) -> Vec<Uuid> {
     let evil = format!(
         "\u{1b}]0;owned\u{7}\u{202e}evil\nSystem.Exception: {}",
         "x".repeat(500_000)
     );
-    let forty = "1234567890123456789012345678901234567890";
-    let id = Uuid::now_v7();
     let huge = Uuid::now_v7();
     let odd = [
         DeadLetter::outbox()
@@ -412,7 +416,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope =
-           '{{\"event_data\": \"{{\\\"n\\\": {forty}}}\", \"n\": {forty}}}'
+           '{{\"event_data\": \"{{\\\"n\\\": {FORTY_DIGITS}}}\", \"n\": {FORTY_DIGITS}}}'
            WHERE dead_letter_id = '{id}';
          UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', repeat('y',
            5000000)) WHERE dead_letter_id = '{huge}'"
@@ -421,6 +425,13 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 
     // The first one has the latest time, and the second the earliest.
     letters.rotate_right(1);
+    letters
+}
+
+async fn list_and_show_survive_odd_rows(db: TestDatabase) {
+    let id = Uuid::now_v7();
+    let letters = insert_odd_rows(&db, id).await;
+
     assert_eq!(ids(&db, &[]), letters);
 
     for format in [
@@ -437,9 +448,9 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             "a list holds no bodies and the beginning of errors: {format:?}"
         );
 
-        let machine = format.first() == Some(&"-o");
+        let for_programs = format.first() == Some(&"-o");
         assert!(
-            machine || !list.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
+            for_programs || !list.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
             "{format:?}"
         );
     }
@@ -461,45 +472,35 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             "{args:?}"
         );
 
-        let machine = args.contains(&"json");
+        let for_programs = args.contains(&"json");
         assert!(
-            machine || !show.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
+            for_programs || !show.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
             "{args:?}"
         );
 
-        let asked = args.first().is_some_and(|flag| *flag != "-o");
+        let wants_bodies = args.first().is_some_and(|flag| *flag != "-o");
         assert_eq!(
             show.stdout.len() > 5_000_000,
-            asked,
+            wants_bodies,
             "bodies only on request: {args:?}"
         );
     }
 
-    let raw = Whizbang::new(&db)
-        .args(["dlq", "show", &id.to_string(), "--raw", "-o", "json"])
-        .run()
-        .expect_status(0);
-    let stored = db
-        .scalar::<String>(&format!(
-            "SELECT envelope::text FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
-        ))
-        .await;
-    assert!(
-        raw.stdout.contains(&format!("\"envelope\":{stored}")),
-        "{}",
-        raw.stdout
-    );
+    let show = |flag: &str| {
+        Whizbang::new(&db)
+            .args(["dlq", "show", &id.to_string(), flag, "-o", "json"])
+            .run()
+            .expect_status(0)
+            .stdout
+    };
+    let raw = show("--raw");
+    let envelope =
+        format!("SELECT envelope::text FROM wh_dead_letters WHERE dead_letter_id = '{id}'");
+    let stored: String = db.scalar(&envelope).await;
+    assert!(raw.contains(&format!("\"envelope\":{stored}")), "{raw}");
 
-    let redacted = Whizbang::new(&db)
-        .args(["dlq", "show", &id.to_string(), "--payload", "-o", "json"])
-        .run()
-        .expect_status(0);
-    assert_eq!(
-        redacted.stdout.matches(forty).count(),
-        2,
-        "{}",
-        redacted.stdout
-    );
+    let redacted = show("--payload");
+    assert_eq!(redacted.matches(FORTY_DIGITS).count(), 2, "{redacted}");
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
@@ -524,7 +525,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         "nothing is claimed of a row that could not be read"
     );
     assert!(list.stderr.contains(&odd.to_string()), "{}", list.stderr);
-    screens.add_text("dlq list", &list.stderr);
+    screens.add_stderr(&list);
     assert!(
         data[0]["error"]
             .as_str()
@@ -539,7 +540,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
             show = show.args([odd.to_string()]);
         }
         let show = show.run().expect_status(0);
-        screens.add_text(&args.join(" "), &show.stderr);
+        screens.add_stderr(&show);
         assert!(show.stdout.contains(&odd.to_string()));
     }
 }
@@ -547,6 +548,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
 async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("\r\n  boom \u{1b}[31m\r\n   at Shop.Orders.Run()"))
         .await;
+
     let table = dlq_list(&db, &["--columns", "error"])
         .expect_status(0)
         .stdout;
@@ -583,11 +585,13 @@ async fn no_format_lets_an_error_control_the_terminal() {
 async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let proxy = Proxy::new(&db);
+
     Whizbang::new(&db)
         .env("WHIZBANG_DATABASE_URL", proxy.url())
         .args(["dlq", "list"])
         .run()
         .expect_status(0);
+
     let trips = proxy.round_trips();
     assert!((1..=8).contains(&trips), "{trips} round trips");
 }
@@ -651,12 +655,12 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
         assert_eq!(paged, expected, "{scope:?}");
     }
 
-    let one = dlq_list(&db, &["--schema", "orders_svc", "-o", "json"])
+    let single_service = dlq_list(&db, &["--schema", "orders_svc", "-o", "json"])
         .expect_status(0)
         .json();
     assert_eq!(
-        one["data"].as_array().unwrap().len(),
+        single_service["data"].as_array().unwrap().len(),
         if shared { 6 } else { 3 }
     );
-    assert!(one["data"][0].get("service").is_none());
+    assert!(single_service["data"][0].get("service").is_none());
 }

@@ -15,7 +15,7 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
     let mut screens = Screens::new();
     let message = db.insert(Row::outbox()).await.to_string();
     let run = |args: &[&str]| {
-        let why = [
+        let flags = [
             "--yes",
             "--reason",
             "broker was down",
@@ -27,10 +27,11 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
 
         Whizbang::new(&db)
             .args(args.iter().copied())
-            .args(why)
+            .args(flags)
             .run()
             .expect_status(0)
     };
+
     run(&["promote", &message, "--generation", "1"]);
     run(&["dlq", "unhold", &message]);
     run(&["dlq", "hold", &message]);
@@ -77,6 +78,6 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
             "ana: they answered",
         ]
     );
-    screens.add_text("superseded", lines[5]);
+    screens.add_text("the last line of operator_notes", lines[5]);
     assert!(lines[5].contains(&newer.to_string()), "{notes}");
 }

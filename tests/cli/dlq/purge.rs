@@ -14,12 +14,12 @@ on_every_era!(
     a_purge_takes_only_old_finished_dead_letters,
     a_purge_needs_a_bound_on_age,
     what_was_purged_comes_back_as_it_was,
-    some_of_a_purge_come_back_by_their_ids,
+    single_dead_letters_are_restored_by_id,
     restore_does_not_overwrite_existing_rows,
-    what_is_no_longer_finished_stays,
+    a_dead_letter_that_is_no_longer_finished_is_not_purged,
     evidence_that_a_message_ran_is_kept_while_needed,
     purging_a_possibly_foreign_dead_letter_needs_a_flag,
-    an_envelope_that_no_record_can_bring_back_stays,
+    a_dead_letter_that_could_not_be_restored_is_not_purged,
 );
 
 fn dlq(db: &TestDatabase, args: &[&str]) -> Output {
@@ -155,8 +155,12 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
     let purged = purge(&db, &["--chunk", "4", "--keep", "90d"]).expect_status(0);
     assert_eq!((totals(&purged), count(&db).await), ([6, 0, 0], 0));
 
-    let back = format!("whizbang dlq restore {}", operation(&purged));
-    assert!(purged.stderr.contains(&back), "{}", purged.stderr);
+    let restore_command = format!("whizbang dlq restore {}", operation(&purged));
+    assert!(
+        purged.stderr.contains(&restore_command),
+        "{}",
+        purged.stderr
+    );
 
     let restore = ["restore", &operation(&purged), "--chunk", "4"];
     dlq(&db, &[&restore[..], &["--dry-run"]].concat()).expect_status(0);
@@ -185,7 +189,7 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
         .expect_status(0);
 }
 
-async fn some_of_a_purge_come_back_by_their_ids(db: TestDatabase) {
+async fn single_dead_letters_are_restored_by_id(db: TestDatabase) {
     let mut ids = Vec::new();
     for _ in 0..3 {
         ids.push(
@@ -222,7 +226,7 @@ async fn restore_does_not_overwrite_existing_rows(db: TestDatabase) {
     assert_eq!(before, letters(&db).await);
 }
 
-async fn what_is_no_longer_finished_stays(db: TestDatabase) {
+async fn a_dead_letter_that_is_no_longer_finished_is_not_purged(db: TestDatabase) {
     let id = db.insert(finished(DeadLetter::outbox(), 4, "")).await;
     let plan = dlq(&db, &["purge", "--older-than", "30d", "--plan-only"]).expect_status(0);
     db.execute(&format!(
@@ -274,23 +278,26 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
 async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(finished(DeadLetter::outbox(), 4, "")).await;
-    let of_ours = ["--schema", "orders_svc"];
+    let our_schema = ["--schema", "orders_svc"];
+
     assert!(
-        purge(&db, &of_ours)
+        purge(&db, &our_schema)
             .expect_status(6)
             .stdout
             .contains("owner-unknown")
     );
 
-    purge(&db, &[&of_ours[..], &["--assume-own"]].concat()).expect_status(0);
+    purge(&db, &[&our_schema[..], &["--assume-own"]].concat()).expect_status(0);
     assert_eq!(count(&db).await, 0);
 }
 
-async fn an_envelope_that_no_record_can_bring_back_stays(db: TestDatabase) {
+async fn a_dead_letter_that_could_not_be_restored_is_not_purged(db: TestDatabase) {
     db.insert(finished(DeadLetter::outbox(), 4, "")).await;
     db.execute("UPDATE wh_dead_letters SET envelope = 'null'")
         .await;
+
     let output = purge(&db, &[]).expect_status(6);
+
     assert!(output.stdout.contains("odd-body"), "{}", output.stdout);
     assert_eq!(count(&db).await, 1);
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -13,12 +13,15 @@ const SETTLE: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_
                       operator_notes = concat_ws(E'\\n', operator_notes,
                         'auto-settled by maintenance: no events')";
 
-fn json(db: &TestDatabase, args: &[&str]) -> Value {
+fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args.iter().copied())
         .args(["-o", "json"])
         .run()
-        .json()
+}
+
+fn json(db: &TestDatabase, args: &[&str]) -> Value {
+    run(db, args).json()
 }
 
 #[tokio::test]
@@ -38,7 +41,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
     );
 
     for args in [&["message", "show", &id][..], &["find", &id]] {
-        screens.add_text(&args.join(" "), format!("{:#}", json(&db, args)["data"]));
+        screens.add_field(&run(&db, args), "/data");
     }
 
     assert_eq!(

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
-use crate::support::data::{DeadLetter, GENERATION};
+use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
@@ -20,7 +20,7 @@ on_every_era!(
     due_continues_after_a_row_that_cannot_be_read,
     histograms_count_what_the_list_shows,
     lists_and_histograms_report_an_unmatched_where_alike,
-    a_histogram_by_signature_brings_like_errors_together,
+    a_histogram_by_signature_groups_similar_errors,
 );
 on_every_era!(
     always:
@@ -124,7 +124,7 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
         let id = db.insert(row).await.to_string();
         let show = run(&db, &["dlq", "show", &id, "-o", "json"]).expect_status(0);
         let outlook = data(&show)[0]["outlook"].as_str().unwrap().to_owned();
-        screens.add_text(case, &outlook);
+        screens.add_part(&show, &format!("outlook: {case}"), &outlook);
         outlooks.push(outlook);
     }
 
@@ -195,13 +195,14 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let known = db.insert(DeadLetter::inbox()).await.to_string();
     let unknown = Uuid::now_v7().to_string();
+
     let show = run(
         &db,
         &["dlq", "show", &unknown, "x\u{1b}y", &known, "-o", "ids"],
     )
     .expect_status(3);
     assert_eq!(show.stdout, format!("{known}\n"));
-    screens.add_text("stderr", &show.stderr);
+    screens.add_stderr(&show);
     assert!(
         show.stderr.contains(&unknown) && show.stderr.contains("x\\u{1b}y"),
         "{}",
@@ -260,7 +261,7 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
         .args(["dlq", "show", &id, "--schema", "orders_svc"])
         .run()
         .expect_status(0);
-    screens.add_text("stderr", &closed.stderr);
+    screens.add_stderr(&closed);
 }
 
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
@@ -324,7 +325,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     assert_eq!(fetched, 4);
 
     let table = run(&db, &["dlq", "due"]).expect_status(0);
-    screens.add_text("stderr", &table.stderr);
+    screens.add_stderr(&table);
     assert!(table.stderr.contains("10m"), "{}", table.stderr);
     assert!(
         table.stdout.contains("in 2h") || table.stdout.contains("in 1h 59m"),
@@ -371,6 +372,7 @@ async fn due_at_once_comes_before_due_never(db: TestDatabase) {
     let at_once = db
         .insert(DeadLetter::inbox().column("dead_lettered_at", "infinity"))
         .await;
+
     let listed = run(&db, &["dlq", "due", "-o", "ids"])
         .expect_status(0)
         .stdout;
@@ -378,10 +380,8 @@ async fn due_at_once_comes_before_due_never(db: TestDatabase) {
 
     // An infinite due time means never. An infinite time of a past event is not reworded.
     let columns = ["--columns", "due_at,dead_lettered_at"];
-    let table = run(&db, &[&["dlq", "due"], &columns[..]].concat())
-        .expect_status(0)
-        .stdout;
-    screens.add_text("table", table);
+    let table = run(&db, &[&["dlq", "due"], &columns[..]].concat()).expect_status(0);
+    screens.add(&table);
 }
 
 async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
@@ -438,14 +438,15 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
     let id = db
         .insert(DeadLetter::outbox().column("source_table", "wh_archive"))
         .await;
-    let due = data(&run(&db, &["dlq", "due", "-o", "json"]).expect_status(0));
+
+    let output = run(&db, &["dlq", "due", "-o", "json"]).expect_status(0);
+
+    let due = data(&output);
     assert_eq!(
         (&due[0]["what"], &due[0]["attempt"]),
         (&json!("unknown"), &Value::Null)
     );
-
-    let outlook = due[0]["outlook"].as_str().unwrap();
-    screens.add_text("outlook", outlook);
+    screens.add_field(&output, "/data/0/outlook");
 
     // The service itself does not, and before era E it leaves it recovering.
     let recovered: bool = db
@@ -481,6 +482,10 @@ async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
     assert_eq!(last.stdout.trim(), due[2].to_string());
 }
 
+fn histogram(db: &TestDatabase, args: &[&str]) -> Output {
+    run(db, &[&["dlq", "histogram"], args, &["-o", "json"]].concat()).expect_status(0)
+}
+
 async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for _ in 0..3 {
@@ -491,25 +496,22 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let recovered = DeadLetter::inbox()
         .status(3)
         .column("recovered_at", time("0s"))
-        .reason(42);
-    db.insert(
-        recovered
-            .generation("9.9.9")
-            .message_type("Other, Other")
-            .at("-10m"),
-    )
-    .await;
+        .reason(42)
+        .generation("9.9.9")
+        .message_type("Other, Other")
+        .at("-10m");
+    db.insert(recovered).await;
 
     let stream = stream.to_string();
     for (by, first, second) in [
         ("reason", "throttled", "reason-42"),
-        ("type", crate::support::data::MESSAGE_TYPE, "Other, Other"),
+        ("type", MESSAGE_TYPE, "Other, Other"),
         ("status", "pending", "recovered"),
         ("generation", GENERATION, "9.9.9"),
         ("stream", &stream, ""),
     ] {
-        let histogram = run(&db, &["dlq", "histogram", "--by", by, "-o", "json"]).expect_status(0);
-        let rows = data(&histogram);
+        let output = histogram(&db, &["--by", by]);
+        let rows = data(&output);
         assert_eq!(
             (&rows[0]["group"], &rows[0]["count"], &rows[0]["share"]),
             (&json!(first), &json!(3), &json!(0.75))
@@ -519,37 +521,21 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
             "{by}: {rows:?}"
         );
         assert_eq!(
-            histogram.json()["summary"],
+            output.json()["summary"],
             json!({"by": by, "groups": 2, "total": 4})
         );
         assert!(rows[0].get("bar").is_none());
     }
 
-    let most = run(
-        &db,
-        &[
-            "dlq",
-            "histogram",
-            "--by",
-            "stream",
-            "--limit",
-            "1",
-            "-o",
-            "json",
-        ],
-    )
-    .expect_status(0);
-    assert_eq!(
-        (&data(&most)[0]["group"], data(&most).len()),
-        (&json!(stream), 1)
-    );
+    let most = histogram(&db, &["--by", "stream", "--limit", "1"]);
+    assert_eq!(data(&most).len(), 1);
+    assert_eq!(data(&most)[0]["group"], stream);
     assert_eq!(
         most.json()["summary"],
         json!({"by": "stream", "groups": 2, "total": 4})
     );
 
-    let ages = data(&run(&db, &["dlq", "histogram", "--by", "age", "-o", "json"]).expect_status(0));
-    let ages: Vec<_> = ages
+    let ages: Vec<_> = data(&histogram(&db, &["--by", "age"]))
         .iter()
         .map(|row| (row["group"].clone(), row["count"].clone()))
         .collect();
@@ -562,25 +548,18 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     );
 
     // The flags are those of the list.
-    let filtered = run(
-        &db,
-        &["dlq", "histogram", "--status", "recovered", "-o", "json"],
-    )
-    .expect_status(0);
+    let filtered = histogram(&db, &["--status", "recovered"]);
     assert_eq!(filtered.json()["summary"]["total"], 1);
 
-    run(
-        &db,
-        &["dlq", "histogram", "--status", "held", "--fail-if-empty"],
-    )
-    .expect_status(4);
+    let empty = ["dlq", "histogram", "--status", "held", "--fail-if-empty"];
+    run(&db, &empty).expect_status(4);
 
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
     assert!(odd.stderr.contains("generation"), "{}", odd.stderr);
 
     // Era B: one table for all services is counted once.
     add_billing_service(&db).await;
-    let all = run(&db, &["dlq", "histogram", "--all-schemas", "-o", "json"]).expect_status(0);
+    let all = histogram(&db, &["--all-schemas"]);
     assert_eq!(all.json()["summary"]["total"], 4);
 }
 
@@ -599,7 +578,7 @@ async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) 
     }
 }
 
-async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) {
+async fn a_histogram_by_signature_groups_similar_errors(db: TestDatabase) {
     for order in [4711, 4712] {
         let error = format!(
             "System.InvalidOperationException: no invoice {order}\n   at Shop.Billing.Run()"
@@ -609,13 +588,8 @@ async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) 
 
     db.insert(DeadLetter::inbox().column("error_text", Value::Null))
         .await;
-    let rows = data(
-        &run(
-            &db,
-            &["dlq", "histogram", "--by", "signature", "-o", "json"],
-        )
-        .expect_status(0),
-    );
+
+    let rows = data(&histogram(&db, &["--by", "signature"]));
     assert_eq!(
         (&rows[0]["count"], &rows[1]["count"], &rows[1]["group"]),
         (&json!(2), &json!(1), &Value::Null)
@@ -636,10 +610,6 @@ async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) 
     .expect_status(0);
     assert_eq!(data(&list).len(), 2);
 
-    let by_reason = run(
-        &db,
-        &["dlq", "histogram", "--signature", signature, "-o", "json"],
-    )
-    .expect_status(0);
+    let by_reason = histogram(&db, &["--signature", signature]);
     assert_eq!(by_reason.json()["summary"]["total"], 2);
 }

@@ -15,7 +15,7 @@ on_every_era!(
     what_the_service_would_run_twice_is_not_swept,
     a_planned_sweep_is_applied_later,
 );
-on_every_era!(always: a_sweep_leaves_the_dead_letters_as_the_service_s_own_does);
+on_every_era!(always: a_sweep_has_the_same_result_as_that_of_the_service);
 
 const NEXT: &str = "2.0.0+next";
 
@@ -51,7 +51,7 @@ async fn letters(db: &TestDatabase) -> Value {
     .await
 }
 
-async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatabase) {
+async fn a_sweep_has_the_same_result_as_that_of_the_service(db: TestDatabase) {
     let other = TestDatabase::new(db.era()).await;
     for table in WorkTable::ALL {
         for (status, disposition) in [
@@ -97,9 +97,9 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
             "SELECT reset_dead_letters_for_generation('{NEXT}')"
         ))
         .await;
-    let dry = sweep(&db, &["--dry-run"]).expect_status(0).json()["summary"].clone();
+    let dry_run = sweep(&db, &["--dry-run"]).expect_status(0).json()["summary"].clone();
     assert_eq!(
-        (&dry["matched"], &dry["ready"]),
+        (&dry_run["matched"], &dry_run["ready"]),
         (&json!(released), &json!(released))
     );
     assert_eq!(before, letters(&db).await);
@@ -123,7 +123,7 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
         .expect_status(0);
 }
 
-async fn pending(db: &TestDatabase, id: Uuid) -> bool {
+async fn was_swept(db: &TestDatabase, id: Uuid) -> bool {
     db.scalar(&format!(
         "SELECT recovery_status = 0 AND next_recovery_at <= now()
            AND coalesce(operator_notes, '') LIKE '%sweep: the fix is out%'
@@ -160,7 +160,7 @@ async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
         sweep(&db, &filter).expect_status(0).json()["summary"]["matched"],
         1
     );
-    assert!(pending(&db, ours).await);
+    assert!(was_swept(&db, ours).await);
 
     sweep(&db, &["--generation", "", "--yes"]).expect_status(2);
 }
@@ -178,6 +178,7 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
         .insert(DeadLetter::outbox().column("operator_disposition", 3))
         .await;
     let before = letters(&db).await;
+
     let output = sweep(&db, &["--yes", "--assume-own", "--break-at-most-once"]).expect_status(6);
     assert_eq!(output.json()["summary"]["skipped"], 2);
 
@@ -213,5 +214,5 @@ async fn a_planned_sweep_is_applied_later(db: TestDatabase) {
         (&summary["done"], &summary["skipped"]),
         (&json!(1), &json!(1))
     );
-    assert!(pending(&db, id).await && !pending(&db, held).await);
+    assert!(was_swept(&db, id).await && !was_swept(&db, held).await);
 }

@@ -33,11 +33,13 @@ async fn old_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
 fn pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value {
     let mut ids = Vec::new();
     loop {
-        let after = cursor.iter().flat_map(|cursor| ["--after", cursor]);
-        let list = Whizbang::new(db)
+        let mut list = Whizbang::new(db)
             .args(["dlq", "list", "--limit", "2", "-o", "json"])
-            .args(flags)
-            .args(after);
+            .args(flags);
+        if let Some(cursor) = &cursor {
+            list = list.args(["--after", cursor]);
+        }
+
         let page = list.run().expect_status(0).json();
         ids.extend(
             page["data"]
@@ -140,7 +142,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn a_cut_list_of_ids_warns_even_when_quiet() {
+async fn a_truncated_list_of_ids_warns_even_when_quiet() {
     let db = TestDatabase::new(Era::C).await;
     old_letters(&db, 3).await;
     let list = |limit| {

@@ -12,20 +12,25 @@ use crate::support::screens::Screens;
 
 on_every_era!(a_reservation_starts_only_after_approval);
 
-/// A database in which holding more than two dead letters needs approval, with `letters` of them.
+/// A person who may both make and approve changes.
+struct Operator {
+    role: String,
+    url: String,
+}
+
+/// A database in which holding more than two dead letters needs approval.
 struct GuardedDatabase {
     db: TestDatabase,
-    /// Two operators who may approve as well: role and URL.
-    maria: (String, String),
-    omar: (String, String),
+    maria: Operator,
+    omar: Operator,
 }
 
 impl GuardedDatabase {
     async fn new(letters: usize) -> Self {
-        Self::of(TestDatabase::new(Era::C).await, letters).await
+        Self::with_database(TestDatabase::new(Era::C).await, letters).await
     }
 
-    async fn of(db: TestDatabase, letters: usize) -> Self {
+    async fn with_database(db: TestDatabase, letters: usize) -> Self {
         db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 2)")
             .await;
         for _ in 0..letters {
@@ -41,7 +46,7 @@ impl GuardedDatabase {
                     migrate(&db, &[&["grants", "--role", &role], more].concat()).expect_status(0);
                 psql(&db, &grants.stdout).expect_status(0);
             }
-            people.push((role, url));
+            people.push(Operator { role, url });
         }
 
         let omar = people.remove(1);
@@ -49,9 +54,9 @@ impl GuardedDatabase {
         Self { db, maria, omar }
     }
 
-    fn run(&self, who: &(String, String), args: &[&str]) -> Output {
+    fn run(&self, operator: &Operator, args: &[&str]) -> Output {
         Whizbang::new(&self.db)
-            .env("WHIZBANG_DATABASE_URL", &who.1)
+            .env("WHIZBANG_DATABASE_URL", &operator.url)
             .args(args.iter().copied())
             .args(["--reason", "known cause", "-o", "json"])
             .run()
@@ -76,20 +81,25 @@ impl GuardedDatabase {
         id
     }
 
+    /// Has Omar approve an operation.
+    fn approve(&self, id: &str) -> Output {
+        self.run(&self.omar, &["operation", "approve", id, "--yes"])
+    }
+
     fn apply(&self, id: &str) -> Output {
         self.run(&self.maria, &["operation", "apply", id, "--yes"])
     }
 
-    /// Runs a statement directly as this person.
-    async fn sql(&self, who: &(String, String), sql: &str) -> Result<(), String> {
-        let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&who.1)
+    /// Runs a statement directly as this person. An error is its SQLSTATE.
+    async fn sql(&self, operator: &Operator, sql: &str) -> Result<(), String> {
+        let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&operator.url)
             .await
             .unwrap();
-        let ran = sqlx::raw_sql(sqlx::AssertSqlSafe(sql))
+        let result = sqlx::raw_sql(sqlx::AssertSqlSafe(sql))
             .execute(&mut connection)
             .await;
 
-        ran.map(drop).map_err(|error| {
+        result.map(drop).map_err(|error| {
             error
                 .as_database_error()
                 .and_then(|error| error.code())
@@ -109,7 +119,7 @@ impl GuardedDatabase {
         self.db.scalar(&format!("{state} = '{id}'")).await
     }
 
-    fn record_is_whole(&self) {
+    fn verify_audit(&self) {
         Whizbang::new(&self.db)
             .args(["audit", "verify"])
             .run()
@@ -120,6 +130,7 @@ impl GuardedDatabase {
 #[tokio::test]
 async fn a_guarded_change_waits_for_a_second_persons_approval() {
     let guarded = GuardedDatabase::new(3).await;
+
     let id = guarded.hold();
     assert_eq!(
         (guarded.held().await, guarded.state(&id).await.as_str()),
@@ -129,7 +140,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
     // The approver can see the items.
     let items = || {
         let shown = Whizbang::new(&guarded.db)
-            .env("WHIZBANG_DATABASE_URL", &guarded.omar.1)
+            .env("WHIZBANG_DATABASE_URL", &guarded.omar.url)
             .args(["audit", "show", &id, "-o", "json"]);
         let items = shown.run().expect_status(0).json()["data"][0]["items"].clone();
         let item = |item: &Value| (item["dead_letter_id"].clone(), item["result"].clone());
@@ -151,9 +162,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
     );
 
     guarded.apply(&id).expect_status(5);
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(0);
+    guarded.approve(&id).expect_status(0);
     assert_eq!(guarded.held().await, 0);
 
     let done = guarded.apply(&id).expect_status(0).json();
@@ -170,15 +179,14 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
 
     // The operation cannot be applied twice.
     guarded.apply(&id).expect_status(6);
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(6);
-    guarded.record_is_whole();
+    guarded.approve(&id).expect_status(6);
+    guarded.verify_audit();
 }
 
 #[tokio::test]
 async fn a_small_change_needs_no_approval() {
     let guarded = GuardedDatabase::new(2).await;
+
     guarded
         .run(
             &guarded.maria,
@@ -191,7 +199,7 @@ async fn a_small_change_needs_no_approval() {
 
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
     let mut screens = Screens::new();
-    let guarded = GuardedDatabase::of(db, 3).await;
+    let guarded = GuardedDatabase::with_database(db, 3).await;
     let policy = [
         "policy", "set", "replay", "--over", "2", "--reason", "r", "--yes",
     ];
@@ -203,11 +211,13 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
 
     for by_id in [false, true] {
         let mut ids = Vec::new();
-        for _ in 0..if by_id { 3 } else { 0 } {
-            ids.push(guarded.db.insert(DeadLetter::outbox()).await.to_string());
+        if by_id {
+            for _ in 0..3 {
+                ids.push(guarded.db.insert(DeadLetter::outbox()).await.to_string());
+            }
         }
 
-        let which: Vec<&str> = if by_id {
+        let selection: Vec<&str> = if by_id {
             ids.iter().map(String::as_str).collect()
         } else {
             vec!["--type", "Dual.*"]
@@ -221,25 +231,23 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
             "--allow-lossy",
         ];
 
-        let waits = guarded
-            .run(&guarded.maria, &[&words[..], &which].concat())
+        let waiting = guarded
+            .run(&guarded.maria, &[&words[..], &selection].concat())
             .expect_status(5);
-        let id = waits.json()["summary"]["operation_id"]
+        let id = waiting.json()["summary"]["operation_id"]
             .as_str()
             .unwrap()
             .to_owned();
         assert_eq!(guarded.held().await, 0);
 
-        guarded
-            .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-            .expect_status(0);
+        guarded.approve(&id).expect_status(0);
 
         let done = guarded.apply(&id).expect_status(0);
-        screens.add_text("stderr", &done.stderr);
+        screens.add_stderr(&done);
         assert_eq!(done.json()["summary"]["done"], 3);
     }
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
@@ -265,10 +273,13 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
     // Nor as a member of the other one's role.
     guarded
         .db
-        .execute(&format!("GRANT {} TO {}", guarded.omar.0, guarded.maria.0))
+        .execute(&format!(
+            "GRANT {} TO {}",
+            guarded.omar.role, guarded.maria.role
+        ))
         .await;
 
-    let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.0);
+    let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.role);
     assert_eq!(
         guarded.sql(&guarded.maria, &as_omar).await,
         Err("WB003".to_owned())
@@ -278,126 +289,94 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         .db
         .execute(&format!(
             "REVOKE {} FROM {}",
-            guarded.omar.0, guarded.maria.0
+            guarded.omar.role, guarded.maria.role
         ))
         .await;
 
     assert_eq!(
         guarded
-            .sql(&guarded.maria, &format!("SET ROLE {}", guarded.omar.0))
+            .sql(&guarded.maria, &format!("SET ROLE {}", guarded.omar.role))
             .await,
         Err("42501".to_owned())
     );
     assert_eq!(guarded.sql(&guarded.omar, &decide).await, Ok(()));
 }
 
+/// Statements that try to get around the approval of the operation `id`, and that the database
+/// refuses for lack of that approval.
+fn unapproved_changes(id: &str) -> Vec<String> {
+    let update = |set: &str| {
+        format!("UPDATE whizbang_operator.operations SET {set} WHERE operation_id = '{id}'")
+    };
+
+    vec![
+        update("state = 'planned'"),
+        update("state = 'running', done = 3, pending = 0"),
+        update("done = 3, pending = 0"),
+        // Without a plan.
+        format!(
+            "{}; UPDATE whizbang_operator.operations SET state = 'settled', settled_at = \
+             now(), matched = 3, done = 3 WHERE action = 'hold' AND state = 'running'",
+            begin_operation_sql("era", "'C'")
+        ),
+    ]
+}
+
+/// Like [`unapproved_changes`], for statements that no operator may run at all.
+fn forbidden_changes(id: &str, other_role: &str) -> Vec<String> {
+    let update = |table: &str, set: &str| {
+        format!("UPDATE whizbang_operator.{table} SET {set} WHERE operation_id = '{id}'")
+    };
+
+    vec![
+        update("operations", "matched = 1, pending = 1"),
+        update("operations", "database_role = 'x'"),
+        update("operations", "action = 'note'"),
+        update("operations", "parameters = '{}'"),
+        update("operations", "plan_digest = NULL"),
+        update("members", "id = gen_random_uuid()"),
+        format!(
+            "INSERT INTO whizbang_operator.members (operation_id, ordinal, id) \
+             VALUES ('{id}', 9, gen_random_uuid())"
+        ),
+        format!(
+            "INSERT INTO whizbang_operator.items (operation_id, ordinal, named, result) \
+             VALUES ('{id}', 9, 'x', 'done')"
+        ),
+        update(
+            "approvals",
+            "decision = 'approved', plan_digest = 'x', database_role = 'x', reason = 'x', \
+             decided_at = now(), expires_at = 'infinity'",
+        ),
+        format!("DELETE FROM whizbang_operator.approvals WHERE operation_id = '{id}'"),
+        "UPDATE whizbang_operator.policy SET over_items = 9".to_owned(),
+        "DELETE FROM whizbang_operator.policy".to_owned(),
+        "TRUNCATE whizbang_operator.policy".to_owned(),
+        // As another person, or as one that is planned already.
+        begin_operation_sql("database_role", &format!("'{other_role}'")),
+        begin_operation_sql("state", "'planned'"),
+        begin_operation_sql("plan_digest", "'x'"),
+    ]
+}
+
 #[tokio::test]
 async fn no_operator_grant_bypasses_approval() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    guarded
-        .db
-        .execute(&format!(
-            "GRANT ALL ON ALL TABLES IN SCHEMA whizbang_operator TO {}",
-            guarded.maria.0
-        ))
-        .await;
+    let grant = format!(
+        "GRANT ALL ON ALL TABLES IN SCHEMA whizbang_operator TO {}",
+        guarded.maria.role
+    );
+    guarded.db.execute(&grant).await;
 
-    let of = format!("WHERE operation_id = '{id}'");
-    for (sql, code) in [
-        (
-            format!("UPDATE whizbang_operator.operations SET state = 'planned' {of}"),
-            "WB001",
-        ),
-        (
-            format!(
-                "UPDATE whizbang_operator.operations \
-                 SET state = 'running', done = 3, pending = 0 {of}"
-            ),
-            "WB001",
-        ),
-        (
-            format!("UPDATE whizbang_operator.operations SET done = 3, pending = 0 {of}"),
-            "WB001",
-        ),
-        (
-            format!("UPDATE whizbang_operator.operations SET matched = 1, pending = 1 {of}"),
-            "42501",
-        ),
-        (
-            format!("UPDATE whizbang_operator.operations SET database_role = 'x' {of}"),
-            "42501",
-        ),
-        (
-            format!("UPDATE whizbang_operator.operations SET action = 'note' {of}"),
-            "42501",
-        ),
-        (
-            format!("UPDATE whizbang_operator.operations SET parameters = '{{}}' {of}"),
-            "42501",
-        ),
-        (
-            format!("UPDATE whizbang_operator.operations SET plan_digest = NULL {of}"),
-            "42501",
-        ),
-        (
-            format!("UPDATE whizbang_operator.members SET id = gen_random_uuid() {of}"),
-            "42501",
-        ),
-        (
-            format!(
-                "INSERT INTO whizbang_operator.members (operation_id, ordinal, id) \
-                 VALUES ('{id}', 9, gen_random_uuid())"
-            ),
-            "42501",
-        ),
-        (
-            format!(
-                "INSERT INTO whizbang_operator.items (operation_id, ordinal, named, result) \
-                 VALUES ('{id}', 9, 'x', 'done')"
-            ),
-            "42501",
-        ),
-        (
-            format!(
-                "UPDATE whizbang_operator.approvals \
-                 SET decision = 'approved', plan_digest = 'x', database_role = 'x', reason = 'x', \
-                 decided_at = now(), expires_at = 'infinity' {of}"
-            ),
-            "42501",
-        ),
-        (
-            format!("DELETE FROM whizbang_operator.approvals {of}"),
-            "42501",
-        ),
-        (
-            "UPDATE whizbang_operator.policy SET over_items = 9".to_owned(),
-            "42501",
-        ),
-        ("DELETE FROM whizbang_operator.policy".to_owned(), "42501"),
-        ("TRUNCATE whizbang_operator.policy".to_owned(), "42501"),
-        // As another person, or as one that is planned already.
-        (
-            begun("database_role", &format!("'{}'", guarded.omar.0)),
-            "42501",
-        ),
-        (begun("state", "'planned'"), "42501"),
-        (begun("plan_digest", "'x'"), "42501"),
-        // Without a plan.
-        (
-            format!(
-                "{}; UPDATE whizbang_operator.operations SET state = 'settled', settled_at = \
-                 now(), matched = 3, done = 3 WHERE action = 'hold' AND state = 'running'",
-                begun("era", "'C'")
-            ),
-            "WB001",
-        ),
+    for (statements, code) in [
+        (unapproved_changes(&id), "WB001"),
+        (forbidden_changes(&id, &guarded.omar.role), "42501"),
     ] {
-        assert_eq!(
-            guarded.sql(&guarded.maria, &sql).await,
-            Err(code.to_owned()),
-            "{sql}"
-        );
+        for sql in statements {
+            let result = guarded.sql(&guarded.maria, &sql).await;
+            assert_eq!(result, Err(code.to_owned()), "{sql}");
+        }
     }
 
     assert_eq!(guarded.state(&id).await, "awaiting-approval");
@@ -407,7 +386,7 @@ async fn no_operator_grant_bypasses_approval() {
 }
 
 /// SQL that begins an operation as an operator may, except for one column.
-fn begun(column: &str, value: &str) -> String {
+fn begin_operation_sql(column: &str, value: &str) -> String {
     let era = if column == "era" { "" } else { "era, " };
     let letter = if column == "era" { "" } else { "'C', " };
     format!(
@@ -418,15 +397,12 @@ fn begun(column: &str, value: &str) -> String {
 }
 
 #[tokio::test]
-async fn an_approval_runs_out_and_can_be_given_again() {
+async fn an_approval_expires_and_can_be_given_again() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(0);
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(6);
+
+    guarded.approve(&id).expect_status(0);
+    guarded.approve(&id).expect_status(6);
     guarded
         .db
         .execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'")
@@ -442,19 +418,18 @@ async fn an_approval_runs_out_and_can_be_given_again() {
         Err("WB001".to_owned())
     );
 
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(0);
+    guarded.approve(&id).expect_status(0);
     guarded.apply(&id).expect_status(0);
     assert_eq!(guarded.held().await, 3);
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
 async fn an_approval_covers_only_the_reviewed_plan() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
+
     let decide = format!(
         "SELECT whizbang_operator.decide_operation('{id}', 'another', 'approved', \
          '{{\"reason\": \"r\"}}')"
@@ -464,9 +439,7 @@ async fn an_approval_covers_only_the_reviewed_plan() {
         Err("WB002".to_owned())
     );
 
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(0);
+    guarded.approve(&id).expect_status(0);
 
     // Even with every trigger bypassed, the approval is for a different plan.
     guarded
@@ -486,15 +459,14 @@ async fn an_approval_covers_only_the_reviewed_plan() {
 async fn rejection_ends_an_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
+
     guarded
         .run(&guarded.omar, &["operation", "reject", &id])
         .expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
 
     guarded.apply(&id).expect_status(6);
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(6);
+    guarded.approve(&id).expect_status(6);
 
     let skipped: i64 = guarded
         .db
@@ -502,7 +474,7 @@ async fn rejection_ends_an_operation() {
         .await;
     assert_eq!((skipped, guarded.held().await), (3, 0));
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
@@ -510,9 +482,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
     let guarded = GuardedDatabase::new(3).await;
     for more in ["", "expires_at = now() - interval '1 second'"] {
         let id = guarded.hold();
-        guarded
-            .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-            .expect_status(0);
+        guarded.approve(&id).expect_status(0);
 
         if !more.is_empty() {
             guarded
@@ -537,9 +507,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
 
     // An effect outside of the database cannot be called back.
     let id = guarded.hold();
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(0);
+    guarded.approve(&id).expect_status(0);
     guarded
         .db
         .execute("UPDATE whizbang_operator.approvals SET used_at = now()")
@@ -549,18 +517,19 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
         .expect_status(6);
     assert_eq!(guarded.held().await, 0);
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
 async fn the_planner_may_cancel_a_waiting_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
+
     guarded
         .run(&guarded.maria, &["operation", "cancel", &id])
         .expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
@@ -575,34 +544,33 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
         .into_iter()
         .chain(ids.iter().map(String::as_str))
         .collect();
+
     let preview = guarded
         .run(&guarded.maria, &[&args[..], &["--dry-run"]].concat())
         .expect_status(0);
-    screens.add_text("stderr", &preview.stderr);
+    screens.add_stderr(&preview);
     assert_eq!(preview.json()["summary"]["pending"], 3);
 
-    let waits = guarded
+    let waiting = guarded
         .run(&guarded.maria, &[&args[..], &["--yes"]].concat())
         .expect_status(5);
-    let id = waits.json()["summary"]["operation_id"]
+    let id = waiting.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
         .to_owned();
     assert_eq!(
         (
-            waits.json()["data"][0]["code"].clone(),
+            waiting.json()["data"][0]["code"].clone(),
             guarded.held().await
         ),
         ("awaiting-approval".into(), 0)
     );
 
-    guarded
-        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-        .expect_status(0);
+    guarded.approve(&id).expect_status(0);
     guarded.apply(&id).expect_status(0);
     assert_eq!(guarded.held().await, 3);
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
@@ -620,7 +588,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
         .await;
     let edit = |more: &[&str]| {
         Whizbang::new(&guarded.db)
-            .env("WHIZBANG_DATABASE_URL", &guarded.maria.1)
+            .env("WHIZBANG_DATABASE_URL", &guarded.maria.url)
             .args([
                 "dlq",
                 "edit",
@@ -639,10 +607,10 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     let refused = edit(&[]).expect_status(5);
     screens.add(&refused);
 
-    for said in ["whizbang policy show", "--break-glass"] {
+    for advice in ["whizbang policy show", "--break-glass"] {
         assert!(
-            refused.stderr.contains(said),
-            "no '{said}' in {}",
+            refused.stderr.contains(advice),
+            "no '{advice}' in {}",
             refused.stderr
         );
     }
@@ -669,6 +637,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
 async fn a_skipped_approval_is_recorded_permanently() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
+
     let broken = || async {
         guarded
             .db
@@ -713,16 +682,24 @@ async fn a_skipped_approval_is_recorded_permanently() {
         Err("42501".to_owned())
     );
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 
     // No glass is broken when no approval is needed.
-    let one: String = guarded
+    let letter: String = guarded
         .db
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1")
         .await;
     guarded.run(
         &guarded.maria,
-        &["dlq", "note", &one, "--yes", "--break-glass", "--text", "x"],
+        &[
+            "dlq",
+            "note",
+            &letter,
+            "--yes",
+            "--break-glass",
+            "--text",
+            "x",
+        ],
     );
     assert_eq!(broken().await, 3);
 }
@@ -732,20 +709,23 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
     let check = |status| {
-        let line = Whizbang::new(&guarded.db)
+        Whizbang::new(&guarded.db)
             .args(["check", "pending-approvals"])
             .run()
-            .expect_status(status);
-        line.stdout.lines().next().unwrap().to_owned()
+            .expect_status(status)
     };
-    screens.add_text("nothing waits", check(0));
+    let mut first_line = |output: Output| {
+        let line = output.stdout.lines().next().unwrap();
+        screens.add_part(&output, "first line", line);
+        line.to_owned()
+    };
+    first_line(check(0));
 
     let id = guarded.hold();
-    let waits = check(1);
-    screens.add_text("one waits", &waits);
+    let waiting = first_line(check(1));
     assert!(
-        waits.contains(&format!(": whizbang operation show {id}")),
-        "{waits}"
+        waiting.contains(&format!(": whizbang operation show {id}")),
+        "{waiting}"
     );
 
     guarded
@@ -755,8 +735,7 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
         )
         .expect_status(0);
 
-    let broken = check(1);
-    screens.add_text("broken glass", &broken);
+    let broken = first_line(check(1));
     assert!(
         broken.contains(&format!("whizbang audit show {id}")),
         "{broken}"
@@ -774,23 +753,19 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
     check(0);
 }
 
+/// The rules of the policy, as lines of CSV.
+fn policy_rules(db: &TestDatabase) -> Vec<String> {
+    let shown = Whizbang::new(db)
+        .args(["policy", "show", "-o", "csv"])
+        .run()
+        .expect_status(0);
+    shown.stdout.lines().skip(1).map(str::to_owned).collect()
+}
+
 #[tokio::test]
-async fn the_policy_is_set_by_its_owner_alone() {
+async fn only_the_owner_sets_the_policy() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(2).await;
-    let rules = || {
-        let rules = Whizbang::new(&guarded.db)
-            .args(["policy", "show", "-o", "csv"])
-            .run()
-            .expect_status(0);
-
-        rules
-            .stdout
-            .lines()
-            .skip(1)
-            .map(str::to_owned)
-            .collect::<Vec<_>>()
-    };
 
     let defaults = [
         "give-up,any,1000",
@@ -800,11 +775,11 @@ async fn the_policy_is_set_by_its_owner_alone() {
         "replay,any,1000",
         "any,production,10000",
     ];
-    assert_eq!(rules(), defaults);
+    assert_eq!(policy_rules(&guarded.db), defaults);
 
     let grant = format!(
         "GRANT ALL ON whizbang_operator.policy TO {}",
-        guarded.maria.0
+        guarded.maria.role
     );
 
     for sql in ["", &grant] {
@@ -833,11 +808,11 @@ async fn the_policy_is_set_by_its_owner_alone() {
             .run()
     };
     set(&["hold", "--never", "--dry-run"]).expect_status(0);
-    assert_eq!(rules(), defaults);
+    assert_eq!(policy_rules(&guarded.db), defaults);
 
     set(&["hold", "--never"]).expect_status(0);
     set(&["hold", "--over", "1", "--environment", "PROD"]).expect_status(0);
-    assert!(rules().contains(&"hold,production,1".to_owned()));
+    assert!(policy_rules(&guarded.db).contains(&"hold,production,1".to_owned()));
 
     set(&["edit", "--over", "1"]).expect_status(2);
 
@@ -845,7 +820,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
     let hold = |environment: &str| {
         let config = format!(
             "default_profile = 'p'\n[profile.p]\nurl = '{}'\nenvironment = '{environment}'",
-            guarded.maria.1
+            guarded.maria.url
         );
         let args = ["dlq", "hold", "--type", "Dual.*", "--yes", "--reason", "r"];
 
@@ -858,12 +833,13 @@ async fn the_policy_is_set_by_its_owner_alone() {
     hold("live").expect_status(5);
     hold("staging").expect_status(0);
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
-async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
+async fn any_amount_but_zero_is_money_at_risk() {
     let guarded = GuardedDatabase::new(0).await;
+
     for (details, at_risk) in [
         (r#"{"amount": "12.50"}"#, true),
         (r#"{"Amount_At_Risk": "-0.01", "currency": "EUR"}"#, true),
@@ -881,15 +857,19 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         (r#"{"amount": 0}"#, false),
         (r#"{"count": "3"}"#, false),
     ] {
-        let says = guarded
+        let verdict = guarded
             .db
             .scalar::<bool>(&format!(
                 "SELECT whizbang_operator.money_at_risk('{details}')"
             ))
             .await;
-        assert_eq!(says, at_risk, "{details}");
+        assert_eq!(verdict, at_risk, "{details}");
     }
+}
 
+#[tokio::test]
+async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
+    let guarded = GuardedDatabase::new(0).await;
     let ids: Vec<String> = sqlx::query_scalar(
         "INSERT INTO whizbang_operator.findings
             (finding_id, service, invariant, key, severity, repair, details, digest, first_seen_at,
@@ -917,8 +897,8 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     };
     resolve(&ids[0]).expect_status(0);
 
-    let waits = resolve(&ids[1]).expect_status(5);
-    let operation = waits.json()["summary"]["operation_id"]
+    let waiting = resolve(&ids[1]).expect_status(5);
+    let operation = waiting.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
         .to_owned();
@@ -939,12 +919,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         Err("WB001".to_owned())
     );
 
-    guarded
-        .run(
-            &guarded.omar,
-            &["operation", "approve", &operation, "--yes"],
-        )
-        .expect_status(0);
+    guarded.approve(&operation).expect_status(0);
 
     guarded.apply(&operation).expect_status(0);
     assert_eq!(
@@ -952,7 +927,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         "resolved,resolved"
     );
 
-    guarded.record_is_whole();
+    guarded.verify_audit();
 }
 
 #[tokio::test]
@@ -974,7 +949,7 @@ async fn an_import_continues_only_from_the_approved_file() {
 
     let run = |lines: &str, args: &[&str]| {
         Whizbang::new(&guarded.db)
-            .env("WHIZBANG_DATABASE_URL", &guarded.maria.1)
+            .env("WHIZBANG_DATABASE_URL", &guarded.maria.url)
             .args(args.iter().copied())
             .args([
                 "--chunk",
@@ -993,24 +968,22 @@ async fn an_import_continues_only_from_the_approved_file() {
     let file = folder.path().join("letters");
     for name in ["-", file.to_str().unwrap()] {
         std::fs::write(&file, &lines).unwrap();
-        let waits = run(&lines, &["dlq", "import", name]).expect_status(5);
-        let id = waits.json()["summary"]["operation_id"]
+        let waiting = run(&lines, &["dlq", "import", name]).expect_status(5);
+        let id = waiting.json()["summary"]["operation_id"]
             .as_str()
             .unwrap()
             .to_owned();
         let apply = ["operation", "apply", &id];
         assert!(
-            waits
+            waiting
                 .stderr
                 .contains(&format!("`whizbang operation apply {id}")),
             "{}",
-            waits.stderr
+            waiting.stderr
         );
 
         run(&lines, &apply).expect_status(5);
-        guarded
-            .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
-            .expect_status(0);
+        guarded.approve(&id).expect_status(0);
 
         let forged = lines.replace("Dual.Placed", "Dual.Forged");
         std::fs::write(&file, &forged).unwrap();

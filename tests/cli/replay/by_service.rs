@@ -4,7 +4,10 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, dead_letter, differing, done, inbox_row, promote, refused, replay, row};
+use super::{
+    OUT_OF_ORDER, dead_letter, differing, done, expect_refused, inbox_row, item, promote, refused,
+    replay, row,
+};
 use crate::on_era_e;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
@@ -22,18 +25,18 @@ on_era_e!(
     a_replay_that_needs_the_service_is_refused_without_a_live_instance,
     an_inbox_message_is_handed_to_the_service,
     a_message_that_the_service_refuses_is_reported,
-    without_an_instance_an_inbox_message_goes_in_whole,
+    without_an_instance_an_inbox_message_is_restored_in_full,
     a_message_that_waits_in_its_queue_is_left_alone,
     promote_undo_and_replay_run_a_message_once,
     an_undone_replay_leaves_the_dead_letter_as_it_was,
-    a_message_that_the_sweep_let_go_has_probably_run,
+    a_message_whose_dead_letter_a_sweep_reset_has_probably_run,
     a_restore_request_is_left_to_the_service,
     an_old_dead_letter_gets_back_what_its_envelope_says,
     whatever_its_status_a_message_that_ran_needs_a_flag,
     a_message_in_its_queue_is_left_alone_also_after_a_sweep,
     messages_that_the_service_moved_keep_their_order_one_by_one,
     the_order_in_which_messages_were_stored_wins_over_their_ids,
-    an_event_that_is_history_is_not_edited,
+    a_stored_event_is_not_edited,
     the_service_is_asked_only_for_what_it_supports,
     a_parked_message_comes_back_parked_and_that_is_reported,
     a_promote_is_not_undone_after_later_events_ran,
@@ -48,34 +51,31 @@ fn change(db: &TestDatabase, words: &[&str]) -> Output {
 }
 
 async fn order(db: &TestDatabase) -> Vec<Uuid> {
-    let by = if db.era() == Era::EPlus {
+    let columns = if db.era() == Era::EPlus {
         "emission_position"
     } else {
         "created_at, message_id"
     };
 
     db.scalar(&format!(
-        "SELECT array_agg(message_id ORDER BY {by}) FROM wh_outbox"
+        "SELECT array_agg(message_id ORDER BY {columns}) FROM wh_outbox"
     ))
     .await
 }
 
 async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let kept = json!({"t": "acme", "u": "7"});
-    let row_in = Row::outbox()
+    let failed = Row::outbox()
         .scope(kept.clone())
         .column("flags", 32)
         .column("priority", 20)
-        .at("-1h");
-    let id = db
-        .insert(
-            row_in
-                .column("envelope_type", "Envelope`1[[Shop.Paid]]")
-                .failed("boom")
-                .attempts(10),
-        )
-        .await;
+        .at("-1h")
+        .column("envelope_type", "Envelope`1[[Shop.Paid]]")
+        .failed("boom")
+        .attempts(10);
+    let id = db.insert(failed).await;
     let before = row(&db, "wh_outbox", "message_id", id).await;
+
     let letter = promote(&db, id);
     done(&db, letter, &[OUT_OF_ORDER]);
 
@@ -84,7 +84,7 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
 
     // The number of a row that is gone is free, and nothing else waits here.
     changed.retain(|column| column != "emission_position" && column != "partition_number");
-    let tried = [
+    let may_change = [
         "attempts",
         "error",
         "failure_reason",
@@ -95,7 +95,7 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     assert!(
         changed
             .iter()
-            .all(|column| tried.contains(&column.as_str())),
+            .all(|column| may_change.contains(&column.as_str())),
         "{changed:?}"
     );
     assert_eq!(
@@ -141,6 +141,7 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
 
     let letter = promote(&db, all[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
+
     assert_eq!(order(&db).await, all);
 }
 
@@ -175,13 +176,15 @@ async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: 
         // Other messages of a known type tell what it is.
         let letter = db.insert(letter.message_type("Shop.Unheard, Shop")).await;
         let before = db.checksum_wh_tables().await;
-        let item = refused(
+
+        let output = expect_refused(
             &db,
             letter,
             &["--allow-lossy", OUT_OF_ORDER],
             "service-only",
         );
-        screens.add_text("message", &item["message"]);
+
+        screens.add_field(&output, "/data/0/message");
         assert_eq!(db.checksum_wh_tables().await, before);
     }
 }
@@ -194,9 +197,9 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
         let letter = db.insert(letter.column("recovery_attempts", 1)).await;
         let before = dead_letter(&db, letter).await;
         let mut hand_over = || {
-            let output = replay(&db, letter, &[]).expect_status(0).json();
-            let item = &output["data"][0];
-            let summary = &output["summary"];
+            let output = replay(&db, letter, &[]).expect_status(0);
+            let item = item(&output);
+            let summary = &output.json()["summary"];
             assert_eq!(
                 (&item["result"], &item["code"]),
                 (&json!("pending"), &json!("handed-over")),
@@ -207,7 +210,7 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
                 (&json!(1), &json!(0))
             );
             assert!(item["warnings"].to_string().contains("10m"), "{item}");
-            screens.add_text("warnings", &item["warnings"]);
+            screens.add_field(&output, "/data/0/warnings");
 
             summary["operation_id"].as_str().unwrap().to_owned()
         };
@@ -233,6 +236,7 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
 async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
+
     let output = replay(&db, letter, &[]).expect_status(0).json();
     let operation = output["summary"]["operation_id"].as_str().unwrap();
     db.execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
@@ -245,7 +249,7 @@ async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     assert_eq!(watched.json()["data"][0]["outcome"], "refused");
 }
 
-async fn without_an_instance_an_inbox_message_goes_in_whole(db: TestDatabase) {
+async fn without_an_instance_an_inbox_message_is_restored_in_full(db: TestDatabase) {
     let message = db
         .insert(
             Row::inbox()
@@ -357,7 +361,7 @@ async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
     assert_eq!(differing(&before, &after), Vec::<String>::new());
 }
 
-async fn a_message_that_the_sweep_let_go_has_probably_run(db: TestDatabase) {
+async fn a_message_whose_dead_letter_a_sweep_reset_has_probably_run(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     done(&db, letter, &[OUT_OF_ORDER]);
@@ -521,7 +525,7 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
     assert_eq!(order(&db).await, stored);
 }
 
-async fn an_event_that_is_history_is_not_edited(db: TestDatabase) {
+async fn a_stored_event_is_not_edited(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -606,16 +610,16 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
         &message.to_string(),
     ];
     let output = change(&db, &words).expect_status(0);
-    screens.add_text("message", &output.json()["data"][0]["message"]);
-    screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
+    screens.add_field(&output, "/data/0/message");
+    screens.add_field(&output, "/data/0/warnings");
 
     let letter = output.json()["data"][0]["dead_letter_id"]
         .as_str()
         .unwrap()
         .to_owned();
     let output = change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
-    screens.add_text("message", &output.json()["data"][0]["message"]);
-    screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
+    screens.add_field(&output, "/data/0/message");
+    screens.add_field(&output, "/data/0/warnings");
 
     let mut worker = Worker::start(&db).await;
     worker.recover_due(10).await;

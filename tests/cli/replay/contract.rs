@@ -1,19 +1,25 @@
 //! Before era E a replay is our own statement; it equals the service's recover_dead_letter in
 //! everything but the columns that are listed here.
 
-use super::{OUT_OF_ORDER, dead_letter, differing, done, inbox_row, row};
+use uuid::Uuid;
+
+use super::{OUT_OF_ORDER, dead_letter, differing, done, expect_done, inbox_row, row};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era_and_e};
-use uuid::Uuid;
 
 /// The type of an envelope around the message type of the test data.
-pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts]], Whizbang.Core";
+pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1\
+    [[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts]], Whizbang.Core";
 
-on_every_era_and_e!(always: an_outbox_row_equals_a_recovered_one, a_projection_item_equals_a_recovered_one);
+on_every_era_and_e!(
+    always:
+    an_outbox_row_equals_a_recovered_one,
+    a_projection_item_equals_a_recovered_one,
+);
 // Later the service alone puts these back.
 on_eras!([era_b B, era_c C, era_d D] always: an_inbox_row_equals_a_recovered_one);
 on_eras!(
@@ -40,7 +46,7 @@ async fn recover(db: &TestDatabase, id: Uuid) {
     );
 }
 
-async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
+async fn assert_same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
     let ours = dead_letter(db, id).await;
     let theirs = dead_letter(other, id).await;
     if db.era() >= Era::E {
@@ -69,6 +75,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let stream = Uuid::from_u128(0x5e71ce);
     let (other, id) = twins(&db, DeadLetter::outbox().source(message).stream(stream)).await;
+
     done(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
 
@@ -81,7 +88,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     assert_eq!(ours["envelope_type"], ENVELOPE_TYPE);
     assert_eq!(ours["scope"]["t"], "acme");
 
-    same_dead_letter(&db, &other, id).await;
+    assert_same_dead_letter(&db, &other, id).await;
 
     // Without a stream there is no partition; the all-zero stream is none.
     let message = Uuid::now_v7();
@@ -112,6 +119,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
+
     done(&db, id, &[]);
     recover(&other, id).await;
 
@@ -120,20 +128,20 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
 
     // Each database is a service of its own, which the trigger fills in.
     ours["source_service_id"] = theirs["source_service_id"].clone();
-    let told = [
+    let expected = [
         "handler_name",
         "is_event",
         "partition_number",
         "received_at",
         "scope",
     ];
-    assert_eq!(differing(&ours, &theirs), told);
+    assert_eq!(differing(&ours, &theirs), expected);
     assert_eq!(
         (&ours["handler_name"], &ours["is_event"]),
         (&"OrderPlacedHandler".into(), &true.into())
     );
 
-    same_dead_letter(&db, &other, id).await;
+    assert_same_dead_letter(&db, &other, id).await;
 }
 
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
@@ -152,6 +160,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
 
     done(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
+
     let table = WorkTable::Perspective;
     let ours = row(&db, table.name(), table.key(), item).await;
     let theirs = row(&other, table.name(), table.key(), item).await;
@@ -160,7 +169,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
         differences(&db, &["partition_number"])
     );
 
-    same_dead_letter(&db, &other, id).await;
+    assert_same_dead_letter(&db, &other, id).await;
 }
 
 /// The recovery of era B can't handle broker messages, so there is nothing to compare with.
@@ -169,6 +178,7 @@ async fn a_broker_message_gets_its_handler_in_era_b() {
     let db = TestDatabase::new(Era::B).await;
     let message = Uuid::now_v7();
     let (_, id) = twins(&db, DeadLetter::broker().source(message)).await;
+
     done(&db, id, &[]);
     assert_eq!(
         inbox_row(&db, message).await["handler_name"],
@@ -179,6 +189,7 @@ async fn a_broker_message_gets_its_handler_in_era_b() {
 async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::broker().source(message)).await;
+
     done(&db, id, &[]);
 
     let ours = inbox_row(&db, message).await;
@@ -199,7 +210,7 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
         ]
     );
 
-    same_dead_letter(&db, &other, id).await;
+    assert_same_dead_letter(&db, &other, id).await;
 }
 
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
@@ -210,8 +221,7 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
         db.insert(Row::deduplication(message, 3)).await;
     }
 
-    let item = done(&db, id, &[]);
-    screens.add_text("warnings", &item["warnings"]);
+    screens.add_field(&expect_done(&db, id, &[]), "/data/0/warnings");
 
     recover(&other, id).await;
     let ours = row(&db, "wh_message_deduplication", "message_id", message).await;
@@ -223,8 +233,8 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
         serde_json::from_value(dead_letter(&db, again).await["source_id"].clone()).unwrap();
     db.insert(Row::deduplication(message, 9)).await;
 
-    let item = done(&db, again, &["--reset-observations"]);
-    screens.add_text("warnings", &item["warnings"]);
+    let output = expect_done(&db, again, &["--reset-observations"]);
+    screens.add_field(&output, "/data/0/warnings");
     assert_eq!(
         row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"],
         0

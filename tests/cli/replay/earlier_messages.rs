@@ -271,19 +271,19 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
     let db = TestDatabase::new(Era::C).await;
     let template = db.insert(DeadLetter::perspective()).await;
     db.execute(&format!(
-        "INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type,
-           version)
+        "INSERT INTO wh_event_store
+           (event_id, stream_id, aggregate_id, aggregate_type, event_type, version)
          SELECT ('0190a000-0000-7000-8000-' || lpad(n::text, 12, '0'))::uuid, d.stream_id,
-           d.stream_id, 'A', 'A', n
+                d.stream_id, 'A', 'A', n
          FROM wh_dead_letters AS d, generate_series(1, 600) AS n;
-         INSERT INTO wh_event_body (event_id, event_data, metadata) SELECT event_id, '{{}}', '{{}}'
-           FROM wh_event_store;
-         INSERT INTO wh_dead_letters (dead_letter_id, source_table, source_id, stream_id,
-           message_type, perspective_name, envelope,
-                                      failure_reason, attempts_when_dlq, generation)
+         INSERT INTO wh_event_body (event_id, event_data, metadata)
+         SELECT event_id, '{{}}', '{{}}' FROM wh_event_store;
+         INSERT INTO wh_dead_letters
+           (dead_letter_id, source_table, source_id, stream_id, message_type, perspective_name,
+            envelope, failure_reason, attempts_when_dlq, generation)
          SELECT gen_random_uuid(), d.source_table, gen_random_uuid(), d.stream_id, d.message_type,
-           d.perspective_name,
-                d.envelope || jsonb_build_object('event_id', e.event_id), 5, 10, 'b1'
+                d.perspective_name, d.envelope || jsonb_build_object('event_id', e.event_id),
+                5, 10, 'b1'
          FROM wh_dead_letters AS d, wh_event_store AS e;
          DELETE FROM wh_dead_letters WHERE dead_letter_id = '{template}'"
     ))

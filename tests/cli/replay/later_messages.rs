@@ -1,9 +1,9 @@
-//! Whether later messages ran already.
+//! How a replay finds out whether later messages of the stream have already run.
 
 use uuid::Uuid;
 
 use super::placement::ids;
-use super::{OUT_OF_ORDER, command, done, refused};
+use super::{OUT_OF_ORDER, command, done, expect_refused, refused};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
@@ -38,8 +38,9 @@ async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     let letter = dead_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
 
-    let item = refused(&db, letter, &[], "out-of-order");
-    screens.add_text("message", &item["message"]);
+    let output = expect_refused(&db, letter, &[], "out-of-order");
+    screens.add_field(&output, "/data/0/message");
+
     assert_eq!(
         done(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"],
         "yes"
@@ -55,6 +56,7 @@ async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
     db.insert(Row::stored_event(stream, 3).id(third)).await;
     db.insert(DeadLetter::outbox().source(third).stream(stream))
         .await;
+
     assert_eq!(
         done(&db, letter, &["--allow-lossy"])["after"]["later_ran"],
         "no"
@@ -95,8 +97,8 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     )
     .await;
 
-    let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
-    screens.add_text("message", &item["message"]);
+    let output = expect_refused(&db, letter, &["--allow-lossy"], "order-unknown");
+    screens.add_field(&output, "/data/0/message");
 
     // The cursor of a projection tells all the same.
     let [first, second, before] = ids();
@@ -131,15 +133,16 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     )
     .await;
 
-    let dry = command(&db, &[letter], &["--allow-lossy", "--dry-run"])
+    let dry_run = command(&db, &[letter], &["--allow-lossy", "--dry-run"])
         .run()
         .expect_status(0);
-    assert!(!dry.stderr.contains(OUT_OF_ORDER), "{}", dry.stderr);
+    assert!(!dry_run.stderr.contains(OUT_OF_ORDER), "{}", dry_run.stderr);
 
     db.insert(Row::outbox().stream(stream).column("is_event", false))
         .await;
-    let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
-    screens.add_text("message", &item["message"]);
+
+    let output = expect_refused(&db, letter, &["--allow-lossy"], "order-unknown");
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
@@ -154,13 +157,13 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     );
 
     // A dry run lists the flag and exits 0.
-    let dry = command(&db, &[letter], &["--dry-run"])
+    let dry_run = command(&db, &[letter], &["--dry-run"])
         .run()
         .expect_status(0);
     assert!(
-        dry.stderr.contains("--allow-out-of-order"),
+        dry_run.stderr.contains("--allow-out-of-order"),
         "{}",
-        dry.stderr
+        dry_run.stderr
     );
 
     // On a terminal a yes at the prompt is enough.
@@ -169,8 +172,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         &letter.to_string(),
         "--reason",
         "the cause is mended",
-    ]
-    .map(str::to_owned);
+    ];
     let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
     terminal.expect("may have already run");
     terminal.expect("replay 1 of 1?");
@@ -188,8 +190,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         "elsewhere",
         "--reason",
         "the cause is mended",
-    ]
-    .map(str::to_owned);
+    ];
     let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
     terminal.expect("1 more if you confirm");
     terminal.expect("replay 1 of 1?");
@@ -208,8 +209,9 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(first))
         .await;
-    let item = refused(&db, letter, &[], "out-of-order");
-    screens.add_text("warnings", &item["warnings"]);
+
+    let output = expect_refused(&db, letter, &[], "out-of-order");
+    screens.add_field(&output, "/data/0/warnings");
 
     done(&db, letter, &[OUT_OF_ORDER]);
 }
@@ -223,6 +225,7 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(second))
         .await;
+
     done(&db, letter, &[]);
 }
 

@@ -21,47 +21,54 @@ use crate::support::database::TestDatabase;
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 fn command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
-    let fixed = [
-        "replay",
-        "--schema",
-        "orders_svc",
-        "--reason",
-        "the cause is mended",
-        "--yes",
-        "-o",
-        "json",
-    ];
-
-    let ids = ids.iter().map(Uuid::to_string);
-    let words = fixed
-        .into_iter()
-        .chain(flags.iter().copied())
-        .map(str::to_owned);
-    Whizbang::new(db).args(words.chain(ids))
+    Whizbang::new(db)
+        .args(["replay", "--schema", "orders_svc"])
+        .args(["--reason", "the cause is mended", "--yes", "-o", "json"])
+        .args(flags)
+        .args(ids.iter().map(Uuid::to_string))
 }
 
 fn replay(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Output {
     command(db, &[id], flags).run()
 }
 
-/// Replays, expects success, and returns the item.
-#[track_caller]
-fn done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
-    let item = replay(db, id, flags).expect_status(0).json()["data"][0].clone();
-    assert_eq!(item["result"], "done", "{item}");
-    item
+/// The first item of a report.
+fn item(output: &Output) -> Value {
+    output.json()["data"][0].clone()
 }
 
-/// Replays, expects a refusal with this code, and returns the item.
+/// Replays, and expects success.
 #[track_caller]
-fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
-    let item = replay(db, id, flags).expect_status(6).json()["data"][0].clone();
+fn expect_done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Output {
+    let output = replay(db, id, flags).expect_status(0);
+    let item = item(&output);
+    assert_eq!(item["result"], "done", "{item}");
+    output
+}
+
+/// Replays, and expects a refusal with this code.
+#[track_caller]
+fn expect_refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Output {
+    let output = replay(db, id, flags).expect_status(6);
+    let item = item(&output);
     assert_eq!(
         (item["result"].as_str(), item["code"].as_str()),
         (Some("skipped"), Some(code)),
         "{item}"
     );
-    item
+    output
+}
+
+/// Like [`expect_done`], but returns the item.
+#[track_caller]
+fn done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
+    item(&expect_done(db, id, flags))
+}
+
+/// Like [`expect_refused`], but returns the item.
+#[track_caller]
+fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
+    item(&expect_refused(db, id, flags, code))
 }
 
 /// Promotes a work row by whizbang itself, so that there is a before-image; gives its dead letter.
@@ -105,7 +112,7 @@ async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
         .scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL")
         .await;
 
-    if let (true, Value::Object(inbox)) = (split, &mut inbox) {
+    if split && let Value::Object(inbox) = &mut inbox {
         let Value::Object(state) = row(db, "wh_inbox_state", "message_id", id).await else {
             panic!("the state row is missing")
         };
@@ -115,18 +122,18 @@ async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
 }
 
 /// Names of columns that differ.
-fn differing(one: &Value, other: &Value) -> Vec<String> {
-    let (Value::Object(one), Value::Object(other)) = (one, other) else {
-        panic!("{one}\n{other}")
+fn differing(left: &Value, right: &Value) -> Vec<String> {
+    let (Value::Object(left), Value::Object(right)) = (left, right) else {
+        panic!("{left}\n{right}")
     };
     assert_eq!(
-        one.keys().collect::<Vec<_>>(),
-        other.keys().collect::<Vec<_>>()
+        left.keys().collect::<Vec<_>>(),
+        right.keys().collect::<Vec<_>>()
     );
 
-    let mut names: Vec<String> = one
+    let mut names: Vec<String> = left
         .iter()
-        .filter(|(name, value)| other[*name] != **value)
+        .filter(|(name, value)| right[*name] != **value)
         .map(|(name, _)| name.clone())
         .collect();
     names.sort();

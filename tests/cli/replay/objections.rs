@@ -4,7 +4,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
-use super::{OUT_OF_ORDER, command, dead_letter, done, promote, refused, replay, row};
+use super::{
+    OUT_OF_ORDER, command, dead_letter, done, expect_done, expect_refused, promote, refused,
+    replay, row,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
@@ -22,7 +25,7 @@ on_every_era_and_e!(
     a_message_that_is_back_already_is_refused,
     a_projection_item_that_is_there_under_another_id_is_refused,
     a_projection_item_without_stream_or_event_is_refused,
-    what_was_given_up_needs_override_disposition,
+    a_given_up_dead_letter_needs_override_disposition,
     a_held_dead_letter_needs_no_flag,
     a_replay_says_who_holds_a_dead_letter_and_why,
     an_unknown_source_table_is_refused_by_name,
@@ -32,9 +35,9 @@ on_every_era_and_e!(
     at_most_once_needs_its_own_flag,
     a_refusal_changes_nothing_and_leaves_a_record,
     an_unknown_id_among_good_ones_is_partial,
-    a_message_that_is_not_dead_is_told_where_it_is,
+    refusing_a_message_that_is_not_dead_says_where_it_is,
     dlq_replay_is_the_same_command,
-    one_message_named_twice_goes_in_once,
+    a_message_named_twice_is_replayed_once,
     an_event_that_is_not_stamped_is_reported,
 );
 on_every_era_and_e!(
@@ -59,6 +62,7 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
     let message = Uuid::now_v7();
     let outbox = db.insert(DeadLetter::alone().source(message)).await;
     let inbox = db.insert(DeadLetter::inbox().source(message)).await;
+
     let output = replay(&db, message, &[OUT_OF_ORDER]).expect_status(6);
     let item = output.json()["data"][0].clone();
     assert_eq!(
@@ -66,10 +70,10 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
         (&json!("ambiguous"), &json!(null), &json!(null))
     );
 
-    let told = item["message"].as_str().unwrap();
+    let text = item["message"].as_str().unwrap();
     assert!(
-        told.contains(&outbox.to_string()) && told.contains(&inbox.to_string()),
-        "{told}"
+        text.contains(&outbox.to_string()) && text.contains(&inbox.to_string()),
+        "{text}"
     );
 
     done(&db, message, &["--table", "outbox"]);
@@ -95,6 +99,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
     let newer = db
         .insert(DeadLetter::alone().source(message).at("-1h"))
         .await;
+
     let item = refused(&db, message, &[], "older-incarnations");
     assert!(
         item["message"]
@@ -127,7 +132,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
     // As every other decision writes it: when, who, what, why.
     let notes = older["operator_notes"].as_str().unwrap();
     assert!(notes.contains(&newer.to_string()), "{notes}");
-    screens.add_text("notes", notes);
+    screens.add_text("operator_notes of the older dead letter", notes);
 }
 
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
@@ -190,6 +195,7 @@ async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase)
     let newer = db
         .insert(DeadLetter::alone().source(message).at("-1h"))
         .await;
+
     let item = refused(&db, older, &["--supersede-older"], "newer-incarnation");
     assert!(
         item["message"]
@@ -306,6 +312,7 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
+
     let item = refused(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
     assert!(
         item["message"]
@@ -347,7 +354,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
     refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
-async fn what_was_given_up_needs_override_disposition(db: TestDatabase) {
+async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
     for letter in [
         DeadLetter::alone().status(4),
         DeadLetter::alone().column("operator_disposition", 3),
@@ -395,10 +402,10 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
             .args(what)
             .run()
             .expect_status(0);
-        let told = format!("{}{}", output.stdout, output.stderr);
+        let text = format!("{}{}", output.stdout, output.stderr);
         assert!(
-            told.contains("ann") && told.contains("the fix is not out"),
-            "{told}"
+            text.contains("ann") && text.contains("the fix is not out"),
+            "{text}"
         );
         output
     };
@@ -425,13 +432,13 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
         db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox")
             .await;
     } else {
-        let item = refused(&db, letter, &[], "recovered");
-        screens.add_text("message", &item["message"]);
+        let output = expect_refused(&db, letter, &[], "recovered");
+        screens.add_field(&output, "/data/0/message");
         db.execute("DELETE FROM wh_outbox").await;
     }
 
-    let item = refused(&db, letter, &[], "recovered");
-    screens.add_text("message", &item["message"]);
+    let output = expect_refused(&db, letter, &[], "recovered");
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
@@ -455,6 +462,7 @@ async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::alone().column("source_table", "wh_archive"))
         .await;
+
     let item = refused(&db, letter, &[OUT_OF_ORDER], "unknown-table");
     assert!(
         item["message"].as_str().unwrap().contains("wh_archive"),
@@ -492,7 +500,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
 }
 
 /// A second service of the same database.
-async fn second_service(db: &TestDatabase) {
+async fn add_second_service(db: &TestDatabase) {
     db.execute(
         "CREATE SCHEMA billing;
          CREATE TABLE billing.wh_outbox (LIKE wh_outbox);
@@ -530,25 +538,28 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
             "destination" => row.clone().destination(&"ä".repeat(letters)),
             _ => row.clone().perspective(&"ä".repeat(letters)),
         };
-        let with = |row: Row| row.id(Uuid::now_v7()).source(Uuid::now_v7());
-        let letter = db.insert(with(fill(limit + 1))).await;
+        let with_new_ids = |row: Row| row.id(Uuid::now_v7()).source(Uuid::now_v7());
+        let letter = db.insert(with_new_ids(fill(limit + 1))).await;
         let before = db.checksum_wh_tables().await;
         let item = refused(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"], "too-long");
-        let told = if limit < 500 && column == "message_type" {
+        let named_column = if limit < 500 && column == "message_type" {
             "envelope_type"
         } else {
             column
         };
-        assert!(item["message"].as_str().unwrap().contains(told), "{item}");
+        assert!(
+            item["message"].as_str().unwrap().contains(named_column),
+            "{item}"
+        );
         assert_eq!(db.checksum_wh_tables().await, before);
 
-        let letter = db.insert(with(fill(limit))).await;
+        let letter = db.insert(with_new_ids(fill(limit))).await;
         done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     }
 }
 
 async fn another_services_dead_letter_is_refused(db: TestDatabase) {
-    second_service(&db).await;
+    add_second_service(&db).await;
     let mover = Uuid::now_v7();
     db.execute(&format!(
         "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name,
@@ -560,6 +571,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::alone().column("dead_lettered_by", json!(mover)))
         .await;
+
     let item = refused(&db, letter, &["--assume-own"], "foreign");
     assert!(
         item["message"].as_str().unwrap().contains("billing"),
@@ -568,7 +580,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
 }
 
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
-    second_service(&db).await;
+    add_second_service(&db).await;
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;
     db.execute(
@@ -583,7 +595,8 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
 
 async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone()).await;
-    second_service(&db).await;
+    add_second_service(&db).await;
+
     refused(&db, letter, &[], "owner-unknown");
     assert_eq!(
         done(&db, letter, &["--assume-own"])["after"]["owner"],
@@ -600,7 +613,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
 
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     db.insert(Row::earlier_event_of_the_type()).await;
-    second_service(&db).await;
+    add_second_service(&db).await;
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;
     let letter = db.insert(DeadLetter::inbox().source(message)).await;
@@ -613,8 +626,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters")
         .await;
 
-    let item = done(&db, letter, &[]);
-    screens.add_text("warnings", &item["warnings"]);
+    screens.add_field(&expect_done(&db, letter, &[]), "/data/0/warnings");
 
     let copy: bool = db
         .scalar("SELECT recovered_at IS NULL FROM public.wh_dead_letters")
@@ -623,7 +635,7 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
 }
 
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
-    second_service(&db).await;
+    add_second_service(&db).await;
     let message = Uuid::now_v7();
     let mover = Uuid::now_v7();
     db.execute(&format!(
@@ -644,6 +656,7 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
         .at("-1h")
         .column("dead_lettered_by", json!(instance));
     db.insert(ours).await;
+
     done(&db, message, &["--supersede-older"]);
     assert_eq!(dead_letter(&db, theirs).await["recovery_status"], 0);
 }
@@ -659,8 +672,9 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
         .column("recovered_at", crate::support::row::time("-1h"));
     let first = db.insert(recovered).await;
     let letter = db.insert(dead()).await;
-    let item = refused(&db, letter, &[], "died-again");
-    screens.add_text("message", &item["message"]);
+
+    let output = expect_refused(&db, letter, &[], "died-again");
+    screens.add_field(&output, "/data/0/message");
 
     // Another generation, another signature, a higher bound: no objection from this rule.
     for change in [
@@ -710,6 +724,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
         "--assume-own",
         "--supersede-older",
     ];
+
     let item = refused(&db, letter, &others, "at-most-once");
     assert!(
         item["message"]
@@ -725,6 +740,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
 async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone().status(4)).await;
     let before = db.checksum_wh_tables().await;
+
     refused(&db, letter, &[], "given-up");
     assert_eq!(db.checksum_wh_tables().await, before);
 
@@ -747,31 +763,33 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
 
 async fn an_unknown_id_among_good_ones_is_partial(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone()).await;
+
     let output = command(&db, &[letter, Uuid::now_v7()], &[])
         .run()
         .expect_status(3);
-    let json = output.json();
+    let report = output.json();
     assert_eq!(
         (
-            json["summary"]["done"].clone(),
-            json["summary"]["failed"].clone()
+            report["summary"]["done"].clone(),
+            report["summary"]["failed"].clone()
         ),
         (json!(1), json!(1))
     );
-    assert_eq!(json["data"][1]["code"], "not-found");
+    assert_eq!(report["data"][1]["code"], "not-found");
 }
 
-async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
+async fn a_message_named_twice_is_replayed_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::alone().source(message)).await;
-    let json = command(&db, &[letter, message], &[])
+
+    let report = command(&db, &[letter, message], &[])
         .run()
         .expect_status(3)
         .json();
     assert_eq!(
         (
-            json["data"][0]["result"].as_str(),
-            json["data"][1]["code"].as_str()
+            report["data"][0]["result"].as_str(),
+            report["data"][1]["code"].as_str()
         ),
         (Some("done"), Some("twice"))
     );
@@ -792,15 +810,19 @@ async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
-    let item = done(&db, letter, &[OUT_OF_ORDER]);
-    screens.add_text("warnings", &item["warnings"]);
+
+    let output = expect_done(&db, letter, &[OUT_OF_ORDER]);
+
+    screens.add_field(&output, "/data/0/warnings");
 }
 
-async fn a_message_that_is_not_dead_is_told_where_it_is(db: TestDatabase) {
+async fn refusing_a_message_that_is_not_dead_says_where_it_is(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::inbox()).await;
-    let json = command(&db, &[id], &[]).run().expect_status(6).json();
-    screens.add_text("message", &json["data"][0]["message"]);
+
+    let output = replay(&db, id, &[]).expect_status(6);
+
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn dlq_replay_is_the_same_command(db: TestDatabase) {

@@ -3,7 +3,8 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, done, promote, row};
+use super::{OUT_OF_ORDER, command, done, expect_done, item, promote, row};
+use crate::support::command::Output;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -16,7 +17,7 @@ on_every_era_and_e!(
     a_recorded_place_is_free_again,
     a_worker_takes_it_between_its_neighbours,
     it_never_jumps_over_a_predecessor_in_back_off,
-    an_id_that_tells_no_order_goes_to_the_tail_and_says_so,
+    a_message_with_a_random_id_goes_to_the_tail_and_says_so,
     at_tail_puts_a_message_at_the_end_of_its_stream,
     several_of_one_stream_keep_their_order,
     finished_rows_are_no_neighbours,
@@ -24,21 +25,27 @@ on_every_era_and_e!(
     an_all_zero_stream_counts_as_no_stream,
     extreme_timestamps_do_not_prevent_a_replay,
 );
-on_eras!([era_b B, era_c C, era_e_plus EPlus] always: without_a_gap_it_goes_to_the_tail_and_says_so);
+on_eras!(
+    [era_b B, era_c C, era_e_plus EPlus] always:
+    without_a_gap_it_goes_to_the_tail_and_says_so
+);
 on_eras!([era_d D, era_e E] always: without_a_gap_its_id_places_it_among_rows_of_the_same_time);
-on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] rows_that_wait_for_coalescing_are_neighbours);
+on_eras!(
+    [era_c C, era_d D, era_e E, era_e_plus EPlus]
+    rows_that_wait_for_coalescing_are_neighbours
+);
 
 /// Ids in the order of time, a millisecond apart at least.
 pub fn ids<const N: usize>() -> [Uuid; N] {
     std::array::from_fn(|index| Uuid::from_u128(Uuid::now_v7().as_u128() + ((index as u128) << 84)))
 }
 
-/// Microseconds from the row of `one` to the row of `other`.
-async fn apart(db: &TestDatabase, one: Uuid, other: Uuid) -> i64 {
+/// Microseconds from the row of `from` to the row of `to`.
+async fn micros_between(db: &TestDatabase, from: Uuid, to: Uuid) -> i64 {
     db.scalar(&format!(
         "SELECT (extract(epoch FROM b.created_at - a.created_at) * 1000000)::bigint
          FROM wh_outbox AS a, wh_outbox AS b
-           WHERE a.message_id = '{one}' AND b.message_id = '{other}'"
+           WHERE a.message_id = '{from}' AND b.message_id = '{to}'"
     ))
     .await
 }
@@ -78,12 +85,13 @@ async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     // Stored after the second one was, though its id is smaller.
     around_a_gap(&db, [first, second, third], stream).await;
     let letter = dead_event(&db, second, stream, 1, "-20m").await;
+
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
 
     // The original time is before the first row's: the nearest inside the gap is just behind that.
-    assert_eq!(apart(&db, first, second).await, 1);
-    assert!(apart(&db, second, third).await > 0);
+    assert_eq!(micros_between(&db, first, second).await, 1);
+    assert!(micros_between(&db, second, third).await > 0);
 }
 
 async fn a_recorded_place_is_free_again(db: TestDatabase) {
@@ -96,10 +104,10 @@ async fn a_recorded_place_is_free_again(db: TestDatabase) {
     db.insert(Row::outbox().id(second).stream(stream).at("-20m"))
         .await;
 
-    let before = apart(&db, first, second).await;
+    let before = micros_between(&db, first, second).await;
     let letter = promote(&db, second);
     done(&db, letter, &[OUT_OF_ORDER]);
-    assert_eq!(apart(&db, first, second).await, before);
+    assert_eq!(micros_between(&db, first, second).await, before);
 }
 
 async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
@@ -150,16 +158,17 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
+
     done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
-    assert!(apart(&db, first, second).await > 0);
+    assert!(micros_between(&db, first, second).await > 0);
 
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
 
-/// Replays the second of three messages whose neighbours are a microsecond apart. Returns the item,
-/// the replayed message and its successor.
-async fn replay_without_a_gap(db: &TestDatabase) -> (serde_json::Value, Uuid, Uuid) {
+/// Replays the second of three messages whose neighbours are a microsecond apart. Returns the
+/// output, the replayed message and its successor.
+async fn replay_without_a_gap(db: &TestDatabase) -> (Output, Uuid, Uuid) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     let time = "2026-01-05T10:00:00.000001Z";
@@ -177,30 +186,28 @@ async fn replay_without_a_gap(db: &TestDatabase) -> (serde_json::Value, Uuid, Uu
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
 
-    (
-        done(db, letter, &[OUT_OF_ORDER, "--allow-lossy"]),
-        second,
-        third,
-    )
+    let output = expect_done(db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+    (output, second, third)
 }
 
 async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestDatabase) {
-    let (item, second, third) = replay_without_a_gap(&db).await;
-    assert_eq!(
-        (&item["after"]["placed"], apart(&db, second, third).await),
-        (&json!("between"), 0)
-    );
+    let (output, second, third) = replay_without_a_gap(&db).await;
+
+    assert_eq!(item(&output)["after"]["placed"], "between");
+    assert_eq!(micros_between(&db, second, third).await, 0);
 }
 
 async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (item, second, third) = replay_without_a_gap(&db).await;
-    assert_eq!(item["after"]["placed"], "tail");
-    screens.add_text("warnings", &item["warnings"]);
-    assert!(apart(&db, third, second).await > 0);
+
+    let (output, second, third) = replay_without_a_gap(&db).await;
+
+    assert_eq!(item(&output)["after"]["placed"], "tail");
+    screens.add_field(&output, "/data/0/warnings");
+    assert!(micros_between(&db, third, second).await > 0);
 }
 
-async fn an_id_that_tells_no_order_goes_to_the_tail_and_says_so(db: TestDatabase) {
+async fn a_message_with_a_random_id_goes_to_the_tail_and_says_so(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let waiting = db.insert(Row::outbox().stream(stream).at("-5m")).await;
@@ -209,10 +216,12 @@ async fn an_id_that_tells_no_order_goes_to_the_tail_and_says_so(db: TestDatabase
     let letter = db
         .insert(DeadLetter::outbox().source(random).stream(stream))
         .await;
-    let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
-    assert_eq!(item["after"]["placed"], "tail");
-    screens.add_text("warnings", &item["warnings"]);
-    assert!(apart(&db, waiting, random).await > 0);
+
+    let output = expect_done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
+
+    assert_eq!(item(&output)["after"]["placed"], "tail");
+    screens.add_field(&output, "/data/0/warnings");
+    assert!(micros_between(&db, waiting, random).await > 0);
 }
 
 async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
@@ -226,7 +235,7 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     let letter = promote(&db, second);
     let item = done(&db, letter, &[OUT_OF_ORDER, "--at-tail"]);
     assert_eq!(item["after"]["placed"], "tail");
-    assert!(apart(&db, third, second).await > 0);
+    assert!(micros_between(&db, third, second).await > 0);
 }
 
 async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
@@ -270,6 +279,7 @@ async fn finished_rows_are_no_neighbours(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
+
     assert_eq!(
         done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"])["after"]["placed"],
         "alone"
@@ -288,7 +298,7 @@ async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
     let letter = dead_event(&db, second, stream, 1, "-20m").await;
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
-    assert_eq!(apart(&db, first, second).await, 1);
+    assert_eq!(micros_between(&db, first, second).await, 1);
 }
 
 async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase) {
@@ -306,12 +316,14 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
 
     let letter = promote(&db, items[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
+
     db.execute(&format!(
         "UPDATE wh_perspective_events SET scheduled_for = now() + interval '1 hour' \
          WHERE event_work_id = '{}'",
         items[1]
     ))
     .await;
+
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Perspective).await, [items[0]]);
 }

@@ -1,8 +1,9 @@
 //! A message is replayed exactly once under concurrency.
 
+use std::time::Duration;
+
 use sqlx::Executor;
 use sqlx::postgres::PgListener;
-use std::time::Duration;
 use uuid::Uuid;
 
 use super::placement::{dead_event, ids};
@@ -31,6 +32,7 @@ on_every_era_and_e!(
 async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::alone().source(message)).await;
+
     let commands: Vec<_> = (0..4).map(|_| command(&db, &[letter], &[])).collect();
     let running: Vec<_> = commands.iter().map(|command| command.spawn()).collect();
     let mut statuses: Vec<i32> = running
@@ -38,6 +40,7 @@ async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
         .map(|running| running.wait().status)
         .collect();
     statuses.sort_unstable();
+
     assert_eq!(statuses, [0, 6, 6, 6]);
     assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
@@ -125,23 +128,20 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
 }
 
 async fn wait_for_lock(db: &TestDatabase) {
-    for _ in 0..500 {
-        let sql = "SELECT count(*) FROM pg_stat_activity \
-                   WHERE wait_event_type = 'Lock' AND datname = current_database()";
-        if db.scalar::<i64>(sql).await > 0 {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-
-    panic!("nobody waits for a lock");
+    db.until(
+        "SELECT count(*) > 0 FROM pg_stat_activity \
+         WHERE wait_event_type = 'Lock' AND datname = current_database()",
+    )
+    .await;
 }
 
 async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::alone().source(message)).await;
     let mut worker = Worker::start(&db).await;
+
     done(&db, letter, &[]);
+
     assert!(
         worker
             .recover_due(10)
@@ -220,12 +220,12 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     ))
     .await;
 
-    let json = command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER])
+    let report = command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER])
         .run()
         .expect_status(3)
         .json();
-    assert_eq!(json["data"][0]["code"], "server-refused", "{json}");
-    assert_eq!(json["data"][1]["result"], "done", "{json}");
+    assert_eq!(report["data"][0]["code"], "server-refused", "{report}");
+    assert_eq!(report["data"][1]["result"], "done", "{report}");
     assert_eq!(dead_letter(&db, bad_letter).await["recovery_status"], 0);
     assert_eq!(
         dead_letter(&db, good_letter).await["recovery_status"],
@@ -244,17 +244,14 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
         .listen(&format!("wh_work_i_{instance}"))
         .await
         .unwrap();
+
     done(&db, letter, &[OUT_OF_ORDER]);
 
-    let ring = tokio::time::timeout(Duration::from_secs(10), async {
-        loop {
-            let ring = listener.recv().await.unwrap();
-            // The insert of the dead letter rings as well.
-            if ring.payload() == "outbox" {
-                return;
-            }
-        }
-    });
-
-    ring.await.unwrap();
+    let outbox_notification = async {
+        // Inserting the dead letter sends a notification as well.
+        while listener.recv().await.unwrap().payload() != "outbox" {}
+    };
+    tokio::time::timeout(Duration::from_secs(10), outbox_notification)
+        .await
+        .unwrap();
 }

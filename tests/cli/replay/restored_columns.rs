@@ -4,7 +4,9 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
-use super::{OUT_OF_ORDER, differing, done, inbox_row, promote, refused, replay, row};
+use super::{
+    OUT_OF_ORDER, differing, done, expect_done, inbox_row, item, promote, refused, replay, row,
+};
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
 use crate::support::database::TestDatabase;
@@ -16,7 +18,7 @@ use crate::{on_eras, on_every_era_and_e};
 on_every_era_and_e!(
     json_null_and_sql_null_stay_distinct,
     the_event_store_restores_scope_flags_and_a_missing_body,
-    what_the_envelope_tells_is_not_lost,
+    what_the_envelope_holds_is_restored,
     the_text_of_a_body_never_changes,
 );
 on_every_era_and_e!(
@@ -36,19 +38,19 @@ on_eras!(
 );
 
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
-    let row_in = Row::outbox()
+    let original = Row::outbox()
         .failed("boom")
         .attempts(10)
         .status(32_771)
         .at("-2h")
         .column("flags", 8);
 
-    let row_in = if db.era() >= Era::D {
-        row_in.column("priority", 40)
+    let original = if db.era() >= Era::D {
+        original.column("priority", 40)
     } else {
-        row_in
+        original
     };
-    let id = db.insert(row_in).await;
+    let id = db.insert(original).await;
     let before = row(&db, "wh_outbox", "message_id", id).await;
 
     // From era E on the message keeps its own.
@@ -74,7 +76,9 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             // The service assigns a new partition and a position, and links the row to its dead
             // letter.
             expected.extend(["partition_number", "recovered_from_dead_letter_id"]);
-            expected.extend((db.era() == Era::EPlus).then_some("emission_position"));
+            if db.era() == Era::EPlus {
+                expected.push("emission_position");
+            }
             expected.sort_unstable();
         }
 
@@ -101,14 +105,17 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
 }
 
 async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
-    let row_in = Row::inbox()
+    let original = Row::inbox()
         .failed("boom")
         .attempts(10)
         .status(32_771)
         .at("-2h")
         .column("flags", 8);
-    let id = db.insert(row_in.column("source_commit_sequence", 77)).await;
+    let id = db
+        .insert(original.column("source_commit_sequence", 77))
+        .await;
     let before = inbox_row(&db, id).await;
+
     let letter = promote(&db, id);
     done(&db, letter, &[]);
 
@@ -126,7 +133,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
 
-    let row_in = Row::perspective_event()
+    let original = Row::perspective_event()
         .stream(stream)
         .event(event)
         .failed("boom")
@@ -134,10 +141,11 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
         .at("-2h");
 
     let id = db
-        .insert(row_in.failures(10).column("partition_number", 17))
+        .insert(original.failures(10).column("partition_number", 17))
         .await;
     let table = WorkTable::Perspective;
     let before = row(&db, table.name(), table.key(), id).await;
+
     let letter = promote(&db, id);
     done(&db, letter, &[OUT_OF_ORDER]);
 
@@ -156,10 +164,14 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
         ]);
 
         // In E+, a trigger gave the original row its version too.
-        expected.extend((db.era() == Era::E).then_some("stream_version"));
+        if db.era() == Era::E {
+            expected.push("stream_version");
+        }
     } else {
         assert_eq!(after["partition_number"], 17);
-        expected.extend((db.era() == Era::D).then_some("priority"));
+        if db.era() == Era::D {
+            expected.push("priority");
+        }
     }
 
     expected.sort_unstable();
@@ -168,13 +180,14 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
 }
 
 async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
-    let row_in = Row::outbox().scheduled_in("1h").failed("boom");
-    let row_in = if db.era() == Era::B {
-        row_in
+    let original = Row::outbox().scheduled_in("1h").failed("boom");
+    let original = if db.era() == Era::B {
+        original
     } else {
-        row_in.column("coalesce_group", "burst")
+        original.column("coalesce_group", "burst")
     };
-    let id = db.insert(row_in).await;
+    let id = db.insert(original).await;
+
     promote(&db, id);
     done(&db, id, &[OUT_OF_ORDER]);
 
@@ -219,10 +232,11 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
             .args(words)
             .args([id.to_string()])
             .run()
-            .expect_status(0)
-            .json();
-        screens.add_text("promote", &output["data"][0]["warnings"]);
-        screens.add_text("replay", &done(&db, id, &[OUT_OF_ORDER])["warnings"]);
+            .expect_status(0);
+        screens.add_field(&output, "/data/0/warnings");
+
+        let output = expect_done(&db, id, &[OUT_OF_ORDER]);
+        screens.add_field(&output, "/data/0/warnings");
     }
 }
 
@@ -256,7 +270,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             let item = done(&db, id, &[OUT_OF_ORDER]);
             assert_eq!(item["lost"], json!([]));
 
-            let scope = scope.filter(|_| db.era() < Era::E);
+            let scope = if db.era() < Era::E { scope } else { None };
             let after: (String, Option<String>) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
                 "SELECT metadata::text, scope::text FROM {name} WHERE message_id = '{id}'"
             )))
@@ -306,9 +320,11 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     let letter = db
         .insert(letter.column("envelope", json!({"metadata": {"hops": 2}})))
         .await;
-    let item = done(&db, letter, &[]);
-    assert_eq!(item["after"]["restored_from"], "event-store");
-    screens.add_text("warnings", &item["warnings"]);
+
+    let output = expect_done(&db, letter, &[]);
+
+    assert_eq!(item(&output)["after"]["restored_from"], "event-store");
+    screens.add_field(&output, "/data/0/warnings");
 
     let after = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(after["scope"], json!({"t": "acme", "u": "u-7001"}));
@@ -356,7 +372,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     }
 }
 
-async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
+async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
     // What the service's own recovery put back tells nothing.
     db.insert(
         Row::outbox()
@@ -387,9 +403,13 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     };
     let event = db.insert(letter(MESSAGE_TYPE)).await;
     let unknown = db.insert(letter("Shop.Ship, Shop")).await;
-    let replayed = done(&db, event, &[]);
-    assert_eq!(replayed["after"]["inferred"], json!(["flags", "is_event"]));
-    screens.add_text("warnings", &replayed["warnings"]);
+
+    let replayed = expect_done(&db, event, &[]);
+    assert_eq!(
+        item(&replayed)["after"]["inferred"],
+        json!(["flags", "is_event"])
+    );
+    screens.add_field(&replayed, "/data/0/warnings");
 
     refused(&db, unknown, &[], "kind-lost");
     let lost = done(&db, unknown, &["--allow-lossy"])["lost"].to_string();
@@ -403,6 +423,7 @@ async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
             .dead_letter()
             .column("envelope", json!({"event_data": {"p": {}}, "metadata": {}}));
         let letter = db.insert(letter).await;
+
         refused(&db, letter, &[OUT_OF_ORDER], "scope-lost");
         done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     }
@@ -463,8 +484,10 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
         ("wh_inbox", DeadLetter::broker()),
     ] {
         for body in &bodies {
+            // Only the service puts inbox messages back, and its function treats a JSON null body
+            // as missing.
             if db.era() >= Era::E && (table == "wh_inbox" || body == "null") {
-                continue; // By the service alone, and to its own function a body of JSON null is none.
+                continue;
             }
 
             let message = Uuid::now_v7();

@@ -25,7 +25,8 @@ sql = "SELECT billing.is_charged($1::uuid) AS durable"
 sql = """
 WITH refund AS (DELETE FROM billing.charges WHERE trip = $1::uuid),
      log AS (INSERT INTO billing."Refunds" (trip, key) VALUES ($1::uuid, $2))
-UPDATE trips SET state = 'COMPENSATED', version = version + 1, updated_at = now() WHERE id = $1::uuid
+UPDATE trips SET state = 'COMPENSATED', version = version + 1, updated_at = now()
+WHERE id = $1::uuid
 """
 
 [[invariant]]
@@ -38,7 +39,9 @@ async fn database() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
     db.execute(&format!(
-        r#"CREATE TABLE trips (id uuid, state text, version bigint, started_at timestamptz, updated_at timestamptz);
+        r#"CREATE TABLE trips
+               (id uuid, state text, version bigint, started_at timestamptz,
+                updated_at timestamptz);
            CREATE VIEW open_trips AS SELECT * FROM trips;
            CREATE SCHEMA billing;
            CREATE TABLE billing.charges (trip uuid);
@@ -48,7 +51,8 @@ async fn database() -> TestDatabase {
            CREATE FUNCTION billing.is_charged(uuid) RETURNS boolean LANGUAGE sql
                AS 'SELECT EXISTS (SELECT FROM billing.charges WHERE trip = $1)';
            REVOKE EXECUTE ON FUNCTION billing.is_charged FROM PUBLIC;
-           INSERT INTO trips VALUES ('{SAGA}', 'PAID', 1, now() - interval '3h', now() - interval '2h');
+           INSERT INTO trips
+               VALUES ('{SAGA}', 'PAID', 1, now() - interval '3h', now() - interval '2h');
            INSERT INTO billing.charges VALUES ('{SAGA}')"#
     ))
     .await;
@@ -88,6 +92,7 @@ async fn an_operator_can_check_replay_and_repair() {
 async fn a_reader_gets_only_what_the_queries_read() {
     let db = database().await;
     let reader = Role::new(&db, CONFIG, READER).await;
+
     assert_eq!(
         reader.run(&["saga", "show", SAGA]).expect_status(0).json()["data"][0]["state"],
         "PAID"

@@ -31,7 +31,7 @@ async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> R
 }
 
 /// Counts the warnings about skipped checks, of which there is at most one.
-fn skipped(output: &Output) -> usize {
+fn skipped_check_warnings(output: &Output) -> usize {
     let count = warnings(output)
         .iter()
         .filter(|line| line.contains("grants"))
@@ -40,7 +40,7 @@ fn skipped(output: &Output) -> usize {
     count
 }
 
-async fn reads_work(role: &Role<'_>) {
+async fn assert_reads_work(role: &Role<'_>) {
     let id = Uuid::now_v7();
     role.db.insert(Row::live_instance()).await;
     role.db.insert(Row::outbox().id(id).stream(id)).await;
@@ -56,11 +56,11 @@ async fn reads_work(role: &Role<'_>) {
             .collect();
         let output = role.run(&args);
         assert_eq!(output.status, 0, "{args:?}: {}", output.stderr);
-        skipped(&output);
+        skipped_check_warnings(&output);
     }
 
     let checked = role.run(&["check"]);
-    skipped(&checked);
+    skipped_check_warnings(&checked);
     assert_eq!(
         checked.status,
         Role::new(role.db, "", OPERATOR)
@@ -71,8 +71,8 @@ async fn reads_work(role: &Role<'_>) {
     );
 }
 
-/// Runs each command on one outbox message. Returns the result of [`skipped`] for each.
-async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
+/// Runs each command on one outbox message. Returns the result of [`skipped_check_warnings`] for each.
+async fn assert_changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
     let stream = Uuid::now_v7();
     let id = role.db.insert(Row::stored_event(stream, 1)).await;
     role.db.insert(Row::outbox().id(id).stream(stream)).await;
@@ -86,7 +86,7 @@ async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
             output.stdout, output.stderr
         );
         assert_eq!(output.json()["summary"]["done"], 1, "{command:?}");
-        skipped(&output)
+        skipped_check_warnings(&output)
     };
 
     commands.iter().map(run).collect()
@@ -111,20 +111,21 @@ async fn an_operator_of_130171d_keeps_working() {
         template::upgrade(Shape::D, Shape::Complete)
     ))
     .await;
-    reads_work(&role).await;
+    assert_reads_work(&role).await;
 
     // The upgraded service's own functions need more grants for a replay.
-    changes_work(&role, &CHANGES[..5]).await;
+    assert_changes_work(&role, &CHANGES[..5]).await;
     role.follow_doctor();
-    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+    assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
 }
 
 #[tokio::test]
 async fn an_operator_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
-    reads_work(&role).await;
-    changes_work(&role, &CHANGES[..5]).await;
+
+    assert_reads_work(&role).await;
+    assert_changes_work(&role, &CHANGES[..5]).await;
 
     // The fixture was printed for a schema without these tables. The service's own recovery
     // function uses them, so that release needed the grants too.
@@ -135,21 +136,24 @@ async fn an_operator_of_1f0b279_keeps_working() {
     ))
     .await;
     assert_eq!(
-        changes_work(&role, &[CHANGES[2], CHANGES[5]]).await.last(),
+        assert_changes_work(&role, &[CHANGES[2], CHANGES[5]])
+            .await
+            .last(),
         Some(&1),
         "replay skips its new checks"
     );
 
     role.follow_doctor();
-    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+    assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
 }
 
 #[tokio::test]
 async fn an_operator_of_c641d06_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = granted_by(&db, Release::THIRD, "grants-operator.sql").await;
-    reads_work(&role).await;
-    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+
+    assert_reads_work(&role).await;
+    assert_eq!(assert_changes_work(&role, &CHANGES).await, [0; 6]);
     assert_eq!(role.complaints(), [] as [Value; 0]);
 }
 
@@ -157,7 +161,8 @@ async fn an_operator_of_c641d06_keeps_working() {
 async fn a_reader_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = granted_by(&db, Release::SECOND, "grants-reader.sql").await;
-    reads_work(&role).await;
+
+    assert_reads_work(&role).await;
     role.follow_doctor();
 }
 
@@ -165,21 +170,22 @@ async fn a_reader_of_1f0b279_keeps_working() {
 async fn a_reader_of_c641d06_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = granted_by(&db, Release::THIRD, "grants-reader.sql").await;
-    reads_work(&role).await;
+
+    assert_reads_work(&role).await;
     assert_eq!(role.complaints(), [] as [Value; 0]);
 }
 
 #[tokio::test]
 async fn an_approver_of_1f0b279_keeps_working() {
-    an_approver_keeps_working(Release::SECOND).await;
+    assert_approver_keeps_working(Release::SECOND).await;
 }
 
 #[tokio::test]
 async fn an_approver_of_c641d06_keeps_working() {
-    an_approver_keeps_working(Release::THIRD).await;
+    assert_approver_keeps_working(Release::THIRD).await;
 }
 
-async fn an_approver_keeps_working(release: Release) {
+async fn assert_approver_keeps_working(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)")
         .await;
@@ -192,6 +198,7 @@ async fn an_approver_keeps_working(release: Release) {
         .json();
     let operation = planned["summary"]["operation_id"].as_str().unwrap();
     let approver = granted_by(&db, release, "grants-approver.sql").await;
+
     approver
         .change(&["operation", "approve", operation])
         .expect_status(0);

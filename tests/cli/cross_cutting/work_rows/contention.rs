@@ -1,7 +1,5 @@
 //! Contention for one row: two operators, a worker, and a program killed midway.
 
-use std::time::Duration;
-
 use nix::sys::signal::Signal;
 use serde_json::json;
 use sqlx::{Connection, Executor};
@@ -24,22 +22,12 @@ on_every_era_and_e!(
 );
 
 async fn until_waiting(db: &TestDatabase, sessions: i64) {
-    for _ in 0..3_000 {
-        let waiting: i64 = db
-            .scalar(
-                "SELECT count(*) FROM pg_stat_activity
-                 WHERE datname = current_database() AND application_name = 'whizbang-cli'
-                   AND wait_event_type = 'Lock'",
-            )
-            .await;
-        if waiting == sessions {
-            return;
-        }
-
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-
-    panic!("no {sessions} sessions wait for a lock");
+    db.until(&format!(
+        "SELECT count(*) = {sessions} FROM pg_stat_activity
+         WHERE datname = current_database() AND application_name = 'whizbang-cli'
+           AND wait_event_type = 'Lock'"
+    ))
+    .await;
 }
 
 async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
@@ -56,16 +44,15 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
             .await
             .unwrap();
 
-        let args = [
+        let promote = [
             "promote",
             &text(id),
             "--generation",
             "g",
             "--lock-timeout",
             "60s",
-        ]
-        .map(str::to_owned);
-        let program = program(&db, &args.each_ref().map(String::as_str));
+        ];
+        let program = program(&db, &promote);
         let running = [program.spawn(), program.spawn()];
         until_waiting(&db, 2).await;
         held.rollback().await.unwrap();
@@ -171,6 +158,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
         .insert(Row::outbox().failed("boom").scheduled_in("5m"))
         .await;
     let before = db.checksum_wh_tables().await;
+
     for args in [&["promote", "--generation", "g"][..], &["park"], &["retry"]] {
         let mut gate = db.connect().await;
         gate.execute("SELECT pg_advisory_lock(4711)").await.unwrap();
@@ -183,19 +171,11 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
             .await
             .unwrap();
 
-        for _ in 0..3_000 {
-            let left: i64 = db
-                .scalar(
-                    "SELECT count(*) FROM pg_stat_activity
-                     WHERE datname = current_database() AND application_name = 'whizbang-cli'",
-                )
-                .await;
-            if left == 0 {
-                break;
-            }
-
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        db.until(
+            "SELECT count(*) = 0 FROM pg_stat_activity
+             WHERE datname = current_database() AND application_name = 'whizbang-cli'",
+        )
+        .await;
 
         assert_eq!(before, db.checksum_wh_tables().await, "{args:?}");
 
@@ -225,7 +205,7 @@ async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
         &["park", &text(held), "--dry-run", "--lock-timeout", "100ms"],
     );
     assert_eq!(output.json()["summary"]["pending"], 1);
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 
     transaction.rollback().await.unwrap();
 }
@@ -241,6 +221,7 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
 
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
+
     let output = change(&db, 1, &["park", &text(id)]);
     assert!(output.stderr.contains("not today"), "{}", output.stderr);
 

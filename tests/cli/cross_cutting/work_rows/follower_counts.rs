@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::{item, program, state, text};
+use super::{change, item, state, text};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -15,27 +15,26 @@ on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_un
 
 /// Makes `now()`, which the counts call, outlast their timeout. Other statements keep their speed.
 const SLOW_COUNTS: &str = "
-                           ALTER FUNCTION pg_catalog.now() RENAME TO real_now;
-                           CREATE FUNCTION pg_catalog.now() RETURNS timestamptz STABLE
-                             LANGUAGE plpgsql AS $$ BEGIN
-                               IF current_setting('statement_timeout') = '500ms' THEN PERFORM
-                                 pg_sleep(1); END IF;
-                               RETURN real_now();
-                           END $$;
-                           GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
+    ALTER FUNCTION pg_catalog.now() RENAME TO real_now;
+    CREATE FUNCTION pg_catalog.now() RETURNS timestamptz STABLE LANGUAGE plpgsql AS $$
+    BEGIN
+        IF current_setting('statement_timeout') = '500ms' THEN PERFORM pg_sleep(1); END IF;
+        RETURN real_now();
+    END $$;
+    GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute(SLOW_COUNTS).await;
+
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let stream = Uuid::now_v7();
         let head = db.insert(table.row().stream(stream).at("-9m")).await;
         db.insert(table.row().stream(stream).at("-1m")).await;
 
-        let change = |args: &[&str]| item(&program(&db, args).run().expect_status(0));
-        let parked = change(&["park", &text(head)]);
-        assert_eq!(parked["result"], "done", "{parked}");
-        screens.add_text("warnings", &parked["warnings"]);
+        let parked = change(&db, 0, &["park", &text(head)]);
+        assert_eq!(item(&parked)["result"], "done", "{parked:?}");
+        screens.add_field(&parked, "/data/0/warnings");
 
         // The timeout cancelled only the count, not the transaction.
         assert_eq!(
@@ -54,11 +53,11 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
                     .scheduled_in("5m"),
             )
             .await;
-        let retried = change(&["retry", &text(last)]);
-        screens.add_text("warnings", &retried["warnings"]);
+        let retried = change(&db, 0, &["retry", &text(last)]);
+        screens.add_field(&retried, "/data/0/warnings");
 
-        let promoted = change(&["promote", &text(head), "--generation", "g"]);
-        screens.add_text("message", &promoted["message"]);
+        let promoted = change(&db, 0, &["promote", &text(head), "--generation", "g"]);
+        screens.add_field(&promoted, "/data/0/message");
     }
 }
 
@@ -74,10 +73,8 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     ))
     .await;
 
-    let output = program(&db, &["park", &text(head), "--dry-run"])
-        .run()
-        .expect_status(0);
-    screens.add_text("warnings", &item(&output)["warnings"]);
+    let output = change(&db, 0, &["park", &text(head), "--dry-run"]);
+    screens.add_field(&output, "/data/0/warnings");
 
     db.execute(
         "DELETE FROM wh_outbox WHERE message_type = 'X' AND ctid IN (SELECT ctid FROM wh_outbox \
@@ -85,8 +82,6 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     )
     .await;
 
-    let output = program(&db, &["park", &text(head), "--dry-run"])
-        .run()
-        .expect_status(0);
-    screens.add_text("warnings", &item(&output)["warnings"]);
+    let output = change(&db, 0, &["park", &text(head), "--dry-run"]);
+    screens.add_field(&output, "/data/0/warnings");
 }

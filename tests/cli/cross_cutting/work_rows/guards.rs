@@ -35,7 +35,7 @@ on_every_era_and_e!(
     approval_and_usage_come_first_and_leave_no_record,
 );
 
-fn line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a str> {
+fn command_line<'a>(verb: &[&'a str], id: &'a str, flags: &[&'a str]) -> Vec<&'a str> {
     [verb, &[id], flags].concat()
 }
 
@@ -43,11 +43,12 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = text(db.insert(table.row().parked().processed("-1m")).await);
         let before = db.checksum_wh_tables().await;
+
         for verb in VERBS {
             let output = change(
                 &db,
                 6,
-                &line(verb, &id, &["--steal", "--break-at-most-once"]),
+                &command_line(verb, &id, &["--steal", "--break-at-most-once"]),
             );
             assert_eq!(codes(&output), [json!("processed")], "{verb:?} {table:?}");
         }
@@ -72,16 +73,14 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             };
             let id = text(db.insert(row().leased_by(live, "5m")).await);
             let before = db.checksum_wh_tables().await;
-            let output = change(&db, 6, &line(verb, &id, &["--break-at-most-once"]));
+
+            let output = change(&db, 6, &command_line(verb, &id, &["--break-at-most-once"]));
             assert_eq!(codes(&output), [json!("leased")], "{verb:?} {table:?}");
             assert_eq!(before, db.checksum_wh_tables().await);
 
-            let output = change(&db, 0, &line(verb, &id, &["--steal"]));
+            let output = change(&db, 0, &command_line(verb, &id, &["--steal"]));
             assert!(output.stdout.contains(&text(live)), "{}", output.stdout);
-            screens.add_text(
-                &format!("{} {table:?}", verb[0]),
-                &item(&output)["warnings"],
-            );
+            screens.add_field(&output, "/data/0/warnings");
         }
     }
 
@@ -95,10 +94,10 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             }
         };
         let endless = text(db.insert(row().column("instance_id", text(live))).await);
-        change(&db, 6, &line(verb, &endless, &[]));
-        let id = text(db.insert(row().leased_by(gone, "5m")).await);
+        change(&db, 6, &command_line(verb, &endless, &[]));
 
-        change(&db, 0, &line(verb, &id, &[]));
+        let id = text(db.insert(row().leased_by(gone, "5m")).await);
+        change(&db, 0, &command_line(verb, &id, &[]));
     }
 }
 
@@ -121,7 +120,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
 
     for verb in verbs {
         let id = text(db.insert(row()).await);
-        let output = change(&db, 6, &line(verb, &id, &["--steal"]));
+        let output = change(&db, 6, &command_line(verb, &id, &["--steal"]));
         assert_eq!(codes(&output), [json!("at-most-once")], "{verb:?}");
         assert!(
             item(&output)["message"]
@@ -130,7 +129,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
                 .contains(&text(schedule))
         );
 
-        change(&db, 0, &line(verb, &id, &["--break-at-most-once"]));
+        change(&db, 0, &command_line(verb, &id, &["--break-at-most-once"]));
     }
 
     // The service may write the keys in either way.
@@ -163,11 +162,11 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
 
     let id = text(db.insert(row()).await);
     change(&db, 0, &["promote", &id, "--generation", "g"]);
-    let often = text(
+    let at_least_once = text(
         db.insert(Row::outbox().occurrence_of(schedule, 0).parked())
             .await,
     );
-    change(&db, 0, &["retry", &often]);
+    change(&db, 0, &["retry", &at_least_once]);
 }
 
 async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
@@ -176,7 +175,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     db.insert(Row::inbox().id(id).processed("-1m")).await;
 
     for verb in VERBS {
-        let output = change(&db, 6, &line(verb, &text(id), &[]));
+        let output = change(&db, 6, &command_line(verb, &text(id), &[]));
         let item = item(&output);
         assert_eq!(codes(&output), [json!("ambiguous")]);
 
@@ -186,10 +185,10 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
             (&json!(null), &json!(null)),
             "{verb:?}"
         );
-        screens.add_text("message", &item["message"]);
+        screens.add_field(&output, "/data/0/message");
 
-        let output = change(&db, 6, &line(verb, &text(id), &["--expect", "1"]));
-        screens.add_text("message", &super::item(&output)["message"]);
+        let output = change(&db, 6, &command_line(verb, &text(id), &["--expect", "1"]));
+        screens.add_field(&output, "/data/0/message");
     }
 
     let id = db.insert(Row::outbox()).await;
@@ -228,13 +227,16 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
             db.insert(table.row().attempts(12).failures(12).leased_by(live, "5m"))
                 .await,
         );
-        let item = item(&change(&db, 6, &["unpark", &id]));
+
+        let output = change(&db, 6, &["unpark", &id]);
+
+        let item = item(&output);
         assert_eq!(item["code"], "not-parked");
         assert!(
             !item["message"].as_str().unwrap().contains("--steal"),
             "{table:?}: {item}"
         );
-        screens.add_text("message", &item["message"]);
+        screens.add_field(&output, "/data/0/message");
     }
 
     let recovered = DeadLetter::outbox()
@@ -253,6 +255,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
+
     for (verb, command) in [
         ("promote", "whizbang dlq show"),
         ("park", "whizbang dlq hold"),
@@ -263,10 +266,10 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
         for id in [letter, message] {
             let output = change(&db, 6, &[verb, &text(id)]);
             assert_eq!(codes(&output), [json!("not-found")]);
-            let told = item(&output)["message"].as_str().unwrap().to_owned();
+            let refusal = item(&output)["message"].as_str().unwrap().to_owned();
             assert!(
-                told.contains(&format!("{command} {letter}")),
-                "{verb}: {told}"
+                refusal.contains(&format!("{command} {letter}")),
+                "{verb}: {refusal}"
             );
         }
     }
@@ -274,14 +277,15 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     db.execute("UPDATE wh_dead_letters SET recovered_at = now(), recovery_status = 3")
         .await;
     let output = change(&db, 6, &["retry", &text(message)]);
-    screens.add_text("message", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     let id = db.insert(Row::outbox().processed("-1m")).await;
     let before = db.checksum_wh_tables().await;
+
     for verb in VERBS {
-        change(&db, 6, &line(verb, &text(id), &[]));
+        change(&db, 6, &command_line(verb, &text(id), &[]));
     }
 
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -300,6 +304,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
+
     for table in WorkTable::ALL {
         for verb in VERBS {
             // No flag helps to park what is parked.
@@ -310,16 +315,17 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
             };
             let id = text(db.insert(row.leased_by(live, "5m")).await);
             let before = db.checksum_wh_tables().await;
-            let words = line(verb, &id, &["--dry-run", "--reason", "test"]);
+
+            let words = command_line(verb, &id, &["--dry-run", "--reason", "test"]);
             let output = Whizbang::new(&db).args(words).run().expect_status(0);
             let stderr = &output.stderr;
             assert!(
                 stderr.contains("--yes") && stderr.contains("--steal"),
                 "{stderr}"
             );
-            screens.add_text(&format!("{} {table:?}", verb[0]), stderr);
+            screens.add_stderr(&output);
 
-            change(&db, 0, &line(verb, &id, &["--dry-run", "--steal"]));
+            change(&db, 0, &command_line(verb, &id, &["--dry-run", "--steal"]));
             assert_eq!(before, db.checksum_wh_tables().await, "{verb:?}");
         }
     }
@@ -335,6 +341,7 @@ async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let unknown = Uuid::now_v7();
+
     let output = change(
         &db,
         3,
@@ -344,7 +351,7 @@ async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
         codes(&output),
         [json!("not-found"), json!(null), json!("malformed-id")]
     );
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 
     let summary = output.json()["summary"].clone();
     assert_eq!(
@@ -357,12 +364,12 @@ async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
     let id = text(db.insert(Row::outbox().processed("-1m")).await);
     for verb in VERBS {
         let output = Whizbang::new(&db)
-            .args(line(verb, &id, &["--reason", "test"]))
+            .args(command_line(verb, &id, &["--reason", "test"]))
             .run();
         output.expect_status(5);
 
         Whizbang::new(&db)
-            .args(line(verb, &id, &["--yes"]))
+            .args(command_line(verb, &id, &["--yes"]))
             .run()
             .expect_status(2);
     }
@@ -434,9 +441,9 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
 
         for id in [&waits, &due] {
             for verb in schedules {
-                let output = change(&db, 6, &line(verb, id, &[]));
+                let output = change(&db, 6, &command_line(verb, id, &[]));
                 assert_eq!(codes(&output), [json!("coalescing")], "{verb:?}");
-                screens.add_text("message", &item(&output)["message"]);
+                screens.add_field(&output, "/data/0/message");
             }
         }
 
@@ -450,8 +457,8 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
         for verb in [&["release"][..], &["promote", "--generation", "g"]] {
-            let output = change(&db, 0, &line(verb, &waits, &[]));
-            screens.add_text("warnings", &item(&output)["warnings"]);
+            let output = change(&db, 0, &command_line(verb, &waits, &[]));
+            screens.add_field(&output, "/data/0/warnings");
         }
     }
 }

@@ -43,27 +43,33 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     "SELECT to_jsonb(i) || to_jsonb(s) FROM {inbox} WHERE message_id = '{id}'"
                 );
                 let before: serde_json::Value = db.scalar(&row).await;
+
                 let id = text(id);
-                let which: &[&str] = if by_filter {
+                let selection: &[&str] = if by_filter {
                     &["--type", &kind]
                 } else {
                     &[&id]
                 };
-                let output = change(&db, 0, &[verb, which].concat());
+                let output = change(&db, 0, &[verb, selection].concat());
+
                 let items = output.json()["data"].as_array().unwrap().clone();
-                let told = items
+                let mentions_renewal = items
                     .iter()
                     .any(|item| item["message"].to_string().contains("received_at"));
-                assert_eq!(told, renewed, "{verb:?} {age}: {}", output.stdout);
+                assert_eq!(
+                    mentions_renewal, renewed,
+                    "{verb:?} {age}: {}",
+                    output.stdout
+                );
 
                 db.execute("SELECT perform_maintenance()").await;
                 let young = "least(i.received_at, s.received_at) > now() - interval '1 minute'";
-                let found: bool = db
+                let is_renewed: bool = db
                     .scalar(&format!(
                         "SELECT {young} FROM {inbox} WHERE message_id = '{id}'"
                     ))
                     .await;
-                assert_eq!(found, renewed, "{verb:?} {age}");
+                assert_eq!(is_renewed, renewed, "{verb:?} {age}");
 
                 let operation = output.json()["summary"]["operation_id"]
                     .as_str()
@@ -109,8 +115,8 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
 
     for (verb, id, kind) in steps {
         let before = db.checksum_wh_tables().await;
-        for which in [&[text(id).as_str()][..], &["--type", kind]] {
-            let output = change(&db, 6, &[verb, which].concat());
+        for selection in [&[text(id).as_str()][..], &["--type", kind]] {
+            let output = change(&db, 6, &[verb, selection].concat());
             assert_eq!(codes(&output), [json!("deletion")], "{verb:?}");
             assert!(
                 output.stdout.contains(&format!("whizbang promote {id}")),

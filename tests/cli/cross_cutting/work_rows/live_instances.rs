@@ -12,8 +12,8 @@ use crate::support::row::{Row, time};
 
 on_every_era!(
     a_row_of_an_instance_that_the_service_calls_alive_is_left_alone,
-    without_the_function_the_instance_s_own_window_counts,
-    where_the_function_gives_no_answer_nothing_is_guessed,
+    without_the_function_the_window_of_the_instance_counts,
+    liveness_is_not_guessed_if_the_function_fails,
 );
 
 const VERBS: [&[&str]; 4] = [
@@ -24,7 +24,7 @@ const VERBS: [&[&str]; 4] = [
 ];
 
 /// The service's function, with this answer.
-async fn alive(db: &TestDatabase, answer: &str) {
+async fn define_liveness_function(db: &TestDatabase, answer: &str) {
     db.execute(&format!(
         "CREATE OR REPLACE FUNCTION {SCHEMA}.wh_instance_is_live(p_instance_id uuid) RETURNS boolean
          LANGUAGE plpgsql STABLE AS $$ BEGIN RETURN {answer}; END $$"
@@ -33,12 +33,12 @@ async fn alive(db: &TestDatabase, answer: &str) {
 }
 
 /// An instance behind a pooler, which was last heard of 70 seconds ago.
-fn pooled() -> Row {
+fn pooled_instance() -> Row {
     Row::live_instance().column("last_heartbeat_at", time("-70s"))
 }
 
 #[track_caller]
-fn refused(db: &TestDatabase, held: &str) {
+fn assert_refused_as_leased(db: &TestDatabase, held: &str) {
     for verb in VERBS {
         let output = change(db, 6, &[verb, &[held]].concat());
         assert_eq!(codes(&output), [json!("leased")], "{verb:?}");
@@ -46,12 +46,12 @@ fn refused(db: &TestDatabase, held: &str) {
 }
 
 async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: TestDatabase) {
-    let instance = db.insert(pooled()).await;
+    let instance = db.insert(pooled_instance()).await;
     for table in WorkTable::ALL {
-        alive(&db, &format!("p_instance_id = '{instance}'")).await;
+        define_liveness_function(&db, &format!("p_instance_id = '{instance}'")).await;
         let held = text(db.insert(table.row().leased_by(instance, "5m")).await);
         let before = db.checksum_wh_tables().await;
-        refused(&db, &held);
+        assert_refused_as_leased(&db, &held);
         assert_eq!(db.checksum_wh_tables().await, before);
 
         let overview = Whizbang::new(&db)
@@ -61,12 +61,12 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
             .json();
         assert_eq!(overview["data"][0]["instances_live"], 1);
 
-        alive(&db, "false").await;
+        define_liveness_function(&db, "false").await;
         change(&db, 0, &["release", &held]);
     }
 }
 
-async fn without_the_function_the_instance_s_own_window_counts(db: TestDatabase) {
+async fn without_the_function_the_window_of_the_instance_counts(db: TestDatabase) {
     db.execute(
         "DROP FUNCTION IF EXISTS wh_instance_is_live(uuid) CASCADE;
          ALTER TABLE wh_service_instances ADD COLUMN IF NOT EXISTS liveness_window_seconds int",
@@ -74,18 +74,18 @@ async fn without_the_function_the_instance_s_own_window_counts(db: TestDatabase)
     .await;
 
     let patient = db
-        .insert(pooled().column("liveness_window_seconds", 90))
+        .insert(pooled_instance().column("liveness_window_seconds", 90))
         .await;
-    let usual = db.insert(pooled()).await;
+    let usual = db.insert(pooled_instance()).await;
     let row = |holder: Uuid| Row::outbox().leased_by(holder, "5m");
-    refused(&db, &text(db.insert(row(patient)).await));
+    assert_refused_as_leased(&db, &text(db.insert(row(patient)).await));
     change(&db, 0, &["release", &text(db.insert(row(usual)).await)]);
 }
 
-async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase) {
-    let instance = db.insert(pooled()).await;
+async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
+    let instance = db.insert(pooled_instance()).await;
     let held = text(db.insert(Row::outbox().leased_by(instance, "5m")).await);
-    alive(&db, "1 / 0 = 0").await;
+    define_liveness_function(&db, "1 / 0 = 0").await;
 
     let before = db.checksum_wh_tables().await;
     for args in [
@@ -96,13 +96,13 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
             .args(args.iter().copied())
             .run()
             .expect_status(1);
-        let told = [output.stdout, output.stderr].concat();
-        assert!(told.contains("wh_instance_is_live"), "{told}");
+        let printed = [output.stdout, output.stderr].concat();
+        assert!(printed.contains("wh_instance_is_live"), "{printed}");
     }
 
     assert_eq!(db.checksum_wh_tables().await, before);
 
-    alive(&db, "true").await;
+    define_liveness_function(&db, "true").await;
     db.execute(&format!(
         "REVOKE EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live FROM PUBLIC"
     ))
@@ -119,7 +119,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     let grants = grants.stdout;
     assert!(grants.contains(&execute), "{grants}");
 
-    let look = || {
+    let stream_blocked = || {
         Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", &url)
             .args(["stream", "blocked"])
@@ -127,7 +127,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     };
 
     db.execute(&others).await;
-    let output = look().expect_status(9);
+    let output = stream_blocked().expect_status(9);
     assert!(
         output.stderr.contains("whizbang migrate grants"),
         "{}",
@@ -135,5 +135,5 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     );
 
     db.execute(&grants).await;
-    look().expect_status(0);
+    stream_blocked().expect_status(0);
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{change, codes, item, live_instance, text};
+use super::{change, codes, live_instance, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Output;
 use crate::support::data::WorkTable;
@@ -55,11 +55,12 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
         let [first, second] = stream(&db, || row().parked(), row).await;
         let promote = ["promote", &first, &second, "--generation", "g"];
-        screens.add_text(
-            "dry run",
-            messages(&change(&db, 0, &[&promote[..], &["--dry-run"]].concat())).join("\n"),
-        );
-        screens.add_text("printed", messages(&change(&db, 0, &promote)).join("\n"));
+
+        let dry_run = change(&db, 0, &[&promote[..], &["--dry-run"]].concat());
+        screens.add_part(&dry_run, "messages", messages(&dry_run).join("\n"));
+
+        let output = change(&db, 0, &promote);
+        screens.add_part(&output, "messages", messages(&output).join("\n"));
 
         let recorded: Vec<String> = db
             .scalar(&format!(
@@ -68,7 +69,7 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
             ))
             .await;
         assert_eq!(recorded.len(), 2);
-        screens.add_text("recorded", recorded.join("\n"));
+        screens.add_part(&output, "recorded messages", recorded.join("\n"));
     }
 }
 
@@ -83,9 +84,10 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
     .await;
 
     let output = change(&db, 3, &["promote", &first, &second, "--generation", "g"]);
+
     assert_eq!(codes(&output), [json!(null), json!("leased")]);
     assert!(messages(&output)[0].contains(&second), "{output:?}");
-    screens.add_text("message", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase) {
@@ -102,6 +104,7 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
                 Row::perspective_event
             };
             let ids = stream(&db, head, row).await;
+
             let output = change(&db, 0, &[verb, &ids[0], &ids[1]]);
             assert_eq!(warnings(&output), ["[]", "[]"], "{verb} {table:?}");
         }
@@ -118,6 +121,7 @@ async fn a_row_that_goes_back_to_a_later_time_still_blocks(db: TestDatabase) {
     change(&db, 0, &["park", &first, &second]);
 
     let output = change(&db, 0, &["unpark", &first, &second]);
-    screens.add_text("message", &item(&output)["message"]);
-    screens.add_text("warnings of the second row", &warnings(&output)[1]);
+
+    screens.add_field(&output, "/data/0/message");
+    screens.add_field(&output, "/data/1/warnings");
 }

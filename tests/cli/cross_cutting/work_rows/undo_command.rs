@@ -36,14 +36,13 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
 
     let id = db.insert(Row::inbox()).await;
     let letter = db.insert(DeadLetter::outbox().source(id)).await;
-    let given = [
+    let replay = [
         "replay",
         &text(letter),
         "--allow-lossy",
         "--allow-out-of-order",
-    ]
-    .map(str::to_owned);
-    let output = change(&db, 0, &given.each_ref().map(String::as_str));
+    ];
+    let output = change(&db, 0, &replay);
     change(&db, 0, &output.undo_command());
     assert_eq!(
         db.scalar::<i64>(&format!(
@@ -105,9 +104,9 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
         0,
         &["retry", &ids[0], &ids[1], "--schema", "orders_svc"],
     );
-    let back = output.undo_command();
+    let undo = output.undo_command();
     assert_eq!(
-        (back[0], &back[2..]),
+        (undo[0], &undo[2..]),
         ("undo", &["--schema", "orders_svc"][..])
     );
 }
@@ -115,11 +114,11 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
 async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     change(&db, 0, &["park", &id]);
-    for (url, told) in [
+    for (url, printed_url) in [
         (db.operator_url(), db.operator_url()),
         (db.operator_tcp_url(), "..".to_owned()),
     ] {
-        let told = format!(" --database-url '{told}'");
+        let printed_url = format!(" --database-url '{printed_url}'");
         let blocked = [
             "stream",
             "blocked",
@@ -130,10 +129,10 @@ async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase)
             &url,
         ];
         let output = Whizbang::new(&db).args(blocked).run().expect_status(0);
-        assert!(output.stdout.contains(&told), "{}", output.stdout);
+        assert!(output.stdout.contains(&printed_url), "{}", output.stdout);
 
         let output = change(&db, 0, &["retry", &id, "--database-url", &url]);
-        assert!(output.stderr.contains(&told), "{}", output.stderr);
+        assert!(output.stderr.contains(&printed_url), "{}", output.stderr);
 
         change(&db, 0, &["park", &id]);
     }

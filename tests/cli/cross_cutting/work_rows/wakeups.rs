@@ -6,7 +6,7 @@ use serde_json::json;
 use sqlx::postgres::PgListener;
 use uuid::Uuid;
 
-use super::{change, item, live_instance, program, text};
+use super::{change, live_instance, program, text};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -21,12 +21,12 @@ on_every_era!(
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_the_service_queued_is_sent_after_the_commit);
 
 /// Listens for notifications to some instances.
-struct Bells {
+struct Wakeups {
     listener: PgListener,
 }
 
-impl Bells {
-    async fn of(db: &TestDatabase, instances: &[Uuid]) -> Self {
+impl Wakeups {
+    async fn listen(db: &TestDatabase, instances: &[Uuid]) -> Self {
         let mut listener = PgListener::connect(&db.url()).await.unwrap();
         let channels: Vec<String> = instances.iter().map(|id| channel(*id)).collect();
         listener
@@ -37,18 +37,21 @@ impl Bells {
     }
 
     /// Channels and payloads received since the last call.
-    async fn heard(&mut self) -> Vec<(String, String)> {
-        let mut rung = Vec::new();
-        while let Ok(ring) =
+    async fn received(&mut self) -> Vec<(String, String)> {
+        let mut received = Vec::new();
+        while let Ok(notification) =
             tokio::time::timeout(Duration::from_millis(300), self.listener.recv()).await
         {
-            let ring = ring.unwrap();
-            rung.push((ring.channel().to_owned(), ring.payload().to_owned()));
+            let notification = notification.unwrap();
+            received.push((
+                notification.channel().to_owned(),
+                notification.payload().to_owned(),
+            ));
         }
 
-        rung.sort();
-        rung.dedup();
-        rung
+        received.sort();
+        received.dedup();
+        received
     }
 }
 
@@ -56,13 +59,13 @@ fn channel(instance: Uuid) -> String {
     format!("wh_work_i_{instance}")
 }
 
-fn word(table: WorkTable) -> String {
-    match table {
+fn payload(table: WorkTable) -> String {
+    let name = match table {
         WorkTable::Outbox => "outbox",
         WorkTable::Inbox => "inbox",
         WorkTable::Perspective => "perspective",
-    }
-    .to_owned()
+    };
+    name.to_owned()
 }
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
@@ -70,7 +73,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
     let other = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
-    let mut bells = Bells::of(&db, &[owner, other]).await;
+    let mut wakeups = Wakeups::listen(&db, &[owner, other]).await;
 
     let verbs: [&[&str]; 4] = [
         &["retry"],
@@ -95,20 +98,25 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
                 row.parked()
             };
             let id = text(db.insert(row).await);
+
             change(&db, 0, &[verb, &["--dry-run", &id]].concat());
             assert_eq!(
-                bells.heard().await,
+                wakeups.received().await,
                 [],
-                "a dry run rings nobody: {verb:?} {table:?}"
+                "a dry run notifies nobody: {verb:?} {table:?}"
             );
 
             let output = change(&db, 0, &[verb, &[&id]].concat());
-            screens.add_text(&format!("{} {table:?}", verb[0]), &item(&output)["message"]);
+            screens.add_field(&output, "/data/0/message");
 
             // A new dead letter wakes whoever recovers them, by the service's own trigger.
-            let mut heard = bells.heard().await;
-            heard.retain(|(_, word)| word != "deadletter");
-            assert_eq!(heard, [(channel(owner), word(table))], "{verb:?} {table:?}");
+            let mut received = wakeups.received().await;
+            received.retain(|(_, payload)| payload != "deadletter");
+            assert_eq!(
+                received,
+                [(channel(owner), payload(table))],
+                "{verb:?} {table:?}"
+            );
         }
     }
 
@@ -121,34 +129,36 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
         )
         .await;
     let output = change(&db, 0, &["retry", &text(id)]);
-    screens.add_text("no owner", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 
     let mut both = [channel(owner), channel(other)].map(|channel| (channel, "outbox".to_owned()));
     both.sort();
-    assert_eq!(bells.heard().await, both);
+    assert_eq!(wakeups.received().await, both);
 
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1h'")
         .await;
     let output = change(&db, 0, &["retry", &text(id)]);
-    screens.add_text("no live instance", &item(&output)["message"]);
+    screens.add_field(&output, "/data/0/message");
 }
 
 async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
-    let mut bells = Bells::of(&db, &[owner]).await;
+    let mut wakeups = Wakeups::listen(&db, &[owner]).await;
+
     for row in [Row::inbox(), Row::outbox().column("stream_id", json!(null))] {
         let id = text(db.insert(row).await);
         change(&db, 0, &["promote", "--generation", "g", &id]);
-        let mut heard = bells.heard().await;
-        heard.retain(|(_, word)| word != "deadletter");
-        assert_eq!(heard, []);
+
+        let mut received = wakeups.received().await;
+        received.retain(|(_, payload)| payload != "deadletter");
+        assert_eq!(received, []);
     }
 }
 
 async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
-    let mut bells = Bells::of(&db, &[owner]).await;
+    let mut wakeups = Wakeups::listen(&db, &[owner]).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
 
     // Imitate a service function that runs as part of the change.
@@ -180,12 +190,12 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
             .expect_status(0)
     };
     retry(&["--dry-run"]);
-    assert_eq!(bells.heard().await, []);
+    assert_eq!(wakeups.received().await, []);
 
     retry(&[]);
     assert!(
-        bells
-            .heard()
+        wakeups
+            .received()
             .await
             .contains(&(channel(owner), "schedule".to_owned()))
     );

@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 
 on_every_era_and_e!(
     a_message_with_several_dead_letters_is_one_item,
-    again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_one,
+    again_replays_the_open_dead_letter_beside_a_settled_one,
     a_small_selection_is_one_transaction_and_one_record,
     a_dry_run_the_question_and_the_change_have_the_same_numbers,
     warnings_are_reported_by_kind,
@@ -25,7 +25,8 @@ on_every_era_and_e!(
 
 async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let outbox = || DeadLetter::outbox().message_type("Bulk.Placed");
-    let [message, settled] = [(); 2].map(|()| uuid::Uuid::now_v7());
+    let message = uuid::Uuid::now_v7();
+    let settled = uuid::Uuid::now_v7();
     let recovered = |row: Row, at| {
         row.status(3)
             .column("recovered_at", crate::support::row::time(at))
@@ -40,11 +41,11 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     db.insert(recovered(outbox().source(settled).at("-3h"), "-2h"))
         .await;
 
-    let dry = replay(&db, &["--dry-run", "--max-items", "2"])
+    let dry_run = replay(&db, &["--dry-run", "--max-items", "2"])
         .run()
         .expect_status(0);
     assert_eq!(
-        summary(&dry)["matched"],
+        summary(&dry_run)["matched"],
         1,
         "not even --again replays a recovered one"
     );
@@ -77,9 +78,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     );
 }
 
-async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_one(
-    db: TestDatabase,
-) {
+async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabase) {
     for by_id in [false, true] {
         let kind = if by_id { "Ids.Placed" } else { "Filter.Placed" };
         let message = uuid::Uuid::now_v7();
@@ -97,7 +96,7 @@ async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_on
             .as_str()
             .unwrap()
             .to_owned();
-        let which: &[&str] = if by_id {
+        let selection: &[&str] = if by_id {
             &[&id]
         } else {
             &["--type", kind, "--signature", &signature]
@@ -110,7 +109,7 @@ async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_on
                 "--allow-lossy",
                 "--yes",
             ],
-            which,
+            selection,
         ]
         .concat();
         assert_eq!(
@@ -130,9 +129,10 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
             .args(words.iter().copied())
             .args(["--reason", "r", "--yes", "-vv"])
             .run();
-        let told = output.expect_status(0).stderr;
+        let stderr = output.expect_status(0).stderr;
 
-        told.lines()
+        stderr
+            .lines()
             .filter(|line| line.contains("elapsed="))
             .map(str::to_owned)
             .collect()
@@ -182,12 +182,12 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             words.extend(["--type", name]);
         }
 
-        let dry = program(&db, &[&words[..], &["--dry-run"]].concat())
+        let dry_run = program(&db, &[&words[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         let ready = if by_id { "pending" } else { "ready" };
         assert_eq!(
-            (&summary(&dry)["matched"], &summary(&dry)[ready]),
+            (&summary(&dry_run)["matched"], &summary(&dry_run)[ready]),
             (&json!(4), &json!(2)),
             "{name}"
         );
@@ -238,7 +238,7 @@ async fn warnings_are_reported_by_kind(db: TestDatabase) {
             .any(|kind| kind["count"] == 3),
         "{warnings}"
     );
-    screens.add_text("warnings", format!("{warnings:#}"));
+    screens.add_field(&output, "/summary/warnings");
 }
 
 async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
@@ -261,7 +261,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
         .message_type("Bulk.Lossy")
         .body(json!({"orderId": "4711"}));
     let lossy = db.insert(letter).await;
-    for (verb, kind, id, told) in [
+    for (verb, kind, id, warning) in [
         (
             &["unpark"][..],
             "Bulk.Blocked",
@@ -276,18 +276,22 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
         ),
     ] {
         let id = id.to_string();
-        for which in [&[id.as_str()][..], &["--type", kind]] {
-            let words = [verb, which].concat();
-            let dry = program(&db, &[&words[..], &["--dry-run"]].concat())
+        for selection in [&[id.as_str()][..], &["--type", kind]] {
+            let words = [verb, selection].concat();
+            let dry_run = program(&db, &[&words[..], &["--dry-run"]].concat())
                 .run()
                 .expect_status(0);
-            assert!(dry.stdout.contains(told), "{words:?}: {}", dry.stdout);
+            assert!(
+                dry_run.stdout.contains(warning),
+                "{words:?}: {}",
+                dry_run.stdout
+            );
 
             let mut terminal = Whizbang::new(&db)
                 .args(words.iter().copied())
                 .args(["--reason", "r"])
                 .spawn_on_terminal();
-            terminal.expect(told);
+            terminal.expect(warning);
             terminal.expect("1 of 1?");
             terminal.send("n\r");
 
@@ -311,17 +315,17 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
         ids.push(db.insert(letter).await.to_string());
     }
 
-    let shown = |which: &[&str]| {
+    let shown = |selection: &[&str]| {
         let program = Whizbang::new(&db)
             .args(["replay", "--dry-run"])
-            .args(which.iter().copied());
-        program.run().expect_status(0).stdout
+            .args(selection.iter().copied());
+        program.run().expect_status(0)
     };
-    screens.add_text("one id", shown(&[&ids[0]]));
+    screens.add(&shown(&[&ids[0]]));
 
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
-    screens.add_text("many ids", shown(&ids));
-    screens.add_text("a filter", shown(&["--type", "Shop.Told.*"]));
+    screens.add(&shown(&ids));
+    screens.add(&shown(&["--type", "Shop.Told.*"]));
 }
 
 async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
@@ -344,11 +348,11 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
 
     let words = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
     let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
-    let dry = program(&db, &[&words[..], &by_status].concat())
+    let dry_run = program(&db, &[&words[..], &by_status].concat())
         .run()
         .expect_status(0);
-    assert!(dry.stderr.contains(needed), "{}", dry.stderr);
-    screens.add_text("stderr", &dry.stderr);
+    assert!(dry_run.stderr.contains(needed), "{}", dry_run.stderr);
+    screens.add_stderr(&dry_run);
 
     let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat())
         .run()

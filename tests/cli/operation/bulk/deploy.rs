@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{fill, plan, program, record_is_whole, resume, state, totals};
+use super::{assert_audit_has_items, fill, plan, program, resume, state, totals};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -22,7 +22,7 @@ async fn deploy(from: Era, to: Era) -> String {
     format!("{patience}; SET search_path = orders_svc, public; {upgrade}{grants}")
 }
 
-async fn bodies_are_those_of_the_dead_letters(db: &TestDatabase) {
+async fn assert_bodies_match_dead_letters(db: &TestDatabase) {
     for table in ["wh_outbox", "wh_inbox"] {
         let differing: i64 = db
             .scalar(&format!(
@@ -67,8 +67,8 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     let states: i64 = db.scalar("SELECT count(*) FROM wh_inbox_state").await;
     assert_eq!((inbox, states), (30, 30));
 
-    bodies_are_those_of_the_dead_letters(&db).await;
-    record_is_whole(&db, 80).await;
+    assert_bodies_match_dead_letters(&db).await;
+    assert_audit_has_items(&db, 80).await;
 }
 
 #[tokio::test]
@@ -96,8 +96,8 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     let linked: i64 = db.scalar(linked).await;
     assert!((1..=30).contains(&linked), "{linked} after the deploy");
 
-    bodies_are_those_of_the_dead_letters(&db).await;
-    record_is_whole(&db, 50).await;
+    assert_bodies_match_dead_letters(&db).await;
+    assert_audit_has_items(&db, 50).await;
 
     // One operation, whose items were requeued in two ways.
     program(&db, &["operation", "undo", &operation, "--yes"])
@@ -129,8 +129,8 @@ async fn an_unmappable_schema_stops_the_run_between_chunks() {
         [40, 40, 0, 0, 0]
     );
 
-    bodies_are_those_of_the_dead_letters(&db).await;
-    record_is_whole(&db, 40).await;
+    assert_bodies_match_dead_letters(&db).await;
+    assert_audit_has_items(&db, 40).await;
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(6);

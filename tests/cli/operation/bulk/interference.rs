@@ -2,7 +2,7 @@
 
 use nix::sys::signal::Signal;
 
-use super::{fill, plan, program, program_show, record_is_whole, resume, state, totals};
+use super::{assert_audit_has_items, fill, plan, program, resume, show_operation, state, totals};
 use crate::cross_cutting::failures::{hold, until, until_it_waits};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
@@ -11,7 +11,7 @@ use crate::support::screens::Screens;
 
 on_every_era!(
     a_cancel_waits_for_the_chunk_in_flight_and_for_no_other,
-    ctrl_c_says_how_to_go_on,
+    ctrl_c_says_how_to_resume,
     ctrl_c_stops_both_connections_on_the_server,
     ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk,
     a_briefly_locked_item_delays_its_stream,
@@ -21,20 +21,22 @@ on_every_era!(
 );
 
 /// Stops every replay in the middle of its chunk.
-const STREAMS: &str = "SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.replay'), lane)
+const LOCK_ALL_STREAMS: &str =
+    "SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.replay'), lane)
                        FROM generate_series(0, 63) AS lane";
 
 /// A large replay is split over two connections.
-const TWO_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
+const BOTH_CONNECTIONS_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
 
 async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
-    let holder = hold(&db, STREAMS).await;
+    let holder = hold(&db, LOCK_ALL_STREAMS).await;
+
     let applying = resume(&db, &operation)
         .args(["--lock-timeout", "60s"])
         .spawn();
-    until(&db, TWO_WAIT).await;
+    until(&db, BOTH_CONNECTIONS_WAIT).await;
 
     let cancel = program(
         &db,
@@ -66,14 +68,15 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
     let done = i64::try_from(done).unwrap();
     assert_eq!(state(&db).await, (done, done));
 
-    record_is_whole(&db, 200).await;
+    assert_audit_has_items(&db, 200).await;
 }
 
-async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
+async fn ctrl_c_says_how_to_resume(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 30).await;
     let operation = plan(&db);
-    let holder = hold(&db, STREAMS).await;
+    let holder = hold(&db, LOCK_ALL_STREAMS).await;
+
     let applying = resume(&db, &operation)
         .args(["--lock-timeout", "60s"])
         .spawn();
@@ -88,7 +91,7 @@ async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
         "{}",
         stopped.stderr
     );
-    screens.add_text("stderr", &stopped.stderr);
+    screens.add_stderr(&stopped);
 
     drop(holder);
     until(&db, "count(xact_start) = 0").await;
@@ -98,17 +101,18 @@ async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
         [30, 30, 0, 0, 0]
     );
 
-    record_is_whole(&db, 30).await;
+    assert_audit_has_items(&db, 30).await;
 }
 
 async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
-    let _holder = hold(&db, STREAMS).await;
+    let _holder = hold(&db, LOCK_ALL_STREAMS).await;
+
     let applying = resume(&db, &operation)
         .args(["--lock-timeout", "1h"])
         .spawn();
-    until(&db, TWO_WAIT).await;
+    until(&db, BOTH_CONNECTIONS_WAIT).await;
     applying.signal(Signal::SIGINT);
     applying.wait().expect_status(130);
 
@@ -128,6 +132,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
 
     let operation = plan(&db);
     let holder = hold(&db, "SELECT pg_advisory_xact_lock(4711)").await;
+
     let applying = resume(&db, &operation)
         .args(["--lock-timeout", "60s", "--rate", "1000"])
         .spawn();
@@ -145,7 +150,10 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
         stopped.stderr
     );
     assert_eq!(state(&db).await, (10, 10));
-    assert_eq!(totals(&program_show(&db, &operation)), [200, 10, 0, 0, 190]);
+    assert_eq!(
+        totals(&show_operation(&db, &operation)),
+        [200, 10, 0, 0, 190]
+    );
 }
 
 async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
@@ -161,17 +169,17 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     .await;
 
     let applying = resume(&db, &operation).spawn();
-    while state(&db).await.0 < 57 {
-        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-    }
+    db.until("SELECT count(*) >= 57 FROM wh_outbox WHERE message_type = 'Bulk.Placed'")
+        .await;
 
+    // The rest of that stream must keep waiting.
     tokio::time::sleep(std::time::Duration::from_millis(500)).await;
     assert_eq!(state(&db).await, (57, 57));
 
     drop(holder);
     assert_eq!(totals(&applying.wait().expect_status(0)), [60, 60, 0, 0, 0]);
 
-    record_is_whole(&db, 60).await;
+    assert_audit_has_items(&db, 60).await;
 }
 
 async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
@@ -197,12 +205,10 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     let left = resume(&db, &operation).run().expect_status(6);
 
     // The counts in the warnings depend on random ids.
-    screens.add_text(
-        "error",
-        &left.stderr[left.stderr.find("error: ").unwrap()..],
-    );
+    let error = &left.stderr[left.stderr.find("error: ").unwrap()..];
+    screens.add_part(&left, "error", error);
     assert_eq!(state(&db).await, (5, 5), "those of other streams");
-    assert_eq!(totals(&program_show(&db, &operation)), [20, 5, 0, 0, 15]);
+    assert_eq!(totals(&show_operation(&db, &operation)), [20, 5, 0, 0, 15]);
 
     drop(holder);
     assert_eq!(
@@ -210,14 +216,14 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
         [20, 20, 0, 0, 0]
     );
 
-    record_is_whole(&db, 20).await;
+    assert_audit_has_items(&db, 20).await;
 }
 
 async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
     for (pace, connections) in [(&["--rate", "50"][..], 1), (&[], 2)] {
-        let holder = hold(&db, STREAMS).await;
+        let holder = hold(&db, LOCK_ALL_STREAMS).await;
         let applying = resume(&db, &operation)
             .args(["--lock-timeout", "60s"])
             .args(pace)
@@ -256,7 +262,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
         .await;
     assert_eq!(out_of_order, 0);
 
-    record_is_whole(&db, 200).await;
+    assert_audit_has_items(&db, 200).await;
 }
 
 async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
@@ -269,7 +275,8 @@ async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
         )
         .await;
 
-    let holder = hold(&db, STREAMS).await;
+    let holder = hold(&db, LOCK_ALL_STREAMS).await;
+
     let applying = resume(&db, &operation)
         .args(["--lock-timeout", "60s"])
         .spawn();

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 
-use super::{fill, plan, program, program_show, record_is_whole, state, totals};
-use crate::support::command::{Running, Whizbang};
+use super::{assert_audit_has_items, fill, plan, program, show_operation, state, totals};
+use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
@@ -34,13 +34,15 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
         let running = resume().spawn();
         tokio::time::sleep(Duration::from_millis(60 + nth * 7919 % 211)).await;
         running.signal(Signal::SIGKILL);
-        killed += i32::from(Running::wait(running).status == -9);
+        if running.wait().status == -9 {
+            killed += 1;
+        }
         if killed == 20 {
             break;
         }
     }
 
-    let shown = totals(&program_show(&db, &operation));
+    let shown = totals(&show_operation(&db, &operation));
     assert_eq!(killed, 20, "{shown:?}");
     assert_eq!(shown[0], shown[1..].iter().sum::<u64>());
     assert!(shown[4] > 0, "nothing was left to do: {shown:?}");
@@ -70,5 +72,5 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
     let (outbox, recovered) = state(&db).await;
     assert_eq!((outbox + inbox, recovered), (MESSAGES, MESSAGES));
 
-    record_is_whole(&db, MESSAGES).await;
+    assert_audit_has_items(&db, MESSAGES).await;
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 
-use crate::support::command::{Output, Running, Whizbang};
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -24,7 +24,7 @@ use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
     a_killed_replay_resumes_where_it_stopped,
-    what_a_selection_changed_is_taken_back_by_the_printed_command,
+    the_printed_command_undoes_a_selection,
 );
 on_newer_eras!(always: a_selection_is_replayed_chunk_by_chunk);
 on_every_era!(
@@ -47,7 +47,7 @@ on_every_era!(always: a_plan_has_warnings_about_the_selection_as_a_whole);
 /// `count` dead letters over 20 streams; their messages are events, so that nothing about their
 /// order is unknown.
 async fn fill(db: &TestDatabase, count: usize) {
-    let one = db
+    let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
     db.execute(&format!(
@@ -56,7 +56,7 @@ async fn fill(db: &TestDatabase, count: usize) {
              'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
              'stream_id', ('00000000-0000-4000-8000-' || lpad((g % 20)::text, 12, '0'))))).*
          FROM wh_dead_letters AS d, generate_series(2, {count}) AS g
-           WHERE d.dead_letter_id = '{one}'"
+           WHERE d.dead_letter_id = '{template}'"
     ))
     .await;
 }
@@ -120,7 +120,7 @@ async fn state(db: &TestDatabase) -> (i64, i64) {
 }
 
 /// Asserts that the audit is intact and has every item once.
-async fn record_is_whole(db: &TestDatabase, items: i64) {
+async fn assert_audit_has_items(db: &TestDatabase, items: i64) {
     Whizbang::new(db)
         .args(["audit", "verify"])
         .run()
@@ -167,7 +167,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     assert_eq!(totals(&done), [130, 130, 0, 0, 0]);
     assert_eq!(state(&db).await, (130, 130));
 
-    record_is_whole(&db, 130).await;
+    assert_audit_has_items(&db, 130).await;
     let operation: (String, i32) = (
         db.scalar("SELECT state FROM whizbang_operator.operations")
             .await,
@@ -184,7 +184,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     );
 
     // Per stream in the order of the messages.
-    let place = if db.era() == Era::EPlus {
+    let order_column = if db.era() == Era::EPlus {
         "emission_position"
     } else {
         "created_at"
@@ -192,7 +192,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     let unordered: i64 = db
         .scalar(&format!(
             "SELECT count(*) FROM wh_outbox AS a JOIN wh_outbox AS b ON a.stream_id = b.stream_id
-             WHERE a.message_id < b.message_id AND a.{place} > b.{place}"
+             WHERE a.message_id < b.message_id AND a.{order_column} > b.{order_column}"
         ))
         .await;
     assert_eq!(unordered, 0);
@@ -238,7 +238,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
 
     // A paced run checks often.
     fill(&db, 510).await;
-    let given = [
+    let flags = [
         "--yes",
         "--expect",
         "510",
@@ -247,7 +247,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         "--max-waiting",
         "100000",
     ];
-    let paused = replay(&db, &given).run().expect_status(0);
+    let paused = replay(&db, &flags).run().expect_status(0);
     assert_eq!(chunks(&paused).await, 2);
 }
 
@@ -278,15 +278,15 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     assert_eq!(totals(&applied), [30, 30, 0, 0, 0]);
     assert_eq!(state(&db).await, (30, 30));
 
-    let by: String = db
+    let actor: String = db
         .scalar(
             "SELECT body::jsonb #>> '{by,actor}' \
              FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1",
         )
         .await;
-    assert_eq!(by, "bea");
+    assert_eq!(actor, "bea");
 
-    record_is_whole(&db, 30).await;
+    assert_audit_has_items(&db, 30).await;
     program(&db, &apply).run().expect_status(6);
 }
 
@@ -298,19 +298,20 @@ async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
             Whizbang::new(&db).args(["operation", verb, &operation, "--yes", "-o", "json"]);
         assert_eq!(totals(&whizbang.run().expect_status(0))[1], done);
 
-        let why: String = db
+        let reason: String = db
             .scalar(
                 "SELECT body::jsonb #>> '{by,reason}' \
                  FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1",
             )
             .await;
-        assert_eq!(why, "the broker is back");
+        assert_eq!(reason, "the broker is back");
     }
 }
 
 async fn cancelled_items_are_not_applied(db: TestDatabase) {
     fill(&db, 12).await;
     let operation = plan(&db);
+
     let cancelled = program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
@@ -321,7 +322,7 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
         .expect_status(6);
     assert_eq!(state(&db).await, (0, 0));
 
-    record_is_whole(&db, 12).await;
+    assert_audit_has_items(&db, 12).await;
 
     // Nor is a work row said to be a dead letter.
     db.insert(Row::outbox().message_type("Bulk.Waits")).await;
@@ -357,8 +358,9 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
 
-        let output = Running::wait(running);
-        killed += i32::from(output.status == -9);
+        if running.wait().status == -9 {
+            killed += 1;
+        }
 
         // Whatever was committed adds up, at any time.
         let (waiting, recovered) = state(&db).await;
@@ -367,7 +369,7 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
 
     assert!(killed > 0, "nothing was killed");
 
-    let shown = program_show(&db, &operation);
+    let shown = show_operation(&db, &operation);
     let [matched, done, skipped, failed, pending] = totals(&shown);
     assert_eq!(matched, done + skipped + failed + pending);
 
@@ -380,10 +382,10 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
 
     assert_eq!(state(&db).await, (200, 200));
 
-    record_is_whole(&db, 200).await;
+    assert_audit_has_items(&db, 200).await;
 }
 
-fn program_show(db: &TestDatabase, operation: &str) -> Output {
+fn show_operation(db: &TestDatabase, operation: &str) -> Output {
     Whizbang::new(db)
         .args(["operation", "show", operation, "-o", "json"])
         .run()
@@ -393,6 +395,7 @@ fn program_show(db: &TestDatabase, operation: &str) -> Output {
 async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
+
     let runs = [
         resume(&db, &operation).spawn(),
         resume(&db, &operation).spawn(),
@@ -404,10 +407,13 @@ async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestData
         assert!(matches!(output.status, 0 | 6), "{}", output.stderr);
     }
 
-    assert_eq!(totals(&program_show(&db, &operation)), [200, 200, 0, 0, 0]);
+    assert_eq!(
+        totals(&show_operation(&db, &operation)),
+        [200, 200, 0, 0, 0]
+    );
     assert_eq!(state(&db).await, (200, 200));
 
-    record_is_whole(&db, 200).await;
+    assert_audit_has_items(&db, 200).await;
 }
 
 async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
@@ -441,26 +447,27 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
         "{codes:?}"
     );
 
-    record_is_whole(&db, 20).await;
+    assert_audit_has_items(&db, 20).await;
 }
 
 async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 101).await;
+
     let refused = replay(&db, &["--yes"]).run().expect_status(2);
     assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
 
     for flags in [&[][..], &["--max-items", "101"]] {
-        let dry = replay(&db, &[&["--dry-run"], flags].concat())
+        let dry_run = replay(&db, &[&["--dry-run"], flags].concat())
             .run()
             .expect_status(0);
-        let needed = lines_with(&dry.stderr, "--yes");
+        let needed = lines_with(&dry_run.stderr, "--yes");
         assert_eq!(
             needed.contains("--expect 101"),
             flags.is_empty(),
             "{needed}"
         );
-        screens.add_text(&format!("with {flags:?}"), needed);
+        screens.add_part(&dry_run, "lines with --yes", needed);
     }
 
     replay(&db, &["--yes", "--expect", "100"])
@@ -617,7 +624,7 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .expect_status(0);
 }
 
-async fn what_a_selection_changed_is_taken_back_by_the_printed_command(db: TestDatabase) {
+async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
     fill(&db, 101).await;
     let done = replay(&db, &["--yes", "--expect", "101", "--chunk", "40"])
         .run()
@@ -718,14 +725,16 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
         "UPDATE wh_dead_letters AS d
-           SET recovery_status = change.status, operator_disposition = change.disposition,
-                next_recovery_at = change.next_at, generation = change.generation,
-                  dead_lettered_by = change.instance
+         SET recovery_status = change.status, operator_disposition = change.disposition,
+             next_recovery_at = change.next_at, generation = change.generation,
+             dead_lettered_by = change.instance
          FROM (SELECT dead_letter_id, row_number() OVER (ORDER BY dead_letter_id) AS nth
-           FROM wh_dead_letters) AS one
-         JOIN (VALUES (1, 2, 2, NULL, 'old', '{instance}'::uuid), (2, 2, 0, NULL, 'old', NULL), (3,
-           0, 0, now() + interval '1h', 'old', NULL),
-                      (4, 0, 0, NULL, 'old', NULL), (5, 0, 0, now() - interval '1h', 'new', NULL))
+               FROM wh_dead_letters) AS one
+         JOIN (VALUES (1, 2, 2, NULL, 'old', '{instance}'::uuid),
+                      (2, 2, 0, NULL, 'old', NULL),
+                      (3, 0, 0, now() + interval '1h', 'old', NULL),
+                      (4, 0, 0, NULL, 'old', NULL),
+                      (5, 0, 0, now() - interval '1h', 'new', NULL))
              AS change (nth, status, disposition, next_at, generation, instance) USING (nth)
          WHERE one.dead_letter_id = d.dead_letter_id"
     ))
@@ -754,22 +763,19 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     }
 
     let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
-    screens.add_text("plan", warnings_and_objections(&plan));
+    add_warnings_and_objections(&mut screens, &plan);
 
     // Items that a flag allows are still counted.
     db.execute("UPDATE wh_dead_letters SET recovery_status = 4 WHERE generation = 'new'")
         .await;
-    let given = replay(&db, &["--dry-run", "--override-disposition"])
+    let overridden = replay(&db, &["--dry-run", "--override-disposition"])
         .run()
         .expect_status(0);
-    screens.add_text(
-        "with --override-disposition",
-        warnings_and_objections(&given),
-    );
+    add_warnings_and_objections(&mut screens, &overridden);
 }
 
-/// Sorted, because the order in a plan depends on random ids.
-fn warnings_and_objections(plan: &Output) -> String {
+/// Sorts them, because the order in a plan depends on random ids.
+fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     let report = plan.json();
     let rows = report["data"].as_array().unwrap().iter();
     let mut lines: Vec<String> = rows
@@ -777,7 +783,7 @@ fn warnings_and_objections(plan: &Output) -> String {
         .map(|row| format!("{} {} {}", row["by"], row["value"], row["count"]))
         .collect();
     lines.sort();
-    lines.join("\n")
+    screens.add_part(plan, "warnings and objections", lines.join("\n"));
 }
 
 async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
@@ -796,7 +802,7 @@ async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestD
         .run()
         .expect_status(11);
     assert_eq!(state(&db).await, (2, 2));
-    screens.add_text("stderr", &stopped.stderr);
+    screens.add_stderr(&stopped);
     assert!(
         stopped.stderr.contains("operation resume"),
         "{}",

@@ -6,12 +6,14 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{
-    OVERRIDES, fill, lines_with, plan, program, record_is_whole, replay, state, summary, totals,
+    OVERRIDES, assert_audit_has_items, fill, lines_with, plan, program, replay, state, summary,
+    totals,
 };
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::{Step, Worker};
 use crate::{on_every_era, on_newer_eras};
@@ -24,8 +26,8 @@ on_every_era!(
     a_canary_is_spread_over_streams_and_signatures,
     a_skipped_item_does_not_count_as_a_canary,
     a_canary_can_be_asked_for_when_a_plan_is_applied,
-    a_canary_holds_back_ids_as_it_does_what_a_filter_finds,
-    a_rate_is_kept,
+    a_canary_also_applies_to_a_list_of_ids,
+    the_rate_is_not_exceeded,
     the_next_chunk_waits_while_the_backlog_is_too_large,
     max_drift_stops_a_plan_whose_items_changed_since,
     in_production_many_messages_begin_with_a_canary,
@@ -113,7 +115,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     let (rest, _) = work(&db, resume(), |_| Step::Done).await;
     assert_eq!(totals(&rest.expect_status(0)), [60, 60, 0, 0, 0]);
 
-    record_is_whole(&db, 60).await;
+    assert_audit_has_items(&db, 60).await;
 }
 
 async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
@@ -128,17 +130,20 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
         "--canary-wait",
         "30s",
     ];
+
     let (output, _) = work(&db, replay(&db, &words).spawn(), |_| Step::Done).await;
     let output = output.expect_status(0);
-    assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
-    screens.add_text("canary", lines_with(&output.stderr, "canary"));
 
-    record_is_whole(&db, 60).await;
+    assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
+    screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
+
+    assert_audit_has_items(&db, 60).await;
 }
 
 async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 30).await;
+
     let output = replay(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
@@ -146,7 +151,7 @@ async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
         (totals(&output), state(&db).await),
         ([30, 5, 0, 0, 25], (5, 5))
     );
-    screens.add_text("canary", lines_with(&output.stderr, "canary"));
+    screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
 }
 
 async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
@@ -199,7 +204,7 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
-    screens.add_text("canary", lines_with(&output.stderr, "canary"));
+    screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
     assert_eq!((totals(&output)[1], state(&db).await), (4, (4, 4)));
 
     Whizbang::new(&db)
@@ -218,12 +223,12 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
     for by_id in [true, false] {
         let words = [&["replay", "--plan-only"], &OVERRIDES[..]].concat();
         // Of the others the filter finds those that are still dead.
-        let which = if by_id {
+        let selection = if by_id {
             &ids[..]
         } else {
             &["--type", "Bulk.*", "--status", "pending"]
         };
-        let planned = program(&db, &[&words[..], which].concat())
+        let planned = program(&db, &[&words[..], selection].concat())
             .run()
             .expect_status(0);
         let operation = summary(&planned)["operation_id"]
@@ -232,7 +237,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
             .to_owned();
         let all = summary(&planned)["matched"].as_u64().unwrap();
 
-        let wait_for_enter = |verb| {
+        let run_canary = |verb| {
             let words = [
                 "operation",
                 verb,
@@ -246,15 +251,13 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
 
             program(&db, &words).run().expect_status(3)
         };
-        assert_eq!(totals(&wait_for_enter("apply")), [all, 5, 0, 0, all - 5]);
+        assert_eq!(totals(&run_canary("apply")), [all, 5, 0, 0, all - 5]);
 
         // A second canary, made of messages that were not in the first.
-        let more = wait_for_enter("resume");
+        let more = run_canary("resume");
         assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
-        screens.add_text(
-            "how to continue",
-            lines_with(&more.stderr, "whizbang operation resume"),
-        );
+        let hint = lines_with(&more.stderr, "whizbang operation resume");
+        screens.add_part(&more, "how to continue", hint);
 
         program(&db, &["operation", "cancel", &operation])
             .run()
@@ -271,7 +274,7 @@ async fn all_ids(db: &TestDatabase) -> String {
         .await
 }
 
-async fn a_canary_holds_back_ids_as_it_does_what_a_filter_finds(db: TestDatabase) {
+async fn a_canary_also_applies_to_a_list_of_ids(db: TestDatabase) {
     fill(&db, 30).await;
     let replay = program(
         &db,
@@ -297,16 +300,18 @@ async fn a_canary_holds_back_ids_as_it_does_what_a_filter_finds(db: TestDatabase
     );
 }
 
-async fn a_rate_is_kept(db: TestDatabase) {
+async fn the_rate_is_not_exceeded(db: TestDatabase) {
     fill(&db, 30).await;
-    let begun = Instant::now();
+
+    let start = Instant::now();
     replay(&db, &["--yes", "--rate", "10/s"])
         .run()
         .expect_status(0);
+
     assert!(
-        begun.elapsed() >= Duration::from_secs(2),
+        start.elapsed() >= Duration::from_secs(2),
         "{:?}",
-        begun.elapsed()
+        start.elapsed()
     );
     assert_eq!(state(&db).await, (30, 30));
 }
@@ -353,7 +358,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     )
     .await;
 
-    let apply = |operation: &str, most: &str| {
+    let apply = |operation: &str, max_drift: &str| {
         program(
             &db,
             &[
@@ -364,7 +369,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
                 "--chunk",
                 "5",
                 "--max-drift",
-                most,
+                max_drift,
             ],
         )
     };
@@ -376,8 +381,12 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     assert_eq!(totals(&rest)[4], 0);
 
     // Resuming accepts the drift so far.
-    let on = apply(&operation, "5%").run();
-    assert!(totals(&on)[4] < totals(&stopped)[4], "{}", on.stderr);
+    let resumed = apply(&operation, "5%").run();
+    assert!(
+        totals(&resumed)[4] < totals(&stopped)[4],
+        "{}",
+        resumed.stderr
+    );
 }
 
 async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
@@ -432,6 +441,62 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
     assert_eq!(state(&db).await, (3, 3));
 }
 
+/// Gives each replayed outbox message another outcome; the sixth keeps waiting. Returns the ids of
+/// the messages.
+async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uuid> {
+    let mut worker = Worker::start(db).await;
+    let ids: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY message_id) FROM wh_outbox")
+        .await;
+    let [dead, failing, deleted, processed, published, ..] = ids[..] else {
+        panic!("too few messages: {ids:?}");
+    };
+
+    worker
+        .dead_letter(
+            WorkTable::Outbox,
+            dead,
+            Some("System.IO.IOException: again"),
+        )
+        .await;
+    worker
+        .fail(WorkTable::Outbox, failing, "System.IO.IOException: not yet")
+        .await;
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id = '{deleted}'"
+    ))
+    .await;
+    db.execute(&format!(
+        "UPDATE wh_outbox SET processed_at = now() WHERE message_id = '{processed}'"
+    ))
+    .await;
+
+    if linked {
+        db.execute(&format!(
+            "SELECT complete_outbox_published(ARRAY['{published}'::uuid])"
+        ))
+        .await;
+    } else {
+        db.insert(Row::stored_event(Uuid::now_v7(), 1).id(published))
+            .await;
+        db.execute(&format!(
+            "DELETE FROM wh_outbox WHERE message_id = '{published}'"
+        ))
+        .await;
+    }
+
+    // Somebody handles other types, and nobody this one.
+    db.execute(
+        "INSERT INTO wh_message_associations
+           (message_type, association_type, target_name, service_name)
+         VALUES ('Other', 'receptor', 'OtherHandler', 'orders')",
+    )
+    .await;
+    db.execute("DELETE FROM wh_inbox").await;
+
+    ids
+}
+
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     fill(&db, 6).await;
 
@@ -447,61 +512,11 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     assert_eq!(totals(&done)[1], count);
 
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
-    let mut worker = Worker::start(&db).await;
-    let ids: Vec<Uuid> = db
-        .scalar("SELECT array_agg(message_id ORDER BY message_id) FROM wh_outbox")
-        .await;
+    let ids = give_each_message_an_outcome(&db, linked).await;
 
-    for (nth, id) in ids.iter().enumerate() {
-        match nth {
-            0 => {
-                worker
-                    .dead_letter(WorkTable::Outbox, *id, Some("System.IO.IOException: again"))
-                    .await;
-            }
-            1 => {
-                worker
-                    .fail(WorkTable::Outbox, *id, "System.IO.IOException: not yet")
-                    .await
-            }
-            2 => {
-                db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
-                    .await
-            }
-            3 => {
-                db.execute(&format!(
-                    "UPDATE wh_outbox SET processed_at = now() WHERE message_id = '{id}'"
-                ))
-                .await
-            }
-            4 if linked => {
-                db.execute(&format!(
-                    "SELECT complete_outbox_published(ARRAY['{id}'::uuid])"
-                ))
-                .await;
-            }
-            4 => {
-                let event = crate::support::row::Row::stored_event(Uuid::now_v7(), 1).id(*id);
-                db.insert(event).await;
-                db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
-                    .await;
-            }
-            _ => {}
-        }
-    }
-
-    // Somebody handles other types, and nobody this one.
-    db.execute(
-        "INSERT INTO wh_message_associations (message_type, association_type, target_name,
-           service_name)
-         VALUES ('Other', 'receptor', 'OtherHandler', 'orders')",
-    )
-    .await;
-
-    db.execute("DELETE FROM wh_inbox").await;
     let show = |args: &[&str]| outcomes(&db, &operation, args);
     let data = show(&[]).json()["data"].as_array().unwrap().clone();
-    let told: Vec<(&str, Option<&str>, u64)> = data
+    let outcomes: Vec<(&str, Option<&str>, u64)> = data
         .iter()
         .map(|row| {
             (
@@ -511,7 +526,6 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
             )
         })
         .collect();
-
     let mut expected = vec![
         ("dead-again", Some("dead-letter"), 1),
         ("failing", Some("row"), 1),
@@ -519,17 +533,15 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
         ("waiting", Some("row"), 1),
         ("processed", Some("row"), 1),
     ];
-
     if linked {
         expected.push(("settled", Some("dead-letter"), 1));
     } else {
         expected.extend([("settled", None, 1), ("processed", Some("event"), 1)]);
     }
 
-    assert_eq!(told.len(), expected.len(), "{told:?}");
-
-    for one in expected {
-        assert!(told.contains(&one), "{one:?} in {told:?}");
+    assert_eq!(outcomes.len(), expected.len(), "{outcomes:?}");
+    for outcome in expected {
+        assert!(outcomes.contains(&outcome), "{outcome:?} in {outcomes:?}");
     }
 
     assert_eq!(data[0]["error"], "System.IO.IOException: again");
@@ -541,20 +553,10 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 
     // After a second replay the message is waiting again, with another incarnation in between.
     let letter = data[0]["dead_letter_id"].as_str().unwrap();
-    program(
-        &db,
-        &[
-            "replay",
-            letter,
-            "--again",
-            "--allow-out-of-order",
-            "--allow-lossy",
-            "--assume-own",
-            "--yes",
-        ],
-    )
-    .run()
-    .expect_status(0);
+    program(&db, &["replay", letter, "--yes"])
+        .args(OVERRIDES)
+        .run()
+        .expect_status(0);
 
     let again = show(&["--each"]);
     let rows = again.json()["data"].as_array().unwrap().clone();
@@ -573,14 +575,13 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     fill(&db, 3).await;
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
-    let told = |verb: &str, status: i32| {
+    let run = |verb: &str, status: i32| {
         Whizbang::new(&db)
             .args(["operation", verb, &operation])
             .run()
             .expect_status(status)
-            .stderr
     };
-    screens.add_text("show while they wait", told("show", 0));
+    screens.add_stderr(&run("show", 0));
 
     let mut worker = Worker::start(&db).await;
     let mut kept = None;
@@ -600,11 +601,14 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
         .unwrap();
 
     for (verb, status) in [("show", 0), ("watch", 3)] {
-        let told = told(verb, status);
-        screens.add_text(verb, &told);
+        let output = run(verb, status);
+        screens.add_stderr(&output);
         assert!(
-            told.contains(&format!("whizbang dlq show {letter}")),
-            "{verb}: {told}"
+            output
+                .stderr
+                .contains(&format!("whizbang dlq show {letter}")),
+            "{verb}: {}",
+            output.stderr
         );
     }
 }

@@ -1,6 +1,6 @@
 //! Dead letters that are held for an operation until it comes to them.
 
-use super::{fill, program, record_is_whole, replay, resume, state, summary, totals};
+use super::{assert_audit_has_items, fill, program, replay, resume, state, summary, totals};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::worker::Worker;
@@ -8,7 +8,7 @@ use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(neither_the_service_nor_a_deploy_takes_what_is_reserved);
 on_every_era!(
-    a_cancel_gives_back_what_was_reserved,
+    a_cancel_releases_what_was_reserved,
     a_later_decision_is_kept,
     permanent_holds_and_notes_are_kept,
     a_skipped_item_loses_its_reservation,
@@ -27,7 +27,7 @@ async fn planned(db: &TestDatabase) -> String {
         .to_owned()
 }
 
-async fn letters(db: &TestDatabase) -> String {
+async fn dead_letter_checksum(db: &TestDatabase) -> String {
     db.scalar(
         "SELECT md5(string_agg(d::text, E'\n' ORDER BY d.dead_letter_id)) \
          FROM wh_dead_letters AS d",
@@ -50,7 +50,7 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
         ([40, 40, 0, 0, 0], (40, 40))
     );
 
-    record_is_whole(&db, 40).await;
+    assert_audit_has_items(&db, 40).await;
 
     // The record has them as they were before.
     let before: i64 = db
@@ -63,7 +63,7 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
     assert_eq!(before, 40);
 }
 
-async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
+async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
     fill(&db, 40).await;
     db.execute(
         "UPDATE wh_dead_letters SET operator_notes = 'mine', \
@@ -71,16 +71,16 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
     )
     .await;
 
-    let before = letters(&db).await;
+    let before = dead_letter_checksum(&db).await;
     let operation = planned(&db).await;
-    assert_ne!(letters(&db).await, before);
+    assert_ne!(dead_letter_checksum(&db).await, before);
 
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
-    assert_eq!(letters(&db).await, before);
+    assert_eq!(dead_letter_checksum(&db).await, before);
 
-    record_is_whole(&db, 40).await;
+    assert_audit_has_items(&db, 40).await;
 }
 
 async fn a_later_decision_is_kept(db: TestDatabase) {
@@ -155,7 +155,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
 
 async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     fill(&db, 4).await;
-    let before = letters(&db).await;
+    let before = dead_letter_checksum(&db).await;
     let operation = planned(&db).await;
 
     // They are back by other means.
@@ -167,5 +167,5 @@ async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
 
     let done = resume(&db, &operation).run().expect_status(6);
     assert_eq!(totals(&done), [4, 0, 4, 0, 0]);
-    assert_eq!(letters(&db).await, before);
+    assert_eq!(dead_letter_checksum(&db).await, before);
 }

@@ -3,7 +3,8 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{OVERRIDES, fill, program, record_is_whole, replay, state, totals};
+use super::{OVERRIDES, assert_audit_has_items, fill, program, replay, state, totals};
+use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::{on_every_era, on_newer_eras};
 
@@ -24,8 +25,8 @@ async fn refuse(db: &TestDatabase, event: &str, table: &str, condition: &str) {
     .await;
 }
 
-/// One in the middle of the second of three chunks.
-async fn one(db: &TestDatabase) -> (Uuid, Uuid) {
+/// The dead letter and the message of an item in the middle of the second of three chunks.
+async fn middle_item(db: &TestDatabase) -> (Uuid, Uuid) {
     let nth = "FROM wh_dead_letters ORDER BY stream_id, source_id LIMIT 1 OFFSET 7";
     (
         db.scalar(&format!("SELECT dead_letter_id {nth}")).await,
@@ -33,7 +34,7 @@ async fn one(db: &TestDatabase) -> (Uuid, Uuid) {
     )
 }
 
-fn server_refused(output: &crate::support::command::Output) -> u64 {
+fn server_refused(output: &Output) -> u64 {
     let json = output.json();
     let refused: Vec<&Value> = json["data"]
         .as_array()
@@ -55,7 +56,7 @@ fn server_refused(output: &crate::support::command::Output) -> u64 {
 
 async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
     fill(&db, 12).await;
-    let (letter, _) = one(&db).await;
+    let (letter, _) = middle_item(&db).await;
     refuse(
         &db,
         "UPDATE",
@@ -95,7 +96,7 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
         .await;
     assert_eq!(left, 1);
 
-    crate::support::command::Whizbang::new(&db)
+    Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
@@ -103,7 +104,7 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
 
 async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
     fill(&db, 15).await;
-    let (_, message) = one(&db).await;
+    let (_, message) = middle_item(&db).await;
     refuse(
         &db,
         "INSERT",
@@ -113,10 +114,10 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     .await;
 
     // A dry run makes the change and rolls it back, so it sees the refusal too.
-    let dry = replay(&db, &["--dry-run"]).run().expect_status(0).json();
-    assert_eq!(dry["summary"]["ready"], 14, "{dry}");
+    let dry_run = replay(&db, &["--dry-run"]).run().expect_status(0).json();
+    assert_eq!(dry_run["summary"]["ready"], 14, "{dry_run}");
 
-    let objection = dry["data"]
+    let objection = dry_run["data"]
         .as_array()
         .unwrap()
         .iter()
@@ -138,7 +139,7 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     assert_eq!(server_refused(&done), 1);
     assert_eq!(state(&db).await, (14, 14));
 
-    record_is_whole(&db, 15).await;
+    assert_audit_has_items(&db, 15).await;
     db.execute("DROP TRIGGER refuse ON wh_outbox").await;
     let rest = program(
         &db,
@@ -153,7 +154,7 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
 
 async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: TestDatabase) {
     fill(&db, 15).await;
-    let (letter, _) = one(&db).await;
+    let (letter, _) = middle_item(&db).await;
     refuse(
         &db,
         "UPDATE",
@@ -169,9 +170,9 @@ async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: T
     assert_eq!(server_refused(&done), 1);
     assert_eq!(state(&db).await, (14, 14));
 
-    record_is_whole(&db, 15).await;
-    let befores: i64 = db
+    assert_audit_has_items(&db, 15).await;
+    let before_images: i64 = db
         .scalar("SELECT count(before) FROM whizbang_operator.items")
         .await;
-    assert_eq!(befores, 14, "of what was changed, and nothing else");
+    assert_eq!(before_images, 14, "of what was changed, and nothing else");
 }

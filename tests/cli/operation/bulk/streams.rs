@@ -15,7 +15,7 @@ use crate::support::worker::{Step, Worker};
 use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
-    nothing_behind_a_head_runs_while_its_promote_is_taken_back,
+    nothing_behind_a_head_runs_while_its_promote_is_undone,
     messages_keep_their_order_however_they_are_selected,
     work_of_projections_goes_back_in_the_order_of_its_events,
 );
@@ -94,11 +94,10 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
         .expect_status(0);
     assert_eq!(totals(&done), [6, 6, 0, 0, 0]);
 
-    let dead: Vec<Uuid> = db
+    let mut dead: Vec<Uuid> = db
         .scalar("SELECT array_agg(source_id) FROM wh_dead_letters")
         .await;
     let mut expected = [&outbox[2..], &perspective[4..]].concat();
-    let mut dead = dead;
     expected.sort_unstable();
     dead.sort_unstable();
     assert_eq!(dead, expected);
@@ -129,7 +128,9 @@ async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase)
     let (_, outbox, _) = fill(&db).await;
     let head = outbox[2].to_string();
     let words = ["promote", &head, "--with-followers", "--generation", "g"];
+
     let (done, claimed) = claimed_during(&db, &words, "").await;
+
     assert_eq!(totals(&done), [4, 4, 0, 0, 0]);
     assert!(
         !claimed.iter().any(|id| outbox[2..].contains(id)),
@@ -170,7 +171,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
     }
 }
 
-async fn nothing_behind_a_head_runs_while_its_promote_is_taken_back(db: TestDatabase) {
+async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase) {
     let (_, outbox, _) = fill(&db).await;
     let words = [
         "promote",
@@ -182,6 +183,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_taken_back(db: TestData
     ];
     let done = program(&db, &words).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
+
     let (undone, claimed) = claimed_during(&db, &["operation", "undo", &operation], "").await;
     assert_eq!(totals(&undone), [4, 4, 0, 0, 0]);
 
@@ -209,7 +211,9 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
 
     let backwards: Vec<String> = messages.iter().rev().map(Uuid::to_string).collect();
     let words = [&["replay", "-"], &OVERRIDES[..]].concat();
+
     let (done, claimed) = claimed_during(&db, &words, &backwards.join("\n")).await;
+
     assert_eq!(totals(&done), [5, 5, 0, 0, 0]);
     assert!(
         claimed.len() > 1 && claimed.is_sorted(),
