@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use crate::cross_cutting::work_rows::{change, codes, item, live_instance, text};
 use crate::on_every_era_and_e;
-use crate::support::command::Output;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -13,17 +13,15 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publisher.Send()";
-
 on_every_era_and_e!(
     promote_frees_the_followers_of_an_outbox_row,
+    an_id_in_two_tables_keeps_the_error_of_each,
     promote_frees_the_followers_of_a_projection,
     promote_names_the_rows_that_still_block_the_stream,
     a_promoted_row_is_kept_from_recovery_and_deploys,
     give_up_settles_the_dead_letter,
     let_service_recover_leaves_it_due_and_says_what_follows,
     the_last_real_error_is_kept_exactly_once,
-    an_id_in_two_tables_keeps_the_error_of_each,
     the_generation_is_that_of_the_newest_dead_letter,
     a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it,
     the_row_is_recorded_as_it_was,
@@ -37,6 +35,8 @@ on_every_era_and_e!(
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     without_a_generation_one_must_be_given,
 );
+
+const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publisher.Send()";
 
 /// Inserts a dead letter, from which `promote` takes the generation.
 async fn seed_generation(db: &TestDatabase) {
@@ -654,4 +654,29 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
             .await,
         3
     );
+}
+
+#[tokio::test]
+async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
+    const PROMOTE: &str = "promote --report --generation g --reason test --yes";
+
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::C).await;
+    for count in [50, 51] {
+        let mut promote = PROMOTE.to_owned();
+        for _ in 0..count {
+            promote.push_str(&format!(" {}", db.insert(Row::outbox()).await));
+        }
+
+        let mut output = Whizbang::new(&db)
+            .args(promote.split(' '))
+            .run()
+            .expect_status(0);
+
+        assert_eq!(output.stdout.matches("- message: ").count(), 50);
+
+        // The ids would make the command line of the screen too long to read.
+        output.args = format!("{PROMOTE} [{count} ids]");
+        screens.add_stderr(&output);
+    }
 }

@@ -1,9 +1,8 @@
-//! Ids from standard input and files, and CSV for spreadsheets.
+//! Ids from standard input and from files.
 
 use serde_json::json;
 
 use crate::support::command::Whizbang;
-use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
@@ -48,30 +47,5 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
         missing.stderr.contains("no/such/file"),
         "{}",
         missing.stderr
-    );
-}
-
-#[tokio::test]
-async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
-    let db = TestDatabase::new(Era::EPlus).await;
-    let formula = "=HYPERLINK(A1)";
-    db.insert(DeadLetter::outbox().error(formula)).await;
-
-    let list = |more: &[&str]| {
-        let args = [&["dlq", "list", "-o", "csv", "--columns", "error"], more].concat();
-        Whizbang::new(&db).args(args).run().expect_status(0).stdout
-    };
-
-    assert_eq!(list(&[]), format!("error\r\n'{formula}\r\n"));
-    assert_eq!(list(&["--exact"]), format!("error\r\n{formula}\r\n"));
-
-    let export = Whizbang::new(&db)
-        .args(["dlq", "export", "-o", "csv"])
-        .run()
-        .expect_status(0);
-    assert!(
-        export.stdout.contains(&format!(",{formula},")),
-        "{}",
-        export.stdout
     );
 }

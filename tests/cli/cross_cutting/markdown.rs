@@ -1,6 +1,5 @@
-//! `-o markdown`, the handover in `report`, and the recipe for trying a fix on staging.
+//! `-o markdown`, and the handover in `report`.
 
-use crate::demo::Demo;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
@@ -114,74 +113,4 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
             "{parts:?} in {text}"
         );
     }
-}
-
-/// Runs the commands of docs/many.md as they are written, between two demos.
-#[test]
-fn dead_letters_can_be_tried_on_staging() {
-    let production = Demo::new();
-    let staging = Demo::new();
-    let (_, recipe) = include_str!("../../../docs/many.md")
-        .split_once("## Will the fix work?")
-        .unwrap();
-    let commands: Vec<&str> = recipe
-        .lines()
-        .filter_map(|line| line.strip_prefix("whizbang --profile "))
-        .collect();
-    let file = production.0.path().join("letters.ndjson");
-    let run = |demo: &Demo, line: &str| {
-        let words = shlex::split(&line.replace("letters.ndjson", file.to_str().unwrap())).unwrap();
-        demo.command(&["--profile", "demo"])
-            .args(&words[1..])
-            .spawn()
-    };
-
-    for demo in [&production, &staging] {
-        demo.run(&["demo", "start"]).expect_status(0);
-    }
-    let [export, import, replay] = commands[..] else {
-        panic!("{commands:?}")
-    };
-
-    run(&production, export).wait().expect_status(0);
-    run(&staging, import).wait().expect_status(0);
-    let try_build = |line: &str| {
-        let mut replay = run(&staging, line);
-        while replay.is_running() {
-            staging.run(&["demo", "work"]).expect_status(0);
-        }
-        replay.wait()
-    };
-    let output = try_build(replay).expect_status(3);
-    let verdict = regex_lite::Regex::new(r"\n[1-9]\d* of 2\d handled, \d+ failed again\n").unwrap();
-    assert!(
-        verdict.is_match(&output.stderr) && !output.stderr.contains("held by an operator"),
-        "{}",
-        output.stderr
-    );
-    assert!(output.stdout.contains("JsonException"), "{}", output.stdout);
-
-    // Those that failed again stay in their queue until they run out of attempts.
-    let promote = [
-        "promote",
-        "--error-contains",
-        "JsonException",
-        "--max-items",
-        "100",
-        "--reason",
-        "r",
-        "--yes",
-    ];
-
-    staging
-        .command(&["--profile", "demo"])
-        .args(promote)
-        .run()
-        .expect_status(0);
-
-    let second = try_build(&replay.replace("@letters.ndjson", "--again --since 1m"));
-    assert!(
-        second.stdout.contains("JsonException") && second.stderr.contains("failed again"),
-        "{second:#?}"
-    );
 }

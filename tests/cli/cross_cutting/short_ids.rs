@@ -1,15 +1,14 @@
-//! Short ids, the prompt for a reason, `--tenant`, and searches for several words.
+//! Short ids, and the prompts of a change that uses them.
 
-use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::row::Row;
 
 const FIRST: &str = "0198c9a4-0000-7000-8000-0000aaaa1111";
+
 const SECOND: &str = "0198c9a4-0000-7000-8000-0000bbbb2222";
 
 fn run(db: &TestDatabase, line: &str) -> Output {
@@ -145,71 +144,4 @@ async fn an_empty_reason_changes_nothing() {
     terminal.send_line("");
     terminal.finish().expect_status(2);
     assert!(held(&db).await.is_empty());
-}
-
-fn order(tenant: &str) -> Value {
-    json!({"h": [{"sc": {"v": {"Sc": {"t": tenant}}}}], "p": {"orderNumber": "SO-77"}})
-}
-
-#[tokio::test]
-async fn a_tenant_narrows_lists_changes_and_searches() {
-    let db = TestDatabase::new(Era::EPlus).await;
-    let mut letters = Vec::new();
-    let mut rows = Vec::new();
-    for tenant in ["acme", "souq"] {
-        letters.push(
-            db.insert(DeadLetter::outbox().body(order(tenant)))
-                .await
-                .to_string(),
-        );
-
-        let row = Row::outbox()
-            .stream(Uuid::now_v7())
-            .scope(json!({"t": tenant}))
-            .attempts(10)
-            .parked();
-        rows.push(db.insert(row).await.to_string());
-    }
-
-    assert_eq!(ids(&db, "dlq list --tenant acme"), letters[..1]);
-    assert_eq!(ids(&db, "poison list --tenant souq"), rows[1..]);
-    assert_eq!(ids(&db, "stream blocked --tenant souq"), rows[1..]);
-
-    for search in [
-        "find SO-77 --tenant souq",
-        "find SO-77 souq",
-        "find souq so-77",
-    ] {
-        let found = run(&db, &format!("{search} -o json"))
-            .expect_status(0)
-            .json();
-        assert_eq!(found["data"].as_array().unwrap().len(), 1, "{search}");
-        assert_eq!(found["data"][0]["ids"], json!([letters[1]]), "{search}");
-        assert_eq!(found["data"][0]["tenants"], json!(["souq"]), "{search}");
-    }
-
-    assert_eq!(
-        ids(&db, &format!("find {} --tenant acme", rows[0])),
-        rows[..1]
-    );
-    assert!(ids(&db, &format!("find {} --tenant acme", rows[1])).is_empty());
-    assert!(ids(&db, "find SO-77 nobody").is_empty());
-    assert_eq!(
-        ids(&db, "dead-letter --tenant acme --reason r --yes").len(),
-        1
-    );
-    assert_eq!(ids(&db, "poison list"), rows[1..]);
-}
-
-#[tokio::test]
-async fn the_group_without_an_error_text_can_be_selected() {
-    let db = TestDatabase::new(Era::EPlus).await;
-    db.insert(DeadLetter::outbox().error("boom")).await;
-    let silent = db
-        .insert(DeadLetter::outbox().column("error_text", Value::Null))
-        .await;
-    assert_eq!(ids(&db, "dlq list --signature none"), [silent.to_string()]);
-
-    run(&db, "dlq hold --signature none --reason r --yes").expect_status(0);
-    assert_eq!(held(&db).await, [silent]);
 }

@@ -6,8 +6,7 @@ use std::path::Path;
 use clap::Parser;
 use clap::error::ErrorKind;
 use uuid::Uuid;
-use whizbang::testing::Cli;
-use whizbang::testing::Command;
+use whizbang::testing::{Cli, Command};
 
 use crate::on_every_era;
 use crate::support::command::Whizbang;
@@ -246,4 +245,30 @@ fn every_printed_command_is_one_that_the_program_takes() {
 
     assert!(rejected.is_empty(), "{}", rejected.join("\n"));
     assert!(seen > 60 && mentioned > 10, "{seen} {mentioned}");
+}
+
+#[tokio::test]
+async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox().error("other")).await;
+
+    for value in ["-1 left", "a\tb", "c\nd's \\ é", "e --reason f"] {
+        let id = db
+            .insert(DeadLetter::outbox().error(&format!("failed: {value}")))
+            .await;
+        let list = Whizbang::new(&db)
+            .args(["dlq", "list", &format!("--error-contains={value}")])
+            .run();
+        let suggested = list
+            .stderr
+            .lines()
+            .find_map(|line| line.split_once("whizbang dlq groups "));
+        let (_, flags) = suggested.unwrap_or_else(|| panic!("{list:?}"));
+        let script = format!("exec \"$0\" dlq list -o ids {flags}");
+        let pasted = Whizbang::new(&db)
+            .through(["bash", "-c", &script])
+            .run()
+            .expect_status(0);
+        assert_eq!(pasted.stdout.trim(), id.to_string(), "{flags}");
+    }
 }

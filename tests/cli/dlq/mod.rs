@@ -3,10 +3,12 @@
 mod campaigns;
 mod diff;
 mod dispositions;
+mod due;
 mod edit;
 mod export;
 mod generations;
 mod groups;
+mod histogram;
 mod import;
 mod list;
 mod notes;
@@ -15,3 +17,16 @@ mod settled_by_maintenance;
 mod show;
 mod sweep;
 mod time_order;
+
+use serde_json::Value;
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::database::TestDatabase;
+
+fn run(db: &TestDatabase, args: &[&str]) -> Output {
+    Whizbang::new(db).args(args.iter().copied()).run()
+}
+
+fn data(output: &Output) -> Vec<Value> {
+    output.json()["data"].as_array().unwrap().clone()
+}

@@ -1,5 +1,5 @@
 //! `whizbang operation`: plans, approvals and bulk changes.
 
-mod applied_plans;
 mod approvals;
 mod bulk;
+mod stored_plans;

@@ -4,12 +4,14 @@ mod as_sent;
 mod by_service;
 mod contract;
 mod earlier_messages;
+mod incarnations;
 mod later_messages;
 mod objections;
 mod ownership;
 mod placement;
 mod races;
 mod restored_columns;
+mod targets;
 
 use serde_json::Value;
 use uuid::Uuid;

@@ -4,19 +4,30 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{OUT_OF_ORDER, command, dead_letter, done, refused};
-use crate::on_every_era_and_e;
+use super::{OUT_OF_ORDER, command, dead_letter, done, expect_done, refused};
 use crate::support::command::Whizbang;
-use crate::support::data::WorkTable;
+use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
+use crate::{on_eras, on_every_era_and_e};
 
+on_every_era_and_e!(another_services_incarnation_is_never_superseded);
 on_every_era_and_e!(
     always:
     what_another_service_promoted_is_foreign,
     what_we_promoted_is_ours_whoever_else_has_a_copy,
+    another_services_dead_letter_is_refused,
+    an_unknown_owner_needs_assume_own_among_several_services,
+);
+on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] a_copy_elsewhere_is_named);
+// Later the service alone puts inbox messages back.
+on_eras!(
+    [era_b B, era_c C, era_d D] always:
+    a_message_that_only_another_service_received_is_refused,
+    a_message_that_this_service_received_is_its_own,
 );
 
 /// Gives the second service its own functions, as a service has them.
@@ -140,4 +151,119 @@ async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
             db.era().status_once_back()
         );
     }
+}
+
+/// A second service of the same database.
+async fn add_second_service(db: &TestDatabase) {
+    db.execute(
+        "CREATE SCHEMA billing;
+         CREATE TABLE billing.wh_outbox (LIKE wh_outbox);
+         CREATE TABLE billing.wh_service_instances (LIKE wh_service_instances);
+         CREATE TABLE billing.wh_message_deduplication (LIKE wh_message_deduplication);
+         CREATE TABLE billing.wh_event_store (LIKE wh_event_store);",
+    )
+    .await;
+}
+
+async fn another_services_dead_letter_is_refused(db: TestDatabase) {
+    add_second_service(&db).await;
+    let mover = Uuid::now_v7();
+    db.execute(&format!(
+        "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name,
+           process_id, started_at, last_heartbeat_at)
+         VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
+    ))
+    .await;
+
+    let letter = db
+        .insert(DeadLetter::alone().column("dead_lettered_by", json!(mover)))
+        .await;
+
+    let item = refused(&db, letter, &["--assume-own"], "foreign");
+    assert!(
+        item["message"].as_str().unwrap().contains("billing"),
+        "{item}"
+    );
+}
+
+async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
+    add_second_service(&db).await;
+    let message = Uuid::now_v7();
+    db.insert(Row::deduplication(message, 1)).await;
+    db.execute(
+        "INSERT INTO billing.wh_message_deduplication SELECT * FROM wh_message_deduplication;
+         DELETE FROM wh_message_deduplication",
+    )
+    .await;
+    let letter = db.insert(DeadLetter::inbox().source(message)).await;
+
+    refused(&db, letter, &["--assume-own"], "foreign");
+}
+
+async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::alone()).await;
+    add_second_service(&db).await;
+
+    refused(&db, letter, &[], "owner-unknown");
+    assert_eq!(
+        done(&db, letter, &["--assume-own"])["after"]["owner"],
+        "unknown"
+    );
+
+    // By evidence it is ours: an instance of ours moved it, or its id arrived here.
+    let instance = db.insert(Row::gone_instance()).await;
+    let letter = db
+        .insert(DeadLetter::alone().column("dead_lettered_by", json!(instance)))
+        .await;
+    assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
+}
+
+async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
+    db.insert(Row::earlier_event_of_the_type()).await;
+    add_second_service(&db).await;
+    let message = Uuid::now_v7();
+    db.insert(Row::deduplication(message, 1)).await;
+    let letter = db.insert(DeadLetter::inbox().source(message)).await;
+    assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
+}
+
+async fn a_copy_elsewhere_is_named(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let letter = db.insert(DeadLetter::alone()).await;
+    db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters")
+        .await;
+
+    screens.add_field(&expect_done(&db, letter, &[]), "/data/0/warnings");
+
+    let copy: bool = db
+        .scalar("SELECT recovered_at IS NULL FROM public.wh_dead_letters")
+        .await;
+    assert!(copy, "the copy is left alone");
+}
+
+async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
+    add_second_service(&db).await;
+    let message = Uuid::now_v7();
+    let mover = Uuid::now_v7();
+    db.execute(&format!(
+        "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name,
+           process_id, started_at, last_heartbeat_at)
+         VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
+    ))
+    .await;
+
+    let instance = db.insert(Row::live_instance()).await;
+    let theirs = DeadLetter::alone()
+        .source(message)
+        .at("-2h")
+        .column("dead_lettered_by", json!(mover));
+    let theirs = db.insert(theirs).await;
+    let ours = DeadLetter::alone()
+        .source(message)
+        .at("-1h")
+        .column("dead_lettered_by", json!(instance));
+    db.insert(ours).await;
+
+    done(&db, message, &["--supersede-older"]);
+    assert_eq!(dead_letter(&db, theirs).await["recovery_status"], 0);
 }

@@ -1,12 +1,19 @@
-//! A stored plan is dated, credited and checked by when it is applied.
+//! A stored plan is dated, credited and checked when it is applied, and keeps its warnings.
 
 use serde_json::{Value, json};
 
+use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    a_stored_plan_keeps_its_warnings,
+    a_plan_with_an_unknown_action_is_left_alone,
+);
 
 fn run_as(db: &TestDatabase, actor: &str, words: &[&str]) -> Output {
     Whizbang::new(db)
@@ -133,4 +140,67 @@ async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+}
+
+/// Plans a replay whose message loses its tenant, and returns the operation.
+async fn lossy_plan(db: &TestDatabase) -> String {
+    db.insert(DeadLetter::outbox()).await;
+    let plan = [
+        "replay",
+        "--all",
+        "--plan-only",
+        "--allow-lossy",
+        "--allow-out-of-order",
+        "--reason",
+        "r",
+    ];
+
+    Whizbang::new(db)
+        .args(plan)
+        .args(["-o", "ids"])
+        .run()
+        .expect_status(0)
+        .stdout
+        .trim()
+        .to_owned()
+}
+
+async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let plan = lossy_plan(&db).await;
+    let apply = |more: &[&str]| {
+        Whizbang::new(&db)
+            .args(["operation", "apply", &plan, "--yes"])
+            .args(more)
+            .run()
+            .expect_status(0)
+    };
+
+    let dry_run = apply(&["--dry-run"]);
+    assert!(!dry_run.stderr.contains("--yes"), "{}", dry_run.stderr);
+    screens.add(&dry_run);
+
+    screens.add(&apply(&[]));
+}
+
+async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
+    let plan = lossy_plan(&db).await;
+    let rename = "UPDATE whizbang_operator.operations SET action = 'teleport'";
+    db.execute(&format!(
+        "BEGIN; SET LOCAL session_replication_role = replica; {rename}; COMMIT"
+    ))
+    .await;
+
+    for verb in ["apply", "approve", "cancel"] {
+        Whizbang::new(&db)
+            .args(["operation", verb, &plan, "--reason", "r", "--yes"])
+            .run()
+            .expect_status(7);
+    }
+
+    assert_eq!(
+        db.scalar::<String>("SELECT state FROM whizbang_operator.operations")
+            .await,
+        "planned"
+    );
 }

@@ -1,4 +1,6 @@
-//! `park` and `unpark`.
+//! `park`.
+
+mod unpark;
 
 use serde_json::json;
 use uuid::Uuid;
@@ -13,8 +15,6 @@ use crate::support::screens::Screens;
 use crate::support::worker::{Step, Worker};
 
 on_every_era_and_e!(
-    a_person_is_warned_and_asked_before_a_stream_freezes,
-    a_yes_does_not_cover_what_was_shown_as_refused,
     a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
     a_parked_projection_row_blocks_its_perspective_alone,
     a_parked_inbox_row_does_not_block_its_stream,
@@ -22,12 +22,8 @@ on_every_era_and_e!(
     a_timed_park_is_not_permanent,
     a_time_that_has_passed_is_a_usage_error,
     a_parked_row_is_not_parked_again,
-    unpark_goes_back_to_the_schedule_from_before,
-    a_row_that_others_parked_is_claimable_now,
-    retry_and_unpark_say_who_parked_the_row,
-    a_row_that_changed_since_our_park_does_not_count_as_parked,
-    a_park_that_was_ended_is_credited_to_nobody,
-    unpark_refuses_a_row_at_the_cap,
+    a_person_is_warned_and_asked_before_a_stream_freezes,
+    a_yes_does_not_cover_what_was_shown_as_refused,
 );
 
 async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestDatabase) {
@@ -200,193 +196,6 @@ async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
     );
 }
 
-async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
-    let mut screens = Screens::new();
-    let mut worker = Worker::start(&db).await;
-    for table in WorkTable::ALL {
-        let id = db
-            .insert(table.row().failed("boom").scheduled_in("3m"))
-            .await;
-        let before = state(&db, table, id, "scheduled_for").await;
-        change(
-            &db,
-            0,
-            &["park", &text(id), "--accept-deletion", "--actor", "ada"],
-        );
-
-        let output = change(&db, 0, &["unpark", &text(id)]);
-        assert_eq!(
-            state(&db, table, id, "scheduled_for").await,
-            before,
-            "{table:?}"
-        );
-        screens.add_field(&output, "/data/0/message");
-        assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
-    }
-}
-
-async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
-    let mut worker = Worker::start(&db).await;
-    for table in WorkTable::ALL {
-        let id = db.insert(table.row().parked()).await;
-        assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
-
-        change(&db, 0, &["unpark", &text(id)]);
-        assert!(
-            state(&db, table, id, "scheduled_for").await.is_some(),
-            "{table:?}"
-        );
-        assert_eq!(worker.claim(table).await, [id]);
-    }
-}
-
-async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
-    for verb in ["retry", "unpark"] {
-        for by_id in [true, false] {
-            let id = text(db.insert(Row::outbox().message_type("Parked.Placed")).await);
-            change(&db, 0, &["park", &id, "--actor", "ada"]);
-            let words = if by_id {
-                vec![verb, &id]
-            } else {
-                vec![verb, "--type", "Parked.*"]
-            };
-
-            for more in [&["--dry-run"][..], &[]] {
-                let output = change(&db, 0, &[&words[..], more].concat());
-                assert!(
-                    output.stdout.contains("ada "),
-                    "{words:?} {more:?}: {}",
-                    output.stdout
-                );
-            }
-
-            db.execute("DELETE FROM wh_outbox").await;
-        }
-    }
-}
-
-async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestDatabase) {
-    let id = db.insert(Row::outbox()).await;
-    assert_eq!(
-        codes(&change(&db, 6, &["unpark", &text(id)])),
-        [json!("not-parked")]
-    );
-
-    change(&db, 0, &["park", &text(id), "--until", "+2h"]);
-
-    // A worker that had it reports a failure, which writes a schedule of its own.
-    db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '5m'")
-        .await;
-    assert_eq!(
-        codes(&change(&db, 6, &["unpark", &text(id)])),
-        [json!("not-parked")]
-    );
-}
-
-async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
-    let credited = |id: Uuid| {
-        let lanes = Whizbang::new(&db)
-            .args(["stream", "blocked", &text(id), "-o", "json"])
-            .run()
-            .json();
-        let lane = lanes["data"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .find(|lane| lane["message_id"] == json!(id))
-            .cloned();
-
-        let dry_run = change(
-            &db,
-            0,
-            &["unpark", &text(id), "--reset-attempts", "--dry-run"],
-        );
-        let names_actor = item(&dry_run)["message"].as_str().unwrap().contains("ada ");
-
-        (
-            lane.is_some_and(|lane| lane["operation_id"].is_string()),
-            names_actor,
-        )
-    };
-
-    let endings: [&[&[&str]]; 5] = [
-        &[],
-        &[&["unpark"]],
-        &[&["retry"]],
-        &[
-            &["promote", "--generation", "g"],
-            &["replay", "--allow-out-of-order"],
-        ],
-        // Claimed since: somebody let it go.
-        &[&["worker"]],
-    ];
-
-    for table in [WorkTable::Outbox, WorkTable::Perspective] {
-        for ending in endings {
-            let stream = Uuid::now_v7();
-            let event = Uuid::now_v7();
-            db.insert(Row::stored_event(stream, 1).id(event)).await;
-
-            let row = table.row().stream(stream).event(event).scheduled_in("1h");
-            let id = db.insert(row).await;
-            change(&db, 0, &["park", &text(id), "--actor", "ada"]);
-
-            for verb in ending {
-                if *verb == ["worker"] {
-                    let name = table.name();
-                    let key = table.key();
-                    db.execute(&format!(
-                        "UPDATE {name} SET attempts = attempts + 1 WHERE {key} = '{id}'"
-                    ))
-                    .await;
-                } else {
-                    change(&db, 0, &[verb, &[text(id).as_str()][..]].concat());
-                }
-            }
-
-            // Then somebody else parks it, by other means.
-            let name = table.name();
-            let key = table.key();
-            db.execute(&format!(
-                "UPDATE {name} SET scheduled_for = 'infinity' WHERE {key} = '{id}'"
-            ))
-            .await;
-            let ours = ending.is_empty();
-            assert_eq!(credited(id), (ours, ours), "{table:?} {ending:?}");
-        }
-    }
-}
-
-async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
-    for table in WorkTable::ALL {
-        let id = db
-            .insert(table.row().attempts(12).failures(12).parked())
-            .await;
-        assert_eq!(
-            codes(&change(&db, 6, &["unpark", &text(id)])),
-            [json!("at-cap")],
-            "{table:?}"
-        );
-
-        change(&db, 0, &["unpark", &text(id), "--reset-attempts"]);
-        assert_eq!(
-            state(&db, table, id, "attempts").await.as_deref(),
-            Some("0"),
-            "{table:?}"
-        );
-
-        let id = db
-            .insert(table.row().attempts(12).failures(12).parked())
-            .await;
-        change(&db, 0, &["unpark", &text(id), "--keep-attempts"]);
-        assert_eq!(
-            state(&db, table, id, "attempts").await.as_deref(),
-            Some("12"),
-            "{table:?}"
-        );
-    }
-}
-
 async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
@@ -439,10 +248,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         );
 
         let schedule = async |id| state(&db, WorkTable::Outbox, id, "scheduled_for").await;
-        assert_eq!(
-            (schedule(free).await.as_deref(), schedule(held).await),
-            (Some("infinity"), None),
-            "{kind}"
-        );
+        assert_eq!(schedule(free).await.as_deref(), Some("infinity"), "{kind}");
+        assert_eq!(schedule(held).await, None, "{kind}");
     }
 }

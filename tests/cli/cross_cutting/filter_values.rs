@@ -1,0 +1,192 @@
+//! How the values of single filters are understood: times, patterns, tenants and signatures.
+
+use chrono::{Datelike, Timelike, Utc};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+
+#[tokio::test]
+async fn a_time_that_a_clock_change_skips_is_refused() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox()).await;
+
+    // It is about noon in this zone, and its clocks went forward today at 02:00.
+    let now = Utc::now();
+    let offset = i64::from(now.hour()) - 12;
+    let day = now.ordinal0();
+    let zone = format!("AAA{offset}BBB,{day}/2,{}/2", (day + 100) % 365);
+
+    for (time, status) in [
+        ("today 02:30", 2),
+        ("02:30", 2),
+        ("today 03:30", 0),
+        ("yesterday 02:30", 0),
+    ] {
+        for command in [
+            &["dlq", "hold", "--dry-run", "--newer-than"][..],
+            &["audit", "list", "--since"],
+        ] {
+            Whizbang::new(&db)
+                .env("TZ", &zone)
+                .args(command)
+                .args([time])
+                .run()
+                .expect_status(status);
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_empty_error_text_is_refused_beside_another_filter() {
+    let db = TestDatabase::new(Era::C).await;
+    db.insert(DeadLetter::alone()).await;
+    let before = db.checksum_wh_tables().await;
+
+    for command in [&["replay"][..], &["dlq", "give-up"], &["park"]] {
+        for flag in ["--error-contains", "--error-matches"] {
+            let filter = [
+                "--failure-reason",
+                "5",
+                flag,
+                "",
+                "--reason",
+                "cron",
+                "--yes",
+            ];
+
+            Whizbang::new(&db)
+                .args(command)
+                .args(filter)
+                .run()
+                .expect_status(2);
+        }
+    }
+
+    assert_eq!(db.checksum_wh_tables().await, before);
+}
+
+#[tokio::test]
+async fn a_type_pattern_matches_the_last_part_of_a_name() {
+    let db = TestDatabase::new(Era::C).await;
+    for name in [
+        "Shop.Access.AccessGranted, Shop.Contracts",
+        "Shop.Access+RoleGranted, Shop.Contracts",
+    ] {
+        db.insert(DeadLetter::outbox().message_type(name)).await;
+        db.insert(Row::outbox().message_type(name).failed("boom").attempts(10))
+            .await;
+    }
+
+    let patterns = [
+        ("*Granted", 2),
+        ("Access*", 1),
+        ("R?leGranted", 1),
+        ("Shop.*Granted", 2),
+        ("Contracts*", 0),
+    ];
+
+    for (pattern, count) in patterns {
+        for list in ["dlq", "poison"] {
+            let listed = Whizbang::new(&db)
+                .args([list, "list", "--type", pattern, "-o", "ids"])
+                .run();
+            assert_eq!(
+                listed.expect_status(0).stdout.lines().count(),
+                count,
+                "{list} {pattern}"
+            );
+        }
+    }
+}
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).args(line.split(' ')).run()
+}
+
+fn ids(db: &TestDatabase, line: &str) -> Vec<String> {
+    run(db, &format!("{line} -o ids"))
+        .expect_status(0)
+        .stdout
+        .lines()
+        .map(str::to_owned)
+        .collect()
+}
+
+async fn held(db: &TestDatabase) -> Vec<Uuid> {
+    db.scalar(
+        "SELECT ARRAY(SELECT dead_letter_id FROM wh_dead_letters WHERE operator_disposition = 2)",
+    )
+    .await
+}
+
+fn order(tenant: &str) -> Value {
+    json!({"h": [{"sc": {"v": {"Sc": {"t": tenant}}}}], "p": {"orderNumber": "SO-77"}})
+}
+
+#[tokio::test]
+async fn a_tenant_narrows_lists_changes_and_searches() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let mut letters = Vec::new();
+    let mut rows = Vec::new();
+    for tenant in ["acme", "souq"] {
+        letters.push(
+            db.insert(DeadLetter::outbox().body(order(tenant)))
+                .await
+                .to_string(),
+        );
+
+        let row = Row::outbox()
+            .stream(Uuid::now_v7())
+            .scope(json!({"t": tenant}))
+            .attempts(10)
+            .parked();
+        rows.push(db.insert(row).await.to_string());
+    }
+
+    assert_eq!(ids(&db, "dlq list --tenant acme"), letters[..1]);
+    assert_eq!(ids(&db, "poison list --tenant souq"), rows[1..]);
+    assert_eq!(ids(&db, "stream blocked --tenant souq"), rows[1..]);
+
+    for search in [
+        "find SO-77 --tenant souq",
+        "find SO-77 souq",
+        "find souq so-77",
+    ] {
+        let found = run(&db, &format!("{search} -o json"))
+            .expect_status(0)
+            .json();
+        assert_eq!(found["data"].as_array().unwrap().len(), 1, "{search}");
+        assert_eq!(found["data"][0]["ids"], json!([letters[1]]), "{search}");
+        assert_eq!(found["data"][0]["tenants"], json!(["souq"]), "{search}");
+    }
+
+    assert_eq!(
+        ids(&db, &format!("find {} --tenant acme", rows[0])),
+        rows[..1]
+    );
+    assert!(ids(&db, &format!("find {} --tenant acme", rows[1])).is_empty());
+    assert!(ids(&db, "find SO-77 nobody").is_empty());
+    assert_eq!(
+        ids(&db, "dead-letter --tenant acme --reason r --yes").len(),
+        1
+    );
+    assert_eq!(ids(&db, "poison list"), rows[1..]);
+}
+
+#[tokio::test]
+async fn the_group_without_an_error_text_can_be_selected() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox().error("boom")).await;
+    let silent = db
+        .insert(DeadLetter::outbox().column("error_text", Value::Null))
+        .await;
+    assert_eq!(ids(&db, "dlq list --signature none"), [silent.to_string()]);
+
+    run(&db, "dlq hold --signature none --reason r --yes").expect_status(0);
+    assert_eq!(held(&db).await, [silent]);
+}

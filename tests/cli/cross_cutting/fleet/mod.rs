@@ -1,0 +1,126 @@
+//! `--fleet`: several databases give one answer, and one that fails hides no other.
+
+mod changes;
+mod configuration;
+mod reads;
+
+use serde_json::{Value, json};
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+
+const TIMEOUT: &str = "System.TimeoutException: the broker did not answer";
+
+/// The fleet `shop` has two databases of different eras. The fleet `broken` also has one that does
+/// not exist.
+struct Shop {
+    orders: TestDatabase,
+    payments: TestDatabase,
+    config: String,
+}
+
+impl Shop {
+    async fn new() -> Self {
+        let orders = TestDatabase::new(Era::C).await;
+        let payments = TestDatabase::new(Era::EPlus).await;
+        for db in [&orders, &payments] {
+            db.insert(Row::live_instance()).await;
+        }
+
+        let config = format!(
+            "[profile.orders]\nurl = '{}'\n\
+             [profile.payments]\nurl = '{}'\n\
+             [profile.gone]\nurl = '{}'\n\
+             [fleet.shop]\nprofiles = ['orders', 'payments']\n\
+             [fleet.broken]\nprofiles = ['gone', 'orders', 'payments']\n\
+             [fleet.dark]\nprofiles = ['gone']\n",
+            orders.operator_url(),
+            payments.operator_url(),
+            orders
+                .operator_url()
+                .replace(orders.name(), "no_such_database"),
+        );
+
+        Self {
+            orders,
+            payments,
+            config,
+        }
+    }
+
+    fn command(&self, line: &str) -> Whizbang {
+        self.orders.grants().ensure("");
+        Whizbang::without_database()
+            .config(&self.config)
+            .args(line.split(' '))
+    }
+
+    fn run(&self, line: &str) -> Output {
+        self.command(line).run()
+    }
+
+    /// The tables of the services and the operations in the audit log.
+    async fn state(&self) -> Vec<String> {
+        let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') \
+                          FROM whizbang_operator.operations AS o";
+        let mut state = Vec::new();
+        for db in [&self.orders, &self.payments] {
+            state.extend(db.checksum_wh_tables().await.into_values());
+            state.push(db.scalar::<String>(operations).await);
+        }
+        state
+    }
+
+    /// The one service that has something to change. Asking for it must change and record nothing.
+    async fn proposal(&self, change: &str, input: &str) -> Value {
+        let before = self.state().await;
+        let command = self
+            .command(&format!("{change} --fleet shop --reason r -o json"))
+            .stdin(input);
+        let report = command.run().expect_status(5).json();
+        assert_eq!(self.state().await, before, "{change}");
+        assert_eq!(
+            report["data"].as_array().unwrap().len(),
+            1,
+            "{change}: {report}"
+        );
+
+        report["data"][0].clone()
+    }
+
+    /// Follows the cursor to the end of a list, and returns two fields of each row.
+    fn pages(&self, list: &str, id: &str) -> Vec<Value> {
+        let mut rows = Vec::new();
+        let mut after = String::new();
+        loop {
+            let page = self
+                .run(&format!("{list} --fleet shop -o json{after}"))
+                .expect_status(0)
+                .json();
+            rows.extend(
+                page["data"]
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .map(|row| json!([row["profile"], row[id]])),
+            );
+
+            let Some(next) = page["page"]["next"].as_str() else {
+                return rows;
+            };
+            assert!(rows.len() < 20, "the list does not end: {rows:?}");
+
+            after = format!(" --after {next}");
+        }
+    }
+}
+
+fn column(rows: &Value, key: &str) -> Value {
+    rows.as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row[key].clone())
+        .collect()
+}

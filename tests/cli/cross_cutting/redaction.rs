@@ -1,0 +1,112 @@
+//! Secrets stay out of what is shared.
+
+use serde_json::json;
+
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+
+const CONFIG: &str = "[redact]\nkeys = ['badge']\n";
+
+const ERROR: &str = "Shop.StoreException: Host=db;Password=correcthorse;Badge=mauve; Bearer \
+                     abcDEFghiJKL, amqp://app:staple@bus, erika@example.com, \
+                     DE89370400440532013000, 4111 1111 1111 1111";
+
+const SECRETS: [&str; 8] = [
+    "correcthorse",
+    "mauve",
+    "abcDEF",
+    "staple",
+    "erika@",
+    "370400440532",
+    "4111 1111",
+    "4111111111111111",
+];
+
+#[tokio::test]
+async fn reports_carry_no_secrets_in_any_format() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let body = json!({
+        "h": [{"sc": {"v": {"Sc": {"t": "acme", "c": "erika@example.com"}}}}],
+        "p": {
+            "apiKey": "mauve",
+            "pwd": "mauve",
+            "cvv": "mauve",
+            "note": ERROR,
+            "erika@example.com": 4111111111111111_u64,
+        },
+    });
+    let id = db
+        .insert(DeadLetter::outbox().at("-1h").body(body).error(ERROR))
+        .await
+        .to_string();
+    let row = db
+        .insert(Row::outbox().failed(ERROR).parked())
+        .await
+        .to_string();
+
+    let run = |args: &[&str]| {
+        Whizbang::new(&db)
+            .config(CONFIG)
+            .args(args)
+            .run()
+            .expect_status(0)
+            .stdout
+    };
+
+    run(&[
+        "dlq",
+        "hold",
+        &id,
+        "--reason",
+        ERROR,
+        "--ticket",
+        "erika@example.com",
+        "--yes",
+    ]);
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("incident.html");
+    let report = |more: &[&str]| run(&[&["report", "--within", "1m"], more].concat());
+    let summary = report(&["--to", file.to_str().unwrap()]);
+    let mut outputs = vec![std::fs::read_to_string(&file).unwrap()];
+    outputs.extend(["json", "ndjson", "csv"].map(|format| report(&["-o", format])));
+    outputs.extend([&id, &row].map(|id| run(&["message", "report", id])));
+
+    for output in &outputs {
+        assert!(
+            output.contains("Shop.StoreException: Host=db;Password=[redacted]"),
+            "{output}"
+        );
+    }
+
+    for output in outputs.iter().chain([&summary]) {
+        assert_eq!(
+            SECRETS.iter().find(|secret| output.contains(*secret)),
+            None,
+            "{output}"
+        );
+    }
+}
+
+#[test]
+fn checking_a_runbook_redacts_configured_keys() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("look.toml");
+    let book = "reason = 'x'\n[[step]]\nname = 'look'\n\
+                run = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
+    std::fs::write(&file, book).unwrap();
+
+    let check = |config| {
+        Whizbang::without_database()
+            .config(config)
+            .args(["runbook", "--check"])
+            .args([&file])
+            .run()
+            .expect_status(0)
+    };
+    assert!(check(CONFIG).stderr.contains("payload.badge=[redacted]"));
+    assert!(!check("[redact]\nkeys = 'badge'").stderr.contains("mauve"));
+}

@@ -1,0 +1,90 @@
+//! `dlq give-up`.
+
+use serde_json::Value;
+
+use super::{run, state};
+use crate::on_every_era;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    a_given_up_dead_letter_needs_override_disposition,
+    the_row_before_can_be_restored_from_the_record,
+);
+
+async fn a_given_up_dead_letter_needs_override_disposition(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let by_operator = db.insert(DeadLetter::outbox()).await;
+    let by_service = db.insert(DeadLetter::outbox().status(4)).await;
+    run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
+    assert_eq!(state(&db, by_operator).await, (4, 3));
+
+    run(&db, &["give-up", &by_operator.to_string()]).expect_status(6);
+    for verb in ["hold", "unhold", "retry-by-service"] {
+        for id in [by_operator, by_service] {
+            let before = state(&db, id).await;
+            let output = run(&db, &[verb, &id.to_string()]).expect_status(6);
+            assert!(
+                output.stdout.contains("--override-disposition"),
+                "{output:?}"
+            );
+            screens.add(&output);
+            assert_eq!(state(&db, id).await, before);
+
+            run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
+            run(&db, &["give-up", &id.to_string()]).expect_status(0);
+            db.execute(&format!(
+                "UPDATE wh_dead_letters SET operator_disposition = {} \
+                 WHERE dead_letter_id = '{id}'",
+                before.1
+            ))
+            .await;
+        }
+    }
+}
+
+async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
+    let id = db
+        .insert(
+            DeadLetter::outbox()
+                .column("next_recovery_at", "infinity")
+                .column("operator_notes", "n"),
+        )
+        .await;
+
+    let row = "SELECT to_jsonb(d) FROM wh_dead_letters AS d";
+    let before: Value = db.scalar(row).await;
+
+    run(&db, &["give-up", &id.to_string()]).expect_status(0);
+    assert_ne!(db.scalar::<Value>(row).await, before);
+
+    db.execute(
+        "DELETE FROM wh_dead_letters;
+         INSERT INTO wh_dead_letters
+         SELECT r.* FROM whizbang_operator.items AS i, jsonb_populate_record(NULL::wh_dead_letters,
+           i.before) AS r",
+    )
+    .await;
+
+    assert_eq!(db.scalar::<Value>(row).await, before);
+}
+
+#[tokio::test]
+async fn shared_dead_letters_of_several_services_have_no_known_owner() {
+    let mut screens = Screens::new();
+    let db = TestDatabase::new(Era::B).await;
+    let id = db.insert(DeadLetter::outbox()).await.to_string();
+
+    let alone = run(&db, &["hold", &id]).expect_status(0);
+    screens.add(&alone);
+
+    db.execute(
+        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
+    )
+    .await;
+    run(&db, &["unhold", &id]).expect_status(2);
+    let shared = run(&db, &["give-up", &id, "--schema", "orders_svc"]).expect_status(0);
+    screens.add(&shared);
+}

@@ -1,0 +1,191 @@
+//! `dlq hold`.
+
+use serde_json::json;
+use sqlx::{Connection, Executor};
+use uuid::Uuid;
+
+use super::{audit_records, dlq, is_due, run, state};
+use crate::on_every_era;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    a_hold_outlasts_deploys,
+    only_one_of_two_concurrent_holds_succeeds,
+    a_locked_dead_letter_is_a_conflict,
+);
+on_every_era!(
+    always:
+    hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
+    another_dead_letter_that_brings_the_message_back_is_reported,
+);
+
+async fn a_hold_outlasts_deploys(db: TestDatabase) {
+    for table in WorkTable::ALL {
+        let id = db.insert(table.dead_letter()).await;
+
+        run(&db, &["hold", &id.to_string()]).expect_status(0);
+        assert_eq!(state(&db, id).await, (2, 2));
+
+        db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
+            .await;
+        assert_eq!(state(&db, id).await, (2, 2));
+        assert!(!is_due(&db, id).await);
+
+        let notes: String = db
+            .scalar(&format!(
+                "SELECT operator_actor || '|' || operator_notes FROM wh_dead_letters \
+                 WHERE dead_letter_id = '{id}'"
+            ))
+            .await;
+        assert!(
+            notes.starts_with("ana|") && notes.ends_with("Z ana: hold: broker was down"),
+            "{notes}"
+        );
+    }
+}
+
+async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let id = db.insert(DeadLetter::outbox()).await;
+
+    let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
+    assert_eq!(state(&db, id).await, (2, 0));
+
+    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
+        .await;
+    let stays = db.era() >= Era::D;
+    assert_eq!(state(&db, id).await, (if stays { 2 } else { 0 }, 0));
+    screens.add(&output);
+    assert_eq!(
+        output
+            .stderr
+            .contains(&format!("`whizbang replay {id} --reason '..'`")),
+        !stays,
+        "{}",
+        output.stderr
+    );
+}
+
+async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
+    let id = db.insert(DeadLetter::outbox()).await.to_string();
+    let mut worker = db.connect().await;
+    let mut lock = worker.begin().await.unwrap();
+    lock.execute("SELECT FROM wh_dead_letters FOR UPDATE")
+        .await
+        .unwrap();
+
+    let start = || dlq(&db, &["hold", &id, "--lock-timeout", "60s", "-o", "json"]);
+    let first = start();
+    let second = start();
+    let running = [first.spawn(), second.spawn()];
+    db.until(
+        "SELECT count(*) >= 2 FROM pg_stat_activity \
+         WHERE datname = current_database() AND wait_event_type = 'Lock'",
+    )
+    .await;
+
+    lock.rollback().await.unwrap();
+    let mut statuses: Vec<i32> = running.map(|running| running.wait().status).to_vec();
+    statuses.sort_unstable();
+    assert_eq!(statuses, [0, 6]);
+    assert_eq!(audit_records(&db).await, 2);
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
+    let first = db.insert(DeadLetter::outbox()).await;
+    let second = db.insert(DeadLetter::outbox()).await;
+    let mut worker = db.connect().await;
+    let mut lock = worker.begin().await.unwrap();
+    lock.execute(sqlx::AssertSqlSafe(format!(
+        "SELECT FROM wh_dead_letters WHERE dead_letter_id = '{first}' FOR UPDATE"
+    )))
+    .await
+    .unwrap();
+
+    run(
+        &db,
+        &["hold", &first.to_string(), "--lock-timeout", "100ms"],
+    )
+    .expect_status(6);
+
+    let output = run(
+        &db,
+        &[
+            "hold",
+            &first.to_string(),
+            &second.to_string(),
+            "-o",
+            "json",
+        ],
+    )
+    .expect_status(3);
+    assert_eq!(output.json()["data"][0]["code"], "locked");
+
+    lock.rollback().await.unwrap();
+    assert_eq!(
+        (state(&db, first).await, state(&db, second).await),
+        ((0, 0), (2, 2))
+    );
+}
+
+async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let message = Uuid::now_v7();
+    let other = db
+        .insert(DeadLetter::inbox().source(message).at("-2h"))
+        .await;
+    let newest = db
+        .insert(DeadLetter::inbox().source(message).at("-1h"))
+        .await
+        .to_string();
+
+    for verb in ["hold", "give-up"] {
+        let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
+        assert_only_warning_is_about(&output, other);
+        screens.add_field(&output, "/data/0/warnings");
+    }
+
+    let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
+    assert_eq!(output.json()["data"][0]["warnings"], json!([]));
+
+    // A deploy or a campaign may let a plainly held one go, and a recovery that began may end after
+    // all.
+    for status in [2, 1] {
+        if status == 1 && db.era() >= Era::E {
+            continue; // There the service itself holds such a one when the message dies again.
+        }
+
+        let message = Uuid::now_v7();
+        let other = db
+            .insert(DeadLetter::inbox().source(message).at("-2h").status(status))
+            .await;
+        let newest = db
+            .insert(DeadLetter::inbox().source(message).at("-1h"))
+            .await
+            .to_string();
+        let output = run(&db, &["hold", &newest, "-o", "json"]).expect_status(0);
+        assert_only_warning_is_about(&output, other);
+        screens.add_field(&output, "/data/0/warnings");
+
+        run(&db, &["unhold", &other.to_string()]).expect_status(6);
+    }
+}
+
+#[track_caller]
+fn assert_only_warning_is_about(output: &Output, id: Uuid) {
+    let warnings: Vec<String> =
+        serde_json::from_value(output.json()["data"][0]["warnings"].clone()).unwrap();
+    assert!(
+        warnings.len() == 1 && warnings[0].contains(&id.to_string()),
+        "{warnings:?}"
+    );
+}

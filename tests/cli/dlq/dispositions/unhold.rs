@@ -1,0 +1,123 @@
+//! `dlq unhold`.
+
+use super::{is_due, run, state};
+use crate::on_every_era;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::screens::Screens;
+use crate::support::services::add_billing_service;
+
+on_every_era!(
+    unhold_brings_back_the_recovery_time_from_before_the_hold,
+    a_recovery_time_from_before_another_hold_is_not_brought_back,
+);
+on_every_era!(
+    always:
+    unhold_warns_of_a_lossy_recovery_and_offers_replay,
+    a_hold_by_another_service_is_ignored,
+);
+
+async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let id = db.insert(DeadLetter::outbox().reason(2)).await;
+    let id_text = id.to_string();
+    run(&db, &["unhold", &id_text]).expect_status(6);
+    run(&db, &["hold", &id_text]).expect_status(0);
+
+    let output = run(&db, &["unhold", &id_text]).expect_status(0);
+    assert_eq!(state(&db, id).await, (0, 0));
+    assert!(is_due(&db, id).await);
+    screens.add(&output);
+    assert!(
+        output.stderr.contains(&format!("whizbang replay {id}")),
+        "{}",
+        output.stderr
+    );
+}
+
+async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatabase) {
+    let id = db
+        .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
+        .await;
+    let id_text = id.to_string();
+
+    run(&db, &["hold", &id_text]).expect_status(0);
+    run(&db, &["hold", &id_text, "--until-deploy"]).expect_status(0);
+    run(&db, &["unhold", &id_text]).expect_status(0);
+
+    let same: bool = db
+        .scalar("SELECT next_recovery_at = '2126-01-01T00:00:00Z' FROM wh_dead_letters")
+        .await;
+    assert!(same && !is_due(&db, id).await);
+}
+
+async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDatabase) {
+    let later = "2126-01-01T00:00:00Z";
+    // Held by us and then by the service, after a failed recovery or a deploy.
+    for change_since_hold in [
+        "",
+        "recovery_attempts = recovery_attempts + 1",
+        "retried_on_generations = '{next}'",
+    ] {
+        let id = db
+            .insert(DeadLetter::inbox().column("next_recovery_at", later))
+            .await;
+        run(&db, &["hold", &id.to_string()]).expect_status(0);
+
+        if change_since_hold.is_empty() {
+            run(&db, &["unhold", &id.to_string()]).expect_status(0);
+        } else {
+            db.execute(&format!(
+                "UPDATE wh_dead_letters SET {change_since_hold} WHERE dead_letter_id = '{id}'"
+            ))
+            .await;
+        }
+
+        db.execute(&format!("SELECT mark_dead_letter_holding('{id}')"))
+            .await;
+        let output = run(&db, &["unhold", &id.to_string()]).expect_status(0);
+        assert!(
+            !output.stdout.contains("2126-01-01"),
+            "{change_since_hold}: {}",
+            output.stdout
+        );
+        assert!(is_due(&db, id).await, "{change_since_hold}");
+    }
+}
+
+async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let id = db
+        .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
+        .await
+        .to_string();
+    run(&db, &["hold", &id]).expect_status(0);
+
+    let unhold_in = |schema: &str| {
+        let args = [
+            "unhold",
+            &id,
+            "--assume-own",
+            "--dry-run",
+            "--schema",
+            schema,
+        ];
+
+        run(&db, &args).expect_status(0)
+    };
+    assert!(unhold_in("orders_svc").stdout.contains("2126-01-01"));
+
+    add_billing_service(&db).await;
+    if db.era() != Era::B {
+        // The move out of public left a copy in each service (facts §0).
+        db.execute(
+            "INSERT INTO billing_svc.wh_dead_letters SELECT * FROM orders_svc.wh_dead_letters",
+        )
+        .await;
+    }
+
+    let output = unhold_in("billing_svc");
+    assert!(!output.stdout.contains("2126-01-01"), "{}", output.stdout);
+    screens.add(&output);
+}

@@ -1,0 +1,151 @@
+//! `dlq histogram`: counts of what `dlq list` shows.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{data, run};
+use crate::on_every_era;
+use crate::support::command::Output;
+use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE};
+use crate::support::database::TestDatabase;
+use crate::support::row::time;
+use crate::support::screens::Screens;
+use crate::support::services::add_billing_service;
+
+on_every_era!(
+    histograms_count_what_the_list_shows,
+    lists_and_histograms_report_an_unmatched_where_alike,
+    a_histogram_by_signature_groups_similar_errors,
+);
+
+fn histogram(db: &TestDatabase, args: &[&str]) -> Output {
+    run(db, &[&["dlq", "histogram"], args, &["-o", "json"]].concat()).expect_status(0)
+}
+
+async fn histograms_count_what_the_list_shows(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    for _ in 0..3 {
+        db.insert(DeadLetter::outbox().stream(stream).reason(8).at("-2h"))
+            .await;
+    }
+
+    let recovered = DeadLetter::inbox()
+        .status(3)
+        .column("recovered_at", time("0s"))
+        .reason(42)
+        .generation("9.9.9")
+        .message_type("Other, Other")
+        .at("-10m");
+    db.insert(recovered).await;
+
+    let stream = stream.to_string();
+    for (by, first, second) in [
+        ("reason", "throttled", "reason-42"),
+        ("type", MESSAGE_TYPE, "Other, Other"),
+        ("status", "pending", "recovered"),
+        ("generation", GENERATION, "9.9.9"),
+        ("stream", &stream, ""),
+    ] {
+        let output = histogram(&db, &["--by", by]);
+        let rows = data(&output);
+        assert_eq!(
+            (&rows[0]["group"], &rows[0]["count"], &rows[0]["share"]),
+            (&json!(first), &json!(3), &json!(0.75))
+        );
+        assert!(
+            second.is_empty() || rows[1]["group"] == second,
+            "{by}: {rows:?}"
+        );
+        assert_eq!(
+            output.json()["summary"],
+            json!({"by": by, "groups": 2, "total": 4})
+        );
+        assert!(rows[0].get("bar").is_none());
+    }
+
+    let most = histogram(&db, &["--by", "stream", "--limit", "1"]);
+    assert_eq!(data(&most).len(), 1);
+    assert_eq!(data(&most)[0]["group"], stream);
+    assert_eq!(
+        most.json()["summary"],
+        json!({"by": "stream", "groups": 2, "total": 4})
+    );
+
+    let ages: Vec<_> = data(&histogram(&db, &["--by", "age"]))
+        .iter()
+        .map(|row| (row["group"].clone(), row["count"].clone()))
+        .collect();
+    assert_eq!(
+        ages,
+        [
+            (json!("5m to 15m"), json!(1)),
+            (json!("1h to 6h"), json!(3))
+        ]
+    );
+
+    // The flags are those of the list.
+    let filtered = histogram(&db, &["--status", "recovered"]);
+    assert_eq!(filtered.json()["summary"]["total"], 1);
+
+    let empty = ["dlq", "histogram", "--status", "held", "--fail-if-empty"];
+    run(&db, &empty).expect_status(4);
+
+    let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
+    assert!(odd.stderr.contains("generation"), "{}", odd.stderr);
+
+    // Era B: one table for all services is counted once.
+    add_billing_service(&db).await;
+    let all = histogram(&db, &["--all-schemas"]);
+    assert_eq!(all.json()["summary"]["total"], 4);
+}
+
+async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
+    let mut screens = Screens::new();
+    for words in [
+        ["dlq", "list"],
+        ["dlq", "due"],
+        ["dlq", "histogram"],
+        ["poison", "list"],
+        ["poison", "histogram"],
+    ] {
+        for filter in [&["--where", "t=nobody"][..], &[]] {
+            screens.add(&run(&db, &[&words, filter].concat()).expect_status(0));
+        }
+    }
+}
+
+async fn a_histogram_by_signature_groups_similar_errors(db: TestDatabase) {
+    for order in [4711, 4712] {
+        let error = format!(
+            "System.InvalidOperationException: no invoice {order}\n   at Shop.Billing.Run()"
+        );
+        db.insert(DeadLetter::inbox().error(&error)).await;
+    }
+
+    db.insert(DeadLetter::inbox().column("error_text", Value::Null))
+        .await;
+
+    let rows = data(&histogram(&db, &["--by", "signature"]));
+    assert_eq!(
+        (&rows[0]["count"], &rows[1]["count"], &rows[1]["group"]),
+        (&json!(2), &json!(1), &Value::Null)
+    );
+
+    let signature = rows[0]["group"].as_str().unwrap();
+    assert!(
+        rows[0]["example"]
+            .as_str()
+            .unwrap()
+            .starts_with("System.InvalidOperationException: no invoice <")
+    );
+
+    let list = run(
+        &db,
+        &["dlq", "list", "--signature", signature, "-o", "json"],
+    )
+    .expect_status(0);
+    assert_eq!(data(&list).len(), 2);
+
+    let by_reason = histogram(&db, &["--signature", signature]);
+    assert_eq!(by_reason.json()["summary"]["total"], 2);
+}

@@ -1,0 +1,125 @@
+//! `--break-glass` skips an approval, and leaves a permanent trace.
+
+use super::GuardedDatabase;
+use crate::support::command::{Output, Whizbang};
+use crate::support::screens::Screens;
+
+#[tokio::test]
+async fn a_skipped_approval_is_recorded_permanently() {
+    let guarded = GuardedDatabase::new(3).await;
+    let id = guarded.hold();
+
+    let broken = || async {
+        guarded
+            .db
+            .scalar::<i64>(
+                "SELECT count(*) FROM whizbang_operator.operations \
+                 WHERE glass_broken_at IS NOT NULL",
+            )
+            .await
+    };
+
+    guarded
+        .run(
+            &guarded.maria,
+            &["operation", "apply", &id, "--yes", "--break-glass"],
+        )
+        .expect_status(0);
+
+    assert_eq!((guarded.held().await, broken().await), (3, 1));
+
+    for action in ["unhold", "hold"] {
+        guarded
+            .db
+            .execute(&format!(
+                "INSERT INTO whizbang_operator.policy (action, over_items) \
+                 VALUES ('{action}', 1) ON CONFLICT DO NOTHING"
+            ))
+            .await;
+
+        guarded
+            .run(
+                &guarded.maria,
+                &["dlq", action, "--type", "Dual.*", "--yes", "--break-glass"],
+            )
+            .expect_status(0);
+    }
+
+    assert_eq!((guarded.held().await, broken().await), (3, 3));
+
+    let unbreak = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
+    assert_eq!(
+        guarded.sql(&guarded.maria, unbreak).await,
+        Err("42501".to_owned())
+    );
+
+    guarded.verify_audit();
+
+    // No glass is broken when no approval is needed.
+    let letter: String = guarded
+        .db
+        .scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1")
+        .await;
+    guarded.run(
+        &guarded.maria,
+        &[
+            "dlq",
+            "note",
+            &letter,
+            "--yes",
+            "--break-glass",
+            "--text",
+            "x",
+        ],
+    );
+    assert_eq!(broken().await, 3);
+}
+
+#[tokio::test]
+async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
+    let mut screens = Screens::new();
+    let guarded = GuardedDatabase::new(3).await;
+    let check = |status| {
+        Whizbang::new(&guarded.db)
+            .args(["check", "pending-approvals"])
+            .run()
+            .expect_status(status)
+    };
+    let mut first_line = |output: Output| {
+        let line = output.stdout.lines().next().unwrap();
+        screens.add_part(&output, "first line", line);
+        line.to_owned()
+    };
+    first_line(check(0));
+
+    let id = guarded.hold();
+    let waiting = first_line(check(1));
+    assert!(
+        waiting.contains(&format!(": whizbang operation show {id}")),
+        "{waiting}"
+    );
+
+    guarded
+        .run(
+            &guarded.maria,
+            &["operation", "apply", &id, "--yes", "--break-glass"],
+        )
+        .expect_status(0);
+
+    let broken = first_line(check(1));
+    assert!(
+        broken.contains(&format!("whizbang audit show {id}")),
+        "{broken}"
+    );
+
+    guarded
+        .db
+        .execute(
+            "SET session_replication_role = replica; \
+             UPDATE whizbang_operator.operations \
+             SET glass_broken_at = glass_broken_at - interval '1 day'",
+        )
+        .await;
+
+    check(0);
+}

@@ -1,0 +1,89 @@
+//! `policy show` and `policy set`.
+
+use super::GuardedDatabase;
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+
+/// The rules of the policy, as lines of CSV.
+fn policy_rules(db: &TestDatabase) -> Vec<String> {
+    let shown = Whizbang::new(db)
+        .args(["policy", "show", "-o", "csv"])
+        .run()
+        .expect_status(0);
+    shown.stdout.lines().skip(1).map(str::to_owned).collect()
+}
+
+#[tokio::test]
+async fn only_the_owner_sets_the_policy() {
+    let mut screens = Screens::new();
+    let guarded = GuardedDatabase::new(2).await;
+
+    let defaults = [
+        "give-up,any,1000",
+        "hold,any,2",
+        "look,production,0",
+        "purge,any,1000",
+        "replay,any,1000",
+        "any,production,10000",
+    ];
+    assert_eq!(policy_rules(&guarded.db), defaults);
+
+    let grant = format!(
+        "GRANT ALL ON whizbang_operator.policy TO {}",
+        guarded.maria.role
+    );
+
+    for sql in ["", &grant] {
+        guarded.db.execute(sql).await;
+        let refused = guarded
+            .run(
+                &guarded.maria,
+                &["policy", "set", "hold", "--never", "--yes"],
+            )
+            .expect_status(9);
+        screens.add(&refused);
+        assert!(
+            !refused.stderr.contains("migrate grants"),
+            "no grant helps: {}",
+            refused.stderr
+        );
+    }
+
+    let set = |args: &[&str]| {
+        let fixed = ["--yes", "--reason", "agreed"];
+        Whizbang::new(&guarded.db)
+            .by_owner()
+            .args(["policy", "set"])
+            .args(args.iter().copied())
+            .args(fixed)
+            .run()
+    };
+    set(&["hold", "--never", "--dry-run"]).expect_status(0);
+    assert_eq!(policy_rules(&guarded.db), defaults);
+
+    set(&["hold", "--never"]).expect_status(0);
+    set(&["hold", "--over", "1", "--environment", "PROD"]).expect_status(0);
+    assert!(policy_rules(&guarded.db).contains(&"hold,production,1".to_owned()));
+
+    set(&["edit", "--over", "1"]).expect_status(2);
+
+    // The environment is that of the profile.
+    let hold = |environment: &str| {
+        let config = format!(
+            "default_profile = 'p'\n[profile.p]\nurl = '{}'\nenvironment = '{environment}'",
+            guarded.maria.url
+        );
+        let args = ["dlq", "hold", "--type", "Dual.*", "--yes", "--reason", "r"];
+
+        Whizbang::new(&guarded.db)
+            .without_env("WHIZBANG_DATABASE_URL")
+            .config(&config)
+            .args(args)
+            .run()
+    };
+    hold("live").expect_status(5);
+    hold("staging").expect_status(0);
+
+    guarded.verify_audit();
+}

@@ -1,0 +1,315 @@
+//! `--canary`: a few messages go first, and the rest only if those succeed.
+
+use super::{
+    OVERRIDES, assert_audit_has_items, fill, lines_with, outcomes, program, replay, state, summary,
+    totals, work,
+};
+use crate::on_every_era;
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+use crate::support::worker::Step;
+
+on_every_era!(
+    a_canary_that_fails_again_stops_the_rest,
+    a_canary_that_settles_lets_the_rest_go,
+    a_canary_that_nobody_runs_stops_the_rest,
+    a_canary_is_spread_over_streams_and_signatures,
+    a_skipped_item_does_not_count_as_a_canary,
+    a_canary_can_be_asked_for_when_a_plan_is_applied,
+    a_canary_also_applies_to_a_list_of_ids,
+    in_production_many_messages_begin_with_a_canary,
+);
+
+async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
+    fill(&db, 60).await;
+    let words = [
+        "--yes",
+        "--chunk",
+        "7",
+        "--canary",
+        "12",
+        "--canary-wait",
+        "30s",
+        "--stop-on-refailure",
+        "20%",
+    ];
+
+    let fails_a_third = |nth| {
+        if nth % 3 == 0 {
+            Step::Failed("the fix is not there".to_owned())
+        } else {
+            Step::Done
+        }
+    };
+    let (output, ran) = work(&db, replay(&db, &words).spawn(), fails_a_third).await;
+    let output = output.expect_status(3);
+    assert_eq!((totals(&output), ran), ([60, 12, 0, 0, 48], 12));
+    assert!(
+        lines_with(&output.stderr, "--stop-on-refailure").contains("20%"),
+        "{}",
+        output.stderr
+    );
+
+    let operation = summary(&output)["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let outcomes = outcomes(&db, &operation, &[]);
+    assert_eq!(summary(&outcomes)["failing"], 4);
+    assert!(
+        !output.stderr.contains("whizbang undo"),
+        "{}",
+        output.stderr
+    );
+
+    // The canary stays with the operation. Resuming implies a fix, which other messages have to
+    // prove.
+    let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
+    let time_passes = "DELETE FROM wh_service_instances; \
+                       UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
+    db.execute(time_passes).await;
+
+    let (again, _) = work(&db, resume(), |_| Step::Failed("nor here".to_owned())).await;
+    assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
+
+    db.execute(time_passes).await;
+    let (rest, _) = work(&db, resume(), |_| Step::Done).await;
+    assert_eq!(totals(&rest.expect_status(0)), [60, 60, 0, 0, 0]);
+
+    assert_audit_has_items(&db, 60).await;
+}
+
+async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 60).await;
+    let words = [
+        "--yes",
+        "--chunk",
+        "7",
+        "--canary",
+        "12",
+        "--canary-wait",
+        "30s",
+    ];
+
+    let (output, _) = work(&db, replay(&db, &words).spawn(), |_| Step::Done).await;
+    let output = output.expect_status(0);
+
+    assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
+    screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
+
+    assert_audit_has_items(&db, 60).await;
+}
+
+async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 30).await;
+
+    let output = replay(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"])
+        .run()
+        .expect_status(3);
+    assert_eq!(
+        (totals(&output), state(&db).await),
+        ([30, 5, 0, 0, 25], (5, 5))
+    );
+    screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
+}
+
+async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
+    fill(&db, 60).await;
+    db.execute(
+        "UPDATE wh_dead_letters SET error_text = 'System.IO.IOException: rare'
+         WHERE dead_letter_id IN (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters
+             WHERE stream_id::text LIKE '00000000-0000-4000-8000-00000000001%'
+               ORDER BY stream_id, source_id LIMIT 2)",
+    )
+    .await;
+
+    replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
+        .run()
+        .expect_status(3);
+
+    let streams: i64 = db
+        .scalar("SELECT count(DISTINCT stream_id) FROM wh_outbox")
+        .await;
+    let rare: i64 = db
+        .scalar(
+            "SELECT count(*) FROM wh_dead_letters \
+             WHERE recovery_status IN (1, 3) AND error_text LIKE '%rare'",
+        )
+        .await;
+    assert_eq!((streams, rare), (6, 2));
+
+    // Each is the first of its stream.
+    let overtaken: i64 = db
+        .scalar(
+            "SELECT count(*) FROM wh_outbox AS w JOIN wh_dead_letters AS d USING (stream_id)
+             WHERE d.recovered_at IS NULL AND d.source_id < w.message_id",
+        )
+        .await;
+    assert_eq!(overtaken, 0);
+}
+
+async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 60).await;
+
+    // The first of every stream cannot be put back.
+    db.execute(
+        "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
+         (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters
+           ORDER BY stream_id, source_id)",
+    )
+    .await;
+
+    let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
+        .run()
+        .expect_status(3);
+    screens.add_part(&output, "canary", lines_with(&output.stderr, "canary"));
+    assert_eq!((totals(&output)[1], state(&db).await), (4, (4, 4)));
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 30).await;
+    let ids: Vec<String> = db
+        .scalar("SELECT array_agg(dead_letter_id::text ORDER BY source_id) FROM wh_dead_letters")
+        .await;
+    let ids: Vec<&str> = ids[..15].iter().map(String::as_str).collect();
+    for by_id in [true, false] {
+        let words = [&["replay", "--plan-only"], &OVERRIDES[..]].concat();
+        // Of the others the filter finds those that are still dead.
+        let selection = if by_id {
+            &ids[..]
+        } else {
+            &["--type", "Bulk.*", "--status", "pending"]
+        };
+        let planned = program(&db, &[&words[..], selection].concat())
+            .run()
+            .expect_status(0);
+        let operation = summary(&planned)["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+        let all = summary(&planned)["matched"].as_u64().unwrap();
+
+        let run_canary = |verb| {
+            let words = [
+                "operation",
+                verb,
+                &operation,
+                "--yes",
+                "--canary",
+                "5",
+                "--canary-wait",
+                "1s",
+            ];
+
+            program(&db, &words).run().expect_status(3)
+        };
+        assert_eq!(totals(&run_canary("apply")), [all, 5, 0, 0, all - 5]);
+
+        // A second canary, made of messages that were not in the first.
+        let more = run_canary("resume");
+        assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
+        let hint = lines_with(&more.stderr, "whizbang operation resume");
+        screens.add_part(&more, "how to continue", hint);
+
+        program(&db, &["operation", "cancel", &operation])
+            .run()
+            .expect_status(0);
+    }
+
+    program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"])
+        .run()
+        .expect_status(2);
+}
+
+async fn all_ids(db: &TestDatabase) -> String {
+    db.scalar("SELECT string_agg(dead_letter_id::text, E'\\n') FROM wh_dead_letters")
+        .await
+}
+
+async fn a_canary_also_applies_to_a_list_of_ids(db: TestDatabase) {
+    fill(&db, 30).await;
+    let replay = program(
+        &db,
+        &[
+            "replay",
+            "-",
+            "--yes",
+            "--canary",
+            "5",
+            "--canary-wait",
+            "1s",
+        ],
+    );
+
+    let output = replay
+        .args(OVERRIDES)
+        .stdin(all_ids(&db).await)
+        .run()
+        .expect_status(3);
+    assert_eq!(
+        (totals(&output), state(&db).await),
+        ([30, 5, 0, 0, 25], (5, 5))
+    );
+}
+
+async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
+    fill(&db, 1_001).await;
+    let config = format!(
+        "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
+        db.operator_url()
+    );
+    let ids = all_ids(&db).await;
+    let run = |args: &[&str]| {
+        Whizbang::new(&db)
+            .without_env("WHIZBANG_DATABASE_URL")
+            .config(&config)
+            .args([
+                "--profile",
+                "live",
+                "replay",
+                "--max-items",
+                "2000",
+                "--reason",
+                "r",
+                "--yes",
+            ])
+            .args(args.iter().copied())
+            .stdin(ids.clone())
+            .run()
+    };
+
+    for selection in [&["--all"][..], &["-", "--chunk", "2000"]] {
+        let refused = run(selection).expect_status(2);
+        assert!(refused.stderr.contains("--no-canary"), "{}", refused.stderr);
+    }
+
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
+
+    db.execute("DELETE FROM whizbang_operator.policy").await;
+    run(&[
+        "--all",
+        "--canary",
+        "3",
+        "--canary-wait",
+        "1s",
+        "--allow-out-of-order",
+        "--allow-lossy",
+    ])
+    .expect_status(3);
+
+    assert_eq!(state(&db).await, (3, 3));
+}

@@ -1,0 +1,362 @@
+//! A bulk change is applied and recorded chunk by chunk.
+
+use serde_json::Value;
+
+use super::{OVERRIDES, assert_audit_has_items, fill, program, replay, state, summary, totals};
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::{on_every_era, on_newer_eras};
+
+on_every_era!(
+    chunks_are_larger_when_each_scans_the_whole_outbox,
+    an_item_that_cannot_be_replayed_stops_no_other,
+    what_a_chunk_recorded_cannot_be_changed_unnoticed,
+    ids_beyond_a_chunk_are_one_operation,
+    every_decision_about_dead_letters_takes_a_selection,
+    a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it,
+);
+on_newer_eras!(the_printed_command_undoes_a_selection);
+on_newer_eras!(always: a_selection_is_replayed_chunk_by_chunk);
+
+async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
+    fill(&db, 130).await;
+    db.insert(DeadLetter::outbox().message_type("Other.Placed"))
+        .await;
+
+    let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
+    assert_eq!(
+        (
+            plan.json()["kind"].as_str(),
+            summary(&plan)["matched"].as_u64()
+        ),
+        (Some("plan"), Some(130))
+    );
+    assert_eq!(summary(&plan)["ready"], 130);
+    assert_eq!(state(&db).await, (0, 0), "a dry run changes nothing");
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
+
+    let done = replay(&db, &["--yes", "--expect", "130", "--chunk", "50"])
+        .run()
+        .expect_status(0);
+    assert_eq!(totals(&done), [130, 130, 0, 0, 0]);
+    assert_eq!(state(&db).await, (130, 130));
+
+    assert_audit_has_items(&db, 130).await;
+    let operation: (String, i32) = (
+        db.scalar("SELECT state FROM whizbang_operator.operations")
+            .await,
+        db.scalar("SELECT chunks FROM whizbang_operator.operations")
+            .await,
+    );
+    assert_eq!(operation, ("settled".to_owned(), 3));
+
+    // One link for the plan, and one per chunk.
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
+            .await,
+        4
+    );
+
+    // Per stream in the order of the messages.
+    let order_column = if db.era() == Era::EPlus {
+        "emission_position"
+    } else {
+        "created_at"
+    };
+    let unordered: i64 = db
+        .scalar(&format!(
+            "SELECT count(*) FROM wh_outbox AS a JOIN wh_outbox AS b ON a.stream_id = b.stream_id
+             WHERE a.message_id < b.message_id AND a.{order_column} > b.{order_column}"
+        ))
+        .await;
+    assert_eq!(unordered, 0);
+}
+
+async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
+    fill(&db, 510).await;
+    let chunks = async |operation: &Output| -> i32 {
+        let id = summary(operation)["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+
+        db.scalar(&format!(
+            "SELECT chunks FROM whizbang_operator.operations WHERE operation_id = '{id}'"
+        ))
+        .await
+    };
+
+    let later = [
+        "dlq",
+        "retry-by-service",
+        "--at",
+        "+1h",
+        "--assume-own",
+        "--all",
+        "--yes",
+        "--expect",
+        "510",
+    ];
+    assert_eq!(
+        chunks(&program(&db, &later).run().expect_status(0)).await,
+        2
+    );
+
+    let indexed: bool = db
+        .scalar("SELECT to_regclass('idx_outbox_stream_run') IS NOT NULL")
+        .await;
+    let done = replay(&db, &["--yes", "--expect", "510"])
+        .run()
+        .expect_status(0);
+    assert_eq!(chunks(&done).await, if indexed { 2 } else { 1 });
+
+    // A paced run checks often.
+    fill(&db, 510).await;
+    let flags = [
+        "--yes",
+        "--expect",
+        "510",
+        "--status",
+        "pending",
+        "--max-waiting",
+        "100000",
+    ];
+    let paused = replay(&db, &flags).run().expect_status(0);
+    assert_eq!(chunks(&paused).await, 2);
+}
+
+async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
+    fill(&db, 20).await;
+
+    // One is back already, one has no body.
+    let back: uuid::Uuid = db
+        .scalar("SELECT source_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
+        .await;
+    db.insert(Row::outbox().id(back)).await;
+    db.execute(
+        "UPDATE wh_dead_letters SET envelope = '{}' \
+         WHERE source_id = (SELECT max(source_id::text)::uuid FROM wh_dead_letters)",
+    )
+    .await;
+
+    let done = replay(&db, &["--yes", "--chunk", "5"])
+        .run()
+        .expect_status(3);
+    assert_eq!(totals(&done), [20, 18, 2, 0, 0]);
+
+    let codes: Vec<Value> = done.json()["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row["code"].clone())
+        .collect();
+    assert_eq!(
+        codes.iter().filter(|code| !code.is_null()).count(),
+        2,
+        "{codes:?}"
+    );
+
+    assert_audit_has_items(&db, 20).await;
+}
+
+async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
+    fill(&db, 30).await;
+    replay(&db, &["--yes", "--chunk", "10"])
+        .run()
+        .expect_status(0);
+
+    let changes = [
+        "UPDATE whizbang_operator.items SET message = 'nothing' WHERE chunk = 10 AND ordinal = 15",
+        "DELETE FROM whizbang_operator.items WHERE chunk = 0",
+        "UPDATE whizbang_operator.operations SET chunks = 4",
+        "INSERT INTO whizbang_operator.items (operation_id, ordinal, named, result)
+         SELECT operation_id, 99, '', 'done' FROM whizbang_operator.operations",
+    ];
+
+    for change in changes {
+        // An operator's role cannot: the triggers refuse.
+        let refused = sqlx::raw_sql(change)
+            .execute(&mut db.connect().await)
+            .await
+            .unwrap_err();
+        assert!(
+            refused.to_string().contains("refused"),
+            "{change}: {refused}"
+        );
+    }
+
+    let disabled = "SET session_replication_role = replica";
+    db.execute(&format!("{disabled}; {}", changes[0])).await;
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(1);
+}
+
+async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
+    fill(&db, 25).await;
+    let ids: String = db
+        .scalar(
+            "SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) \
+             FROM wh_dead_letters",
+        )
+        .await;
+
+    let words = [&["replay", "-", "--chunk", "10"], &OVERRIDES[..]].concat();
+    program(&db, &[&words[..], &["--yes", "--max-items", "24"]].concat())
+        .stdin(&*ids)
+        .run()
+        .expect_status(6);
+    assert_eq!(state(&db).await, (0, 0));
+
+    let planned = program(&db, &[&words[..], &["--plan-only"]].concat())
+        .stdin(&*ids)
+        .run()
+        .expect_status(0);
+    let operation = summary(&planned)["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    program(&db, &["operation", "cancel", &operation])
+        .run()
+        .expect_status(0);
+
+    let done = program(&db, &[&words[..], &["--yes"]].concat())
+        .stdin(ids)
+        .run()
+        .expect_status(0);
+    assert_eq!(totals(&done), [25, 25, 0, 0, 0]);
+    assert_eq!(state(&db).await, (25, 25));
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+async fn the_printed_command_undoes_a_selection(db: TestDatabase) {
+    fill(&db, 101).await;
+    let done = replay(&db, &["--yes", "--expect", "101", "--chunk", "40"])
+        .run()
+        .expect_status(0);
+    assert_eq!(state(&db).await, (101, 101));
+
+    program(&db, &done.undo_command())
+        .args(["--yes"])
+        .run()
+        .expect_status(0);
+    assert_eq!(state(&db).await, (0, 0), "{:?}", done.undo_command());
+}
+
+async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
+    fill(&db, 12).await;
+    let decided = async |status: &str| -> i64 {
+        db.scalar(&format!(
+            "SELECT count(*) FROM wh_dead_letters WHERE {status}"
+        ))
+        .await
+    };
+
+    let decisions: [(&[&str], &str); 5] = [
+        (
+            &["hold"],
+            "recovery_status = 2 AND operator_disposition = 2",
+        ),
+        (&["unhold", "--assume-own"], "recovery_status = 0"),
+        (
+            &["retry-by-service", "--at", "+1h", "--assume-own"],
+            "next_recovery_at > now() + interval '50 minutes'",
+        ),
+        (&["give-up"], "recovery_status = 4"),
+        (
+            &[
+                "hold",
+                "--until-deploy",
+                "--override-disposition",
+                "--assume-own",
+            ],
+            "recovery_status = 2 AND operator_disposition = 0",
+        ),
+    ];
+
+    for (nth, (verb, after)) in decisions.into_iter().enumerate() {
+        let words = [&["dlq"], verb, &["--type", "Bulk.*"]].concat();
+        program(&db, &[&words[..], &["--dry-run"]].concat())
+            .run()
+            .expect_status(0);
+        assert_eq!(decided(after).await, 0, "{verb:?}");
+
+        let done = if nth % 2 == 0 {
+            // The plan's options hold, whoever applies it.
+            let plan = program(&db, &[&words[..], &["--plan-only"]].concat())
+                .run()
+                .expect_status(0);
+            let operation = summary(&plan)["operation_id"].as_str().unwrap().to_owned();
+
+            program(
+                &db,
+                &[
+                    "operation",
+                    "apply",
+                    &operation,
+                    "--yes",
+                    "--chunk",
+                    "5",
+                    "--actor",
+                    "bea",
+                ],
+            )
+            .run()
+        } else {
+            program(&db, &[&words[..], &["--yes", "--chunk", "5"]].concat()).run()
+        };
+        assert_eq!(
+            totals(&done.expect_status(0)),
+            [12, 12, 0, 0, 0],
+            "{verb:?}"
+        );
+        assert_eq!(decided(after).await, 12, "{verb:?}");
+    }
+
+    assert_eq!(
+        decided("operator_notes LIKE '%bea: hold: the broker is back%'").await,
+        12
+    );
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 4).await;
+    db.execute(
+        "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$
+           BEGIN RAISE 'no room'; END $$;
+         CREATE TRIGGER no_room BEFORE INSERT ON whizbang_operator.audit FOR EACH ROW
+             WHEN ((NEW.body::jsonb ->> 'chunk')::int >= 2) EXECUTE FUNCTION public.full()",
+    )
+    .await;
+
+    // A rate keeps the chunks on one connection, and so in their order.
+    let stopped = replay(&db, &["--yes", "--chunk", "2", "--rate", "1000/s"])
+        .run()
+        .expect_status(11);
+    assert_eq!(state(&db).await, (2, 2));
+    screens.add_stderr(&stopped);
+    assert!(
+        stopped.stderr.contains("operation resume"),
+        "{}",
+        stopped.stderr
+    );
+}

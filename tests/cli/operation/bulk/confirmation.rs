@@ -1,0 +1,185 @@
+//! What is shown and asked before a bulk change begins.
+
+use serde_json::{Value, json};
+
+use super::{OVERRIDES, fill, lines_with, program, replay, state, totals};
+use crate::on_every_era;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    an_unattended_selection_needs_an_expected_count,
+    a_selection_that_finds_nothing_leaves_no_record,
+    a_person_sees_the_plan_and_may_decline,
+);
+on_every_era!(always: a_plan_has_warnings_about_the_selection_as_a_whole);
+
+async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 101).await;
+
+    let refused = replay(&db, &["--yes"]).run().expect_status(2);
+    assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
+
+    for flags in [&[][..], &["--max-items", "101"]] {
+        let dry_run = replay(&db, &[&["--dry-run"], flags].concat())
+            .run()
+            .expect_status(0);
+        let needed = lines_with(&dry_run.stderr, "--yes");
+        assert_eq!(
+            needed.contains("--expect 101"),
+            flags.is_empty(),
+            "{needed}"
+        );
+        screens.add_part(&dry_run, "lines with --yes", needed);
+    }
+
+    replay(&db, &["--yes", "--expect", "100"])
+        .run()
+        .expect_status(6);
+    replay(&db, &["--yes", "--max-items", "100"])
+        .run()
+        .expect_status(6);
+    replay(&db, &[]).run().expect_status(5);
+    program(&db, &["replay", "--yes"]).run().expect_status(2);
+    assert_eq!(state(&db).await, (0, 0));
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
+    assert_eq!(
+        totals(
+            &replay(&db, &["--yes", "--max-items", "101"])
+                .run()
+                .expect_status(0)
+        )[1],
+        json!(101)
+    );
+}
+
+async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
+    for mode in [&["--yes"][..], &["--plan-only"], &["--dry-run"]] {
+        let nothing = replay(&db, mode).run().expect_status(0);
+        assert_eq!(
+            nothing.json()["summary"]["operation_id"],
+            Value::Null,
+            "{mode:?}"
+        );
+
+        replay(&db, &[mode, &["--fail-if-empty"]].concat())
+            .run()
+            .expect_status(4);
+    }
+
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
+}
+
+async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
+    fill(&db, 3).await;
+    let words = [
+        &["replay", "--type", "Bulk.*", "--reason", "r"],
+        &OVERRIDES[..],
+    ]
+    .concat();
+
+    for (answer, status, moved) in [("n", 5, 0), ("y", 0, 3)] {
+        let mut terminal = Whizbang::new(&db)
+            .args(words.iter().copied())
+            .spawn_on_terminal();
+        terminal.expect("3 matched, 3 can be replayed");
+        terminal.expect("replay 3 of 3?");
+        terminal.send(&format!("{answer}\r"));
+
+        let output = terminal.finish();
+        assert_eq!(output.status, status, "{}", output.stdout);
+        assert_eq!(state(&db).await, (moved, moved));
+    }
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+
+    let states: String = db
+        .scalar(
+            "SELECT string_agg(state, ' ' ORDER BY started_at) FROM whizbang_operator.operations",
+        )
+        .await;
+    assert_eq!(states, "settled", "what was declined was never begun");
+}
+
+async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 5).await;
+    let instance = db.insert(Row::live_instance()).await;
+    db.execute(&format!(
+        "UPDATE wh_dead_letters AS d
+         SET recovery_status = change.status, operator_disposition = change.disposition,
+             next_recovery_at = change.next_at, generation = change.generation,
+             dead_lettered_by = change.instance
+         FROM (SELECT dead_letter_id, row_number() OVER (ORDER BY dead_letter_id) AS nth
+               FROM wh_dead_letters) AS one
+         JOIN (VALUES (1, 2, 2, NULL, 'old', '{instance}'::uuid),
+                      (2, 2, 0, NULL, 'old', NULL),
+                      (3, 0, 0, now() + interval '1h', 'old', NULL),
+                      (4, 0, 0, NULL, 'old', NULL),
+                      (5, 0, 0, now() - interval '1h', 'new', NULL))
+             AS change (nth, status, disposition, next_at, generation, instance) USING (nth)
+         WHERE one.dead_letter_id = d.dead_letter_id"
+    ))
+    .await;
+
+    let seen = db
+        .insert(
+            DeadLetter::inbox()
+                .message_type("Bulk.Placed")
+                .generation("old"),
+        )
+        .await;
+
+    let newest = "UPDATE wh_dead_letters SET dead_letter_id = \
+                  'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
+    db.execute(newest).await;
+
+    let observed = db.era() != Era::B;
+    if observed {
+        let message: uuid::Uuid = db
+            .scalar(&format!(
+                "SELECT source_id FROM wh_dead_letters WHERE dead_letter_id = '{seen}'"
+            ))
+            .await;
+        db.insert(Row::deduplication(message, 4)).await;
+    }
+
+    let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
+    add_warnings_and_objections(&mut screens, &plan);
+
+    // Items that a flag allows are still counted.
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 4 WHERE generation = 'new'")
+        .await;
+    let overridden = replay(&db, &["--dry-run", "--override-disposition"])
+        .run()
+        .expect_status(0);
+    add_warnings_and_objections(&mut screens, &overridden);
+}
+
+/// Sorts them, because the order in a plan depends on random ids.
+fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
+    let report = plan.json();
+    let rows = report["data"].as_array().unwrap().iter();
+    let mut lines: Vec<String> = rows
+        .filter(|row| row["by"] == "warning" || row["by"] == "objection")
+        .map(|row| format!("{} {} {}", row["by"], row["value"], row["count"]))
+        .collect();
+    lines.sort();
+    screens.add_part(plan, "warnings and objections", lines.join("\n"));
+}

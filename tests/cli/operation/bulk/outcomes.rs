@@ -1,0 +1,219 @@
+//! `operation show --outcomes` and `operation watch`: what became of the messages.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::{OVERRIDES, fill, outcomes, plan, program, replay, summary, totals, work};
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::support::worker::{Step, Worker};
+use crate::{on_every_era, on_newer_eras};
+
+on_every_era!(
+    what_failed_again_is_reported_with_its_error_and_the_next_command,
+    operation_watch_waits_until_the_messages_are_processed,
+);
+on_newer_eras!(always: message_outcomes_are_reported_with_evidence);
+
+/// Gives each replayed outbox message another outcome; the sixth keeps waiting. Returns the ids of
+/// the messages.
+async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uuid> {
+    let mut worker = Worker::start(db).await;
+    let ids: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY message_id) FROM wh_outbox")
+        .await;
+    let [dead, failing, deleted, processed, published, ..] = ids[..] else {
+        panic!("too few messages: {ids:?}");
+    };
+
+    worker
+        .dead_letter(
+            WorkTable::Outbox,
+            dead,
+            Some("System.IO.IOException: again"),
+        )
+        .await;
+    worker
+        .fail(WorkTable::Outbox, failing, "System.IO.IOException: not yet")
+        .await;
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id = '{deleted}'"
+    ))
+    .await;
+    db.execute(&format!(
+        "UPDATE wh_outbox SET processed_at = now() WHERE message_id = '{processed}'"
+    ))
+    .await;
+
+    if linked {
+        db.execute(&format!(
+            "SELECT complete_outbox_published(ARRAY['{published}'::uuid])"
+        ))
+        .await;
+    } else {
+        db.insert(Row::stored_event(Uuid::now_v7(), 1).id(published))
+            .await;
+        db.execute(&format!(
+            "DELETE FROM wh_outbox WHERE message_id = '{published}'"
+        ))
+        .await;
+    }
+
+    // Somebody handles other types, and nobody this one.
+    db.execute(
+        "INSERT INTO wh_message_associations
+           (message_type, association_type, target_name, service_name)
+         VALUES ('Other', 'receptor', 'OtherHandler', 'orders')",
+    )
+    .await;
+    db.execute("DELETE FROM wh_inbox").await;
+
+    ids
+}
+
+async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
+    fill(&db, 6).await;
+
+    // Where a dead letter stays linked to its message, only the service puts inbox messages back.
+    let linked = db.era() == Era::EPlus;
+    let count = if linked { 6 } else { 7 };
+    if !linked {
+        db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
+            .await;
+    }
+
+    let done = replay(&db, &["--yes"]).run().expect_status(0);
+    assert_eq!(totals(&done)[1], count);
+
+    let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
+    let ids = give_each_message_an_outcome(&db, linked).await;
+
+    let show = |args: &[&str]| outcomes(&db, &operation, args);
+    let data = show(&[]).json()["data"].as_array().unwrap().clone();
+    let outcomes: Vec<(&str, Option<&str>, u64)> = data
+        .iter()
+        .map(|row| {
+            (
+                row["outcome"].as_str().unwrap(),
+                row["evidence"].as_str(),
+                row["count"].as_u64().unwrap(),
+            )
+        })
+        .collect();
+    let mut expected = vec![
+        ("dead-again", Some("dead-letter"), 1),
+        ("failing", Some("row"), 1),
+        ("maybe-deleted", None, 1),
+        ("waiting", Some("row"), 1),
+        ("processed", Some("row"), 1),
+    ];
+    if linked {
+        expected.push(("settled", Some("dead-letter"), 1));
+    } else {
+        expected.extend([("settled", None, 1), ("processed", Some("event"), 1)]);
+    }
+
+    assert_eq!(outcomes.len(), expected.len(), "{outcomes:?}");
+    for outcome in expected {
+        assert!(outcomes.contains(&outcome), "{outcome:?} in {outcomes:?}");
+    }
+
+    assert_eq!(data[0]["error"], "System.IO.IOException: again");
+    assert_ne!(data[0]["dead_letter_id"], Value::Null);
+    assert_eq!(
+        show(&["--each"]).json()["data"].as_array().unwrap().len(),
+        usize::try_from(count).unwrap()
+    );
+
+    // After a second replay the message is waiting again, with another incarnation in between.
+    let letter = data[0]["dead_letter_id"].as_str().unwrap();
+    program(&db, &["replay", letter, "--yes"])
+        .args(OVERRIDES)
+        .run()
+        .expect_status(0);
+
+    let again = show(&["--each"]);
+    let rows = again.json()["data"].as_array().unwrap().clone();
+    let first = rows
+        .iter()
+        .find(|row| row["message_id"] == *ids[0].to_string())
+        .unwrap();
+    assert_eq!(
+        (first["outcome"].as_str(), first["incarnations"].as_u64()),
+        (Some("waiting"), Some(1))
+    );
+}
+
+async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
+    let mut screens = Screens::new();
+    fill(&db, 3).await;
+    let done = replay(&db, &["--yes"]).run().expect_status(0);
+    let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
+    let run = |verb: &str, status: i32| {
+        Whizbang::new(&db)
+            .args(["operation", verb, &operation])
+            .run()
+            .expect_status(status)
+    };
+    screens.add_stderr(&run("show", 0));
+
+    let mut worker = Worker::start(&db).await;
+    let mut kept = None;
+    let handle = |id| {
+        if *kept.get_or_insert(id) == id {
+            Step::Kept
+        } else {
+            Step::Done
+        }
+    };
+    worker.round(WorkTable::Outbox, handle).await;
+
+    let again = Some("System.IO.IOException: the disk is full");
+    let letter = worker
+        .dead_letter(WorkTable::Outbox, kept.unwrap(), again)
+        .await
+        .unwrap();
+
+    for (verb, status) in [("show", 0), ("watch", 3)] {
+        let output = run(verb, status);
+        screens.add_stderr(&output);
+        assert!(
+            output
+                .stderr
+                .contains(&format!("whizbang dlq show {letter}")),
+            "{verb}: {}",
+            output.stderr
+        );
+    }
+}
+
+async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase) {
+    fill(&db, 9).await;
+    let operation = plan(&db);
+    let watch = Whizbang::new(&db).args([
+        "operation",
+        "watch",
+        &operation,
+        "--every",
+        "20ms",
+        "-o",
+        "json",
+    ]);
+    let short = Whizbang::new(&db).args(["operation", "watch", &operation, "--timeout", "300ms"]);
+    short.run().expect_status(10);
+
+    let watching = watch.spawn();
+    program(&db, &["operation", "apply", &operation, "--yes"])
+        .run()
+        .expect_status(0);
+
+    let (output, ran) = work(&db, watching, |_| Step::Done).await;
+    assert_eq!(
+        (ran, summary(&output.expect_status(0))["settled"].as_u64()),
+        (9, Some(9))
+    );
+}

@@ -1,0 +1,278 @@
+//! A message with several dead letters is replayed at most once.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{OUT_OF_ORDER, command, dead_letter, done, expect_refused, promote, refused};
+use crate::on_every_era_and_e;
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, GENERATION, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_every_era_and_e!(
+    older_incarnations_are_superseded_in_the_same_transaction,
+    an_older_incarnation_is_not_replayed_past_a_newer_one,
+    a_message_that_died_twice_and_then_ran_is_never_replayed,
+    a_message_that_died_again_needs_the_again_flag,
+);
+on_every_era_and_e!(
+    always:
+    only_an_incarnation_that_was_given_up_needs_no_flag,
+    a_message_that_ran_since_needs_the_again_flag,
+);
+
+async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let message = Uuid::now_v7();
+    let older = db
+        .insert(
+            DeadLetter::alone()
+                .source(message)
+                .at("-2h")
+                .generation("1.0"),
+        )
+        .await;
+
+    let newer = db
+        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .await;
+
+    let item = refused(&db, message, &[], "older-incarnations");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains(&older.to_string()),
+        "{item}"
+    );
+
+    let item = done(
+        &db,
+        message,
+        &["--supersede-older", "--actor", "ada", "--ticket", "INC-7"],
+    );
+    assert_eq!(item["dead_letter_id"], json!(newer));
+    assert_eq!(
+        item["after"]["superseded"][0]["dead_letter_id"],
+        json!(older)
+    );
+
+    let older = dead_letter(&db, older).await;
+    assert_eq!(
+        (
+            older["recovery_status"].clone(),
+            older["operator_disposition"].clone()
+        ),
+        (json!(4), json!(3))
+    );
+
+    // As every other decision writes it: when, who, what, why.
+    let notes = older["operator_notes"].as_str().unwrap();
+    assert!(notes.contains(&newer.to_string()), "{notes}");
+    screens.add_text("operator_notes of the older dead letter", notes);
+}
+
+async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
+    // So the service of era E itself holds the older one when the message dies again.
+    let held_by_newer = db.era() >= Era::E;
+    // The older letter's status and disposition, and whether it can run the message, now or once
+    // released.
+    for (status, disposition, comes_back) in [
+        (4, 0, false),
+        (4, 3, false),
+        (2, 3, false),
+        (2, 2, !held_by_newer),
+        (2, 0, true),
+        (0, 0, true),
+    ] {
+        let message = Uuid::now_v7();
+        let older = DeadLetter::alone()
+            .source(message)
+            .at("-2h")
+            .generation("1.0")
+            .status(status);
+        let older = db
+            .insert(older.column("operator_disposition", disposition))
+            .await;
+        db.insert(DeadLetter::alone().source(message).at("-1h"))
+            .await;
+
+        let item = if comes_back {
+            let item = refused(&db, message, &[], "older-incarnations");
+            assert!(
+                item["message"]
+                    .as_str()
+                    .unwrap()
+                    .contains(&older.to_string()),
+                "{item}"
+            );
+
+            done(&db, message, &["--supersede-older"])
+        } else {
+            let item = done(&db, message, &[]);
+            assert!(
+                item["warnings"].to_string().contains(&older.to_string()),
+                "{item}"
+            );
+            item
+        };
+        let superseded = item["after"]["superseded"][0]["dead_letter_id"] == json!(older);
+        assert_eq!(superseded, comes_back, "{item}");
+
+        let after = dead_letter(&db, older).await["recovery_status"].clone();
+        assert_eq!(after, if comes_back { 4 } else { status }, "{item}");
+    }
+}
+
+async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase) {
+    let message = Uuid::now_v7();
+    let older = db
+        .insert(DeadLetter::alone().source(message).at("-2h"))
+        .await;
+    let newer = db
+        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .await;
+
+    let item = refused(&db, older, &["--supersede-older"], "newer-incarnation");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains(&newer.to_string()),
+        "{item}"
+    );
+}
+
+async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
+        let letter = || table.dead_letter().stream(Uuid::nil());
+        let message = Uuid::now_v7();
+        let older = db
+            .insert(letter().source(message).at("-2h").generation("1.0"))
+            .await;
+        let newer = db.insert(letter().source(message).at("-1h")).await;
+
+        // The newer one goes back, the message runs, and the older one is all that is left of it.
+        db.execute(&format!("SELECT recover_dead_letter('{newer}')"))
+            .await;
+        refused(&db, message, &[], "already-back");
+        assert_eq!(worker.claim(table).await, [message]);
+        assert!(worker.complete(table, message).await);
+
+        let item = refused(&db, message, &[], "ran-since");
+        assert!(
+            item["message"]
+                .as_str()
+                .unwrap()
+                .contains(&newer.to_string()),
+            "{item}"
+        );
+
+        refused(&db, older, &[], "ran-since");
+        done(&db, older, &["--again"]);
+        db.execute(&format!("DELETE FROM {}", table.name())).await;
+    }
+}
+
+/// From era E on, the first dead letter is left behind as held instead of recovered (facts §6.32).
+async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDatabase) {
+    let flags = [
+        OUT_OF_ORDER,
+        "--allow-lossy",
+        "--assume-own",
+        "--override-disposition",
+        "--again",
+    ];
+
+    let message = db.insert(Row::outbox()).await;
+    let letters = [(); 2].map(|()| {
+        let letter = promote(&db, message);
+        done(&db, letter, &flags);
+        letter
+    });
+    let mut worker = Worker::start(&db).await;
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
+    assert!(worker.complete(WorkTable::Outbox, message).await);
+
+    refused(&db, message, &flags, "recovered");
+    for letter in letters {
+        refused(&db, letter, &flags, "recovered");
+    }
+
+    let by_filter = |flags: &[&str]| {
+        let words = ["replay", "--all", "--reason", "r", "--yes", "-o", "json"];
+        Whizbang::new(&db).args(words).args(flags).run().json()["summary"]["matched"].clone()
+    };
+    assert_eq!(by_filter(&[]), 0);
+    assert_eq!(by_filter(&flags), 0);
+
+    Whizbang::new(&db)
+        .args([
+            "dlq",
+            "give-up",
+            &letters[0].to_string(),
+            "--reason",
+            "r",
+            "--yes",
+        ])
+        .run();
+
+    refused(&db, message, &flags, "recovered");
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+}
+
+async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let message = Uuid::now_v7();
+    let text = "System.InvalidOperationException: no stock\n   at Shop.Orders.Reserve()";
+    let dead = || DeadLetter::alone().source(message).error(text);
+    let recovered = dead()
+        .at("-2h")
+        .status(3)
+        .column("recovered_at", crate::support::row::time("-1h"));
+    let first = db.insert(recovered).await;
+    let letter = db.insert(dead()).await;
+
+    let output = expect_refused(&db, letter, &[], "died-again");
+    screens.add_field(&output, "/data/0/message");
+
+    // Another generation, another signature, a higher bound: no objection from this rule.
+    for change in [
+        "generation = 'next'",
+        "error_text = 'System.TimeoutException: late'",
+    ] {
+        db.execute(&format!(
+            "UPDATE wh_dead_letters SET {change} WHERE dead_letter_id = '{first}'"
+        ))
+        .await;
+        command(&db, &[letter], &["--dry-run"])
+            .run()
+            .expect_status(0);
+
+        let output = command(&db, &[letter], &["--dry-run"]).run();
+        assert_eq!(output.json()["data"][0]["result"], "pending", "{change}");
+
+        db.execute(&format!(
+            "UPDATE wh_dead_letters SET generation = '{GENERATION}', error_text = E'{}' \
+             WHERE dead_letter_id = '{first}'",
+            text.replace('\n', "\\n")
+        ))
+        .await;
+    }
+
+    let output = command(&db, &[letter], &["--dry-run", "--max-incarnations", "3"]).run();
+    assert_eq!(output.json()["data"][0]["result"], "pending");
+
+    done(&db, letter, &["--again"]);
+
+    // The service deletes recovered dead letters after days; our records still know.
+    db.execute("DELETE FROM wh_dead_letters; DELETE FROM wh_outbox")
+        .await;
+    let letter = db.insert(dead()).await;
+    refused(&db, letter, &[], "died-again");
+}

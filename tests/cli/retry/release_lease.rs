@@ -1,0 +1,78 @@
+//! `release-lease`, here by its alias `release`.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::cross_cutting::work_rows::{change, codes, item, live_instance, state, text};
+use crate::on_every_era_and_e;
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+use crate::support::worker::{Step, Worker};
+
+on_every_era_and_e!(
+    release_frees_what_a_vanished_instance_holds,
+    release_refuses_a_live_lease_and_a_row_without_one,
+);
+
+async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut vanishing = Worker::start(&db).await;
+    let mut ids = Vec::new();
+    for table in WorkTable::ALL {
+        ids.push(db.insert(table.row()).await);
+        assert_eq!(vanishing.round(table, |_| Step::Kept).await.len(), 1);
+    }
+
+    let gone = vanishing.vanish().await;
+    db.execute(&format!(
+        "DELETE FROM wh_active_streams WHERE assigned_instance_id = '{gone}'"
+    ))
+    .await;
+
+    let mut worker = Worker::start(&db).await;
+    for (table, id) in WorkTable::ALL.into_iter().zip(ids) {
+        assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
+
+        let output = change(&db, 0, &["release", &text(id)]);
+        let message = item(&output)["message"].as_str().unwrap().to_owned();
+        assert!(message.contains(&text(gone)), "{message}");
+        screens.add_field(&output, "/data/0/message");
+        assert_eq!(
+            state(&db, table, id, "num_nulls(instance_id, lease_expiry)")
+                .await
+                .as_deref(),
+            Some("2")
+        );
+
+        // The rank of the vanished one is free only when its registration is.
+        assert_eq!(worker.claim(table).await, [id], "{table:?}");
+    }
+}
+
+async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let live = db.insert(live_instance()).await;
+    for table in WorkTable::ALL {
+        let held = db.insert(table.row().leased_by(live, "5m")).await;
+        let expired = db.insert(table.row().leased_by(live, "-1m")).await;
+        let free = db.insert(table.row()).await;
+
+        let output = change(
+            &db,
+            3,
+            &["release", &text(held), &text(expired), &text(free)],
+        );
+
+        assert_eq!(
+            codes(&output),
+            [json!("leased"), json!(null), json!("no-lease")],
+            "{table:?}"
+        );
+        screens.add_field(&output, "/data/1/message");
+        assert_eq!(
+            state(&db, table, held, "instance_id").await,
+            Some(live.to_string())
+        );
+    }
+}

@@ -1,0 +1,95 @@
+//! `undo` without an id takes the actor's last change.
+
+use super::{change, program};
+use crate::on_every_era_and_e;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_every_era_and_e!(
+    a_bare_undo_takes_the_last_change_of_the_same_actor,
+    undo_stops_at_a_change_that_cannot_be_undone,
+);
+
+async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let first = db.insert(Row::outbox()).await.to_string();
+    let other = db.insert(Row::outbox()).await.to_string();
+    let untouched = db.checksum_wh_tables().await;
+    change(&db, &["park", &first, "--actor", "ada"]);
+
+    let before = db.checksum_wh_tables().await;
+    let operation = change(&db, &["park", &other, "--actor", "ada"]);
+    let after = db.checksum_wh_tables().await;
+
+    // None of these changed anything that could be taken back.
+    program(&db, &["park", &other, "--actor", "ada"])
+        .run()
+        .expect_status(6);
+    program(&db, &["retry", &other, "--actor", "ada", "--dry-run"])
+        .run()
+        .expect_status(0);
+
+    let nothing = program(&db, &["undo", "--actor", "bea"])
+        .run()
+        .expect_status(6);
+    screens.add_stderr(&nothing);
+    assert_eq!(db.checksum_wh_tables().await, after);
+
+    let undone = program(&db, &["undo", "--actor", "ada"])
+        .run()
+        .expect_status(0);
+    let first_line = undone.stderr.lines().next().unwrap();
+    assert!(undone.stderr.contains(&operation), "{}", undone.stderr);
+    screens.add_part(&undone, "first line of stderr", first_line);
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    // Repeating the command does not approve undoing an older change.
+    let second = program(&db, &["undo", "--actor", "ada"])
+        .run()
+        .expect_status(5);
+    let older = second
+        .stderr
+        .split("whizbang undo ")
+        .nth(1)
+        .unwrap()
+        .get(..36)
+        .unwrap();
+    assert_eq!(db.checksum_wh_tables().await, before);
+
+    program(&db, &["undo", older, "--actor", "ada"])
+        .run()
+        .expect_status(0);
+    assert_eq!(db.checksum_wh_tables().await, untouched);
+
+    program(&db, &["undo", "--actor", "ada"])
+        .run()
+        .expect_status(6);
+}
+
+async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let row = db.insert(Row::outbox()).await.to_string();
+    db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
+    change(&db, &["park", &row]);
+
+    let purge = program(&db, &["dlq", "purge", "--older-than", "90d"])
+        .run()
+        .expect_status(0);
+    let operation = purge.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    assert_eq!(purge.undo_command(), ["dlq", "restore", &operation]);
+
+    let before = db.checksum_wh_tables().await;
+    let refused = program(&db, &["undo"]).run().expect_status(6);
+    screens.add_stderr(&refused);
+    assert!(
+        refused.stderr.contains(&format!("dlq restore {operation}")),
+        "{}",
+        refused.stderr
+    );
+    assert_eq!(db.checksum_wh_tables().await, before);
+}

@@ -1,0 +1,257 @@
+//! What an undo skips or refuses: rows that changed since, messages that would run twice, and
+//! operations that cannot be undone.
+
+use uuid::Uuid;
+
+use super::{
+    BODY, OVERRIDES, change, change_with, export_and_delete, message_tables, skipped, totals, undo,
+};
+use crate::on_every_era;
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_every_era!(
+    an_edit_or_import_that_changed_since_is_not_undone,
+    rows_that_changed_since_are_skipped_and_reported,
+    a_row_that_a_worker_touched_stays_in_its_table,
+    an_undo_that_would_run_a_message_twice_is_refused,
+    an_operation_is_undone_once,
+    what_cannot_be_undone_is_refused,
+);
+
+async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for (later_change, column) in [("claim", "instance_id"), ("note", "operator_notes")] {
+        let letter = db.insert(DeadLetter::outbox().at("-1h")).await.to_string();
+        let words = [&["dlq", "edit", &letter, "--body", "-"], &OVERRIDES[..]].concat();
+        let operation = change_with(&db, &words, BODY);
+
+        if later_change == "claim" {
+            assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 1);
+        } else {
+            change(&db, &["dlq", "note", &letter, "seen"]);
+        }
+
+        let before = db.checksum_wh_tables().await;
+        let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
+        assert_eq!(code, "moved-on", "{later_change}: {message}");
+        assert!(message.contains(column), "{later_change}: {message}");
+        assert_eq!(db.checksum_wh_tables().await, before, "{later_change}");
+    }
+
+    db.execute("DELETE FROM wh_dead_letters").await;
+    let letters = [
+        db.insert(DeadLetter::outbox()).await,
+        db.insert(DeadLetter::outbox()).await,
+    ];
+    let lines = export_and_delete(&db).await;
+    let operation = change_with(&db, &["dlq", "import", "-"], &lines);
+    change(&db, &["dlq", "note", &letters[0].to_string(), "seen"]);
+    assert_eq!(
+        totals(&undo(&db, &operation, &[]).expect_status(3)),
+        [2, 1, 1, 0, 0]
+    );
+
+    let left: Vec<Uuid> = db
+        .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters")
+        .await;
+    assert_eq!(left, [letters[0]]);
+}
+
+async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let row = db.insert(Row::outbox()).await.to_string();
+    let letter = db.insert(DeadLetter::outbox()).await.to_string();
+    let promoted = db.insert(Row::outbox()).await.to_string();
+    let rows: [(&[&str], String); 5] = [
+        (
+            &["park", &row],
+            format!(
+                "UPDATE wh_outbox SET scheduled_for = 'infinity'::timestamptz, attempts = 4 \
+                 WHERE message_id = '{row}'"
+            ),
+        ),
+        (
+            &["retry", &row],
+            format!("DELETE FROM wh_outbox WHERE message_id = '{row}'"),
+        ),
+        (
+            &["dlq", "hold", &letter],
+            format!(
+                "UPDATE wh_dead_letters SET operator_notes = operator_notes || E'\\nseen' \
+                 WHERE dead_letter_id = '{letter}'"
+            ),
+        ),
+        (
+            &["dlq", "note", &letter, "x"],
+            format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"),
+        ),
+        (
+            &["promote", "--generation", "1", &promoted],
+            format!(
+                "SELECT schedule_next_dead_letter_attempt(dead_letter_id, now()), \
+                 recover_dead_letter(dead_letter_id) FROM wh_dead_letters \
+                 WHERE source_id = '{promoted}'"
+            ),
+        ),
+    ];
+
+    for (words, interference) in rows {
+        let operation = change(&db, words);
+        db.execute(&interference).await;
+        let before = db.checksum_wh_tables().await;
+
+        let output = undo(&db, &operation, &[]).expect_status(6);
+
+        let (code, message) = skipped(&output);
+        assert_eq!(code, "moved-on", "{words:?}: {message}");
+        screens.add_part(
+            &output,
+            &format!("message for `{}`", words.join(" ")),
+            message,
+        );
+        assert_eq!(db.checksum_wh_tables().await, before, "{words:?}");
+    }
+}
+
+async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    for table in message_tables(&db) {
+        let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
+        let operation = change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
+        let claimed = worker.claim(table).await;
+        assert_eq!(claimed.len(), 1, "{table:?}");
+
+        let before = db.checksum_wh_tables().await;
+        let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
+        assert_eq!(code, "moved-on", "{table:?}: {message}");
+        assert!(message.contains("instance_id"), "{message}");
+        assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
+
+        worker.complete(table, claimed[0]).await;
+        let output = undo(&db, &operation, &[]).expect_status(6);
+        let (code, message) = skipped(&output);
+        assert_eq!(code, "moved-on", "{table:?}: {message}");
+        screens.add_field(&output, "/data/0/message");
+    }
+}
+
+async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
+    // The message is in its table again: let go, the service would run it once more.
+    let message = Uuid::now_v7();
+    let letter = db
+        .insert(DeadLetter::outbox().source(message))
+        .await
+        .to_string();
+    let operation = change(&db, &["dlq", "hold", &letter]);
+    db.insert(Row::outbox().id(message)).await;
+    assert_eq!(
+        skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
+        "already-back"
+    );
+
+    // It came back from another dead letter after this one was made, and ran.
+    let message = db.insert(Row::outbox()).await;
+    let operation = change(&db, &["promote", "--generation", "1", &message.to_string()]);
+    let other = db
+        .insert(DeadLetter::outbox().source(message).at("-1h").status(3))
+        .await;
+    db.execute(&format!(
+        "UPDATE wh_dead_letters SET recovered_at = now() WHERE dead_letter_id = '{other}'"
+    ))
+    .await;
+    assert_eq!(
+        skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
+        "ran-since"
+    );
+}
+
+async fn an_operation_is_undone_once(db: TestDatabase) {
+    let ids = [
+        db.insert(Row::outbox()).await.to_string(),
+        db.insert(Row::outbox()).await.to_string(),
+    ];
+    let operation = change(&db, &["park", &ids[0], &ids[1]]);
+    db.execute(&format!(
+        "UPDATE wh_outbox SET attempts = 3 WHERE message_id = '{}'",
+        ids[0]
+    ))
+    .await;
+    assert_eq!(
+        totals(&undo(&db, &operation, &[]).expect_status(3)),
+        [2, 1, 1, 0, 0]
+    );
+
+    // The row is parked anew: that is another park, which this undo does not touch.
+    change(&db, &["park", &ids[1]]);
+    let again = undo(&db, &operation, &[]).expect_status(6);
+    assert_eq!(totals(&again), [2, 0, 2, 0, 0]);
+
+    let parked: i64 = db
+        .scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'")
+        .await;
+
+    assert_eq!(parked, 2);
+}
+
+async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let id = db.insert(Row::outbox()).await.to_string();
+    let operation = change(&db, &["park", &id]);
+    let undone = undo(&db, &operation, &[]).expect_status(0);
+    let undone = undone.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let refused = undo(&db, &undone, &[]).expect_status(6);
+    assert!(
+        refused.stderr.contains(&format!("audit show {operation}")),
+        "{}",
+        refused.stderr
+    );
+
+    undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
+
+    db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
+    let purge = change(&db, &["dlq", "purge", "--older-than", "90d"]);
+    let refused = undo(&db, &purge, &[]).expect_status(6);
+    assert!(
+        refused.stderr.contains(&format!("dlq restore {purge}")),
+        "{}",
+        refused.stderr
+    );
+
+    let restore = change(&db, &["dlq", "restore", &purge]);
+    let refused = undo(&db, &restore, &[]).expect_status(6);
+    screens.add_stderr(&refused);
+
+    db.insert(DeadLetter::outbox()).await;
+    let plan = [
+        "dlq",
+        "hold",
+        "--all",
+        "--plan-only",
+        "--reason",
+        "r",
+        "-o",
+        "json",
+    ];
+    let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
+    let planned = planned.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let refused = undo(&db, &planned, &[]).expect_status(6);
+    assert!(
+        refused
+            .stderr
+            .contains(&format!("operation cancel {planned}")),
+        "{}",
+        refused.stderr
+    );
+}

@@ -1,0 +1,472 @@
+//! An undo leaves every table as it was before the change.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{BODY, OVERRIDES, change, export_and_delete, message_tables, program, skipped, undo};
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::{Row, time};
+use crate::{on_every_era, on_every_era_and_e};
+
+on_every_era!(
+    an_undone_edit_leaves_every_table_as_it_was,
+    a_dead_letter_that_the_service_deleted_is_recreated,
+    later_operations_ignore_an_undone_one,
+);
+on_every_era_and_e!(
+    an_undone_change_of_work_rows_leaves_every_table_as_it_was,
+    an_undone_promote_leaves_every_table_as_it_was,
+    an_undone_decision_leaves_every_table_as_it_was,
+    an_undone_import_leaves_every_table_as_it_was,
+);
+on_every_era!(always: an_undone_replay_leaves_every_table_as_it_was);
+on_every_era_and_e!(always: an_undone_sweep_leaves_every_table_as_it_was);
+
+/// Asserts that a change has an effect, and that undoing it leaves no trace.
+async fn assert_undo_restores(db: &TestDatabase, args: &[&str]) {
+    assert_undo_restores_with(db, args, "").await;
+}
+
+async fn assert_undo_restores_with(db: &TestDatabase, args: &[&str], input: &str) {
+    let before = db.checksum_wh_tables().await;
+    let changed = program(db, args).stdin(input).run().expect_status(0);
+    assert_ne!(
+        db.checksum_wh_tables().await,
+        before,
+        "{args:?} changed nothing"
+    );
+
+    program(db, &changed.undo_command()).run().expect_status(0);
+    assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
+
+    // A second undo skips everything, even with the flags that the first one needed.
+    let operation = changed.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let flags = [
+        "--keep-attempts",
+        "--accept-deletion",
+        "--break-at-most-once",
+    ];
+    let again = undo(db, &operation, &flags).expect_status(6);
+    assert_eq!(skipped(&again).0, "already-undone", "{args:?}");
+    assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
+
+    Whizbang::new(db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
+    let gone = db.insert(Row::gone_instance()).await;
+    let steps: [&[&str]; 6] = [
+        &["park"],
+        &["park", "--until", "+2h"],
+        &["unpark", "--keep-attempts"],
+        &["retry", "--keep-attempts"],
+        &["retry", "--at", "+3h", "--reset-attempts"],
+        &["release"],
+    ];
+
+    for table in WorkTable::ALL {
+        let row = || table.row().attempts(12).failures(11).failed("no");
+        for step in steps {
+            let id = match step[0] {
+                "unpark" => db.insert(row().parked()).await,
+                "release" => db.insert(row().leased_by(gone, "-5m")).await,
+                _ => {
+                    db.insert(row().scheduled_in("4m").leased_by(gone, "-5m"))
+                        .await
+                }
+            };
+
+            let accept: &[&str] = if ["park", "unpark", "retry"].contains(&step[0]) {
+                &["--accept-deletion"]
+            } else {
+                &[]
+            };
+
+            let past_cap = step[0] == "park" && table == WorkTable::Inbox;
+            let reset: &[&str] = if past_cap { &["--reset-attempts"] } else { &[] };
+            assert_undo_restores(&db, &[step, accept, reset, &[&id.to_string()]].concat()).await;
+        }
+    }
+
+    if db.era() >= Era::D {
+        let stateless = db
+            .insert(Row::inbox().at("-8d").without_state())
+            .await
+            .to_string();
+        assert_undo_restores(&db, &["retry", &stateless]).await;
+    }
+}
+
+async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
+    let message = db.insert(Row::inbox()).await;
+    db.insert(Row::deduplication(message, 3)).await;
+    for table in WorkTable::ALL {
+        for row in [
+            table
+                .row()
+                .attempts(12)
+                .failures(11)
+                .failed("no")
+                .scheduled_in("4m")
+                .at("-20h"),
+            table.row().parked(),
+            table.row(),
+        ] {
+            let id = db.insert(row).await.to_string();
+            for fate in [None, Some("--give-up"), Some("--let-service-recover")] {
+                let mut words = vec!["promote", "--generation", "1.0", &id];
+                words.extend(fate);
+                assert_undo_restores(&db, &words).await;
+            }
+        }
+    }
+
+    // JSON null differs from SQL NULL.
+    let id = db
+        .insert(Row::outbox().column("stream_id", json!(null)))
+        .await
+        .to_string();
+    db.execute("UPDATE wh_outbox SET event_data = 'null', metadata = 'null', scope = 'null'")
+        .await;
+    assert_undo_restores(&db, &["promote", "--generation", "1.0", &id]).await;
+
+    // One change of many tables.
+    let mut ids = Vec::new();
+    for table in WorkTable::ALL {
+        ids.push(
+            db.insert(table.row().attempts(10).failures(10))
+                .await
+                .to_string(),
+        );
+    }
+
+    let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
+    for selection in [&ids[..], &["--attempts", "10"]] {
+        assert_undo_restores(
+            &db,
+            &[&["promote", "--generation", "1.0"], selection].concat(),
+        )
+        .await;
+    }
+}
+
+async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
+    for table in WorkTable::replayed(db.era()) {
+        let row = table
+            .dead_letter()
+            .at("-1h")
+            .column("operator_notes", "first\nsecond")
+            .column("recovery_attempts", 2);
+        let message = Uuid::now_v7();
+        let letter = db.insert(row.source(message)).await;
+
+        if table == WorkTable::Perspective {
+            let stream: Uuid = db
+                .scalar(&format!(
+                    "SELECT stream_id FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
+                ))
+                .await;
+            let event: Uuid = db
+                .scalar(&format!(
+                    "SELECT (envelope ->> 'event_id')::uuid FROM wh_dead_letters \
+                     WHERE dead_letter_id = '{letter}'"
+                ))
+                .await;
+
+            db.insert(Row::stored_event(stream, 1).id(event)).await;
+        }
+
+        if table == WorkTable::Inbox {
+            db.insert(Row::deduplication(message, 4)).await;
+        }
+
+        for flags in [&[][..], &["--reset-observations"]] {
+            let id = letter.to_string();
+            let words = [&["replay"], flags, &OVERRIDES[..], &[&id]].concat();
+            assert_undo_restores(&db, &words).await;
+        }
+    }
+
+    // An older dead letter of the message is given up with it.
+    let message = Uuid::now_v7();
+    db.insert(
+        DeadLetter::outbox()
+            .source(message)
+            .at("-2h")
+            .column("operator_notes", "look"),
+    )
+    .await;
+
+    let newest = db
+        .insert(DeadLetter::outbox().source(message).at("-1h"))
+        .await
+        .to_string();
+
+    assert_undo_restores(
+        &db,
+        &[&["replay", "--supersede-older"], &OVERRIDES[..], &[&newest]].concat(),
+    )
+    .await;
+}
+
+async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
+    let pending = db.insert(DeadLetter::outbox()).await.to_string();
+    let held = db
+        .insert(
+            DeadLetter::outbox()
+                .status(2)
+                .column("operator_disposition", 2),
+        )
+        .await
+        .to_string();
+
+    let given_up = db
+        .insert(
+            DeadLetter::inbox()
+                .status(4)
+                .column("operator_notes", "no use"),
+        )
+        .await
+        .to_string();
+
+    let steps: [&[&str]; 8] = [
+        &["dlq", "hold", &pending],
+        &["dlq", "hold", "--until-deploy", &pending],
+        &["dlq", "give-up", &pending],
+        &["dlq", "note", &pending, "seen"],
+        &["dlq", "unhold", "--assume-own", &held],
+        &[
+            "dlq",
+            "retry-by-service",
+            "--at",
+            "+1h",
+            "--assume-own",
+            &pending,
+        ],
+        &[
+            "dlq",
+            "retry-by-service",
+            "--override-disposition",
+            "--assume-own",
+            &given_up,
+        ],
+        &["dlq", "hold", "--status", "pending"],
+    ];
+
+    for step in steps {
+        assert_undo_restores(&db, step).await;
+    }
+}
+
+async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
+    const PENDING: i32 = 0;
+    const RECOVERING: i32 = 1;
+
+    for table in WorkTable::ALL {
+        let letter = || {
+            table
+                .dead_letter()
+                .at("-1h")
+                .column("retried_on_generations", json!(["0.9", "a,\"b"]))
+        };
+
+        db.insert(letter().column("next_recovery_at", time("3h")))
+            .await;
+
+        // From era E on that is no longer swept: its message was requeued.
+        let status = if db.era() < Era::E {
+            RECOVERING
+        } else {
+            PENDING
+        };
+        db.insert(letter().status(status).column("operator_notes", "look"))
+            .await;
+    }
+
+    assert_undo_restores(&db, &["dlq", "sweep", "--generation", "2.0"]).await;
+    assert_undo_restores(
+        &db,
+        &[
+            "dlq",
+            "sweep",
+            "--generation",
+            "2.0",
+            "--table",
+            "inbox",
+            "--chunk",
+            "1",
+        ],
+    )
+    .await;
+}
+
+async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
+    for table in message_tables(&db) {
+        for status in [0, 2] {
+            let row = table
+                .dead_letter()
+                .at("-1h")
+                .status(status)
+                .column("operator_notes", "first\nsecond");
+            let letter = db.insert(row).await.to_string();
+            let words = ["dlq", "edit", &letter, "--body", "-"];
+
+            assert_undo_restores_with(&db, &[&words[..], &OVERRIDES[..]].concat(), BODY).await;
+        }
+    }
+
+    // An older dead letter of the message is given up with it.
+    let message = Uuid::now_v7();
+    db.insert(
+        DeadLetter::outbox()
+            .source(message)
+            .at("-2h")
+            .column("operator_notes", "look"),
+    )
+    .await;
+
+    let newest = db
+        .insert(DeadLetter::outbox().source(message).at("-1h"))
+        .await
+        .to_string();
+    let words = ["dlq", "edit", &newest, "--body", "-", "--supersede-older"];
+    assert_undo_restores_with(&db, &[&words[..], &OVERRIDES[..]].concat(), BODY).await;
+}
+
+async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
+    for table in WorkTable::ALL {
+        db.insert(table.dead_letter().at("-1h")).await;
+        db.insert(
+            table
+                .dead_letter()
+                .at("-1h")
+                .status(4)
+                .column("operator_notes", "no use"),
+        )
+        .await;
+
+        db.insert(
+            table
+                .dead_letter()
+                .at("-1h")
+                .status(3)
+                .column("recovered_at", time("-1min")),
+        )
+        .await;
+    }
+
+    let lines = export_and_delete(&db).await;
+    let other = db.insert(DeadLetter::outbox()).await;
+    let import = ["dlq", "import", "-", "--max-items", "9"];
+    assert_undo_restores_with(&db, &import, &lines).await;
+
+    assert_undo_restores_with(
+        &db,
+        &[&import[..], &["--as-they-were", "--chunk", "2"]].concat(),
+        &lines,
+    )
+    .await;
+
+    let left: Vec<Uuid> = db
+        .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters")
+        .await;
+    assert_eq!(
+        left,
+        [other],
+        "what was there before is no part of the import"
+    );
+}
+
+async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
+    for table in message_tables(&db) {
+        let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
+        if table == WorkTable::Inbox {
+            db.execute("UPDATE wh_dead_letters SET metadata = 'null'")
+                .await;
+        }
+
+        let before = db.checksum_wh_tables().await;
+        let operation = change(&db, &[&["replay"], &OVERRIDES[..], &[&letter]].concat());
+        db.execute(&format!(
+            "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
+        ))
+        .await;
+
+        undo(&db, &operation, &[]).expect_status(0);
+        assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_undo_needs_no_dead_letters() {
+    let db = TestDatabase::new(Era::A).await;
+    let id = db.insert(Row::outbox()).await.to_string();
+    assert_undo_restores(&db, &["park", &id]).await;
+}
+
+// Earlier operations determine who parked a row and what ending a park, quarantine or hold
+// restores.
+async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let row = db
+        .insert(Row::outbox().stream(stream).scheduled_in("3h"))
+        .await;
+    let letter = db
+        .insert(DeadLetter::outbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
+        .await;
+    let row = row.to_string();
+    let letter = letter.to_string();
+    let stream = stream.to_string();
+
+    let schedules = || {
+        db.scalar::<i64>(
+            "SELECT (SELECT count(*) FROM wh_outbox WHERE scheduled_for < now() + interval '4h')
+             + (SELECT count(*) FROM wh_dead_letters
+               WHERE next_recovery_at = '2126-01-01T00:00:00Z')",
+        )
+    };
+
+    for (keep, free) in [
+        (vec!["park", &row, "--actor", "ada"], vec!["unpark", &row]),
+        (
+            vec!["stream", "quarantine", &stream, "--actor", "ada"],
+            vec!["stream", "release", &stream],
+        ),
+        (vec!["dlq", "hold", &letter], vec!["dlq", "unhold", &letter]),
+        (
+            vec!["dlq", "give-up", &letter],
+            vec!["dlq", "unhold", "--override-disposition", &letter],
+        ),
+    ] {
+        change(&db, &keep);
+        let freed = change(&db, &free);
+        assert_eq!(schedules().await, 2, "{keep:?}");
+
+        undo(&db, &freed, &[]).expect_status(0);
+        assert_eq!(schedules().await, 1, "{keep:?}");
+
+        if keep.contains(&"ada") {
+            let blocked = Whizbang::new(&db)
+                .args(["stream", "blocked", &stream])
+                .run()
+                .expect_status(0);
+            assert!(
+                blocked.stdout.contains("ada "),
+                "{keep:?}: {}",
+                blocked.stdout
+            );
+        }
+
+        change(&db, &free);
+        assert_eq!(schedules().await, 2, "{keep:?}");
+    }
+}
