@@ -29,10 +29,7 @@ same_error = 9
 "#;
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .config(CONFIG)
-        .args(args.iter().copied())
-        .run()
+    Whizbang::new(db).config(CONFIG).args(args).run()
 }
 
 /// The given columns of a list, one line per row, sorted.
@@ -58,28 +55,81 @@ fn lines(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
     lines
 }
 
-fn status(code: u16) -> String {
+fn http_error(code: u16) -> String {
     format!(
         "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
          {code}."
     )
 }
 
+fn assert_dead_letter_verdict(db: &TestDatabase, id: &str, verdict: &str, rule: &str) {
+    let listed = lines(
+        db,
+        &["dlq", "list", "--verdict", verdict],
+        &["dead_letter_id", "rule"],
+    );
+    assert_eq!(listed, [format!("{id} {rule}")]);
+
+    let groups = lines(db, &["dlq", "groups", "--verdict", verdict], &["verdict"]);
+    assert_eq!(groups, [verdict]);
+
+    let explained = run(db, &["classify", id, "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(explained["data"][0]["rule"], rule);
+}
+
+fn assert_work_row_verdict(db: &TestDatabase, id: &str, verdict: &str, rule: &str) {
+    let expected = [format!("{id} {rule}")];
+    let columns = ["message_id", "rule"];
+    let poison = [
+        "poison",
+        "list",
+        "--min-attempts",
+        "0",
+        "--verdict",
+        verdict,
+    ];
+    assert_eq!(lines(db, &poison, &columns), expected);
+    let blocked = ["stream", "blocked", "--verdict", verdict];
+    assert_eq!(lines(db, &blocked, &columns), expected);
+
+    let explained = run(db, &["classify", id, "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(explained["data"][0]["verdict"], verdict);
+    assert_eq!(explained["data"][0]["rule"], rule);
+
+    let promote = [
+        "promote",
+        "--verdict",
+        verdict,
+        "--reason",
+        "r",
+        "--dry-run",
+        "-o",
+        "json",
+    ];
+    let preview = run(db, &promote).expect_status(0).json();
+    assert_eq!(preview["summary"]["matched"], 1, "{verdict}");
+}
+
 async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let mut expected = Vec::new();
     let schedule = Uuid::now_v7();
+
     for (name, error, verdict, rule) in [
-        ("Sel.Order", status(503), "retry", "transient"),
-        ("Sel.Order", status(422), "compensate", "rejected"),
+        ("Sel.Order", http_error(503), "retry", "transient"),
+        ("Sel.Order", http_error(422), "compensate", "rejected"),
         (
             "Sel.Order",
             "System.Text.Json.JsonException: no".to_owned(),
             "quarantine",
             "unreadable",
         ),
-        ("Sel.Card", status(503), "page", "card-service"),
-        ("Sel.PayOut", status(504), "probe", "at-most-once"),
+        ("Sel.Card", http_error(503), "page", "card-service"),
+        ("Sel.PayOut", http_error(504), "probe", "at-most-once"),
     ] {
         let row = Row::outbox()
             .message_type(name)
@@ -103,79 +153,17 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
                 _ => letter,
             };
             let id = db.insert(letter).await.to_string();
-            assert_eq!(
-                lines(
-                    &db,
-                    &["dlq", "list", "--verdict", verdict],
-                    &["dead_letter_id", "rule"]
-                ),
-                [format!("{id} {rule}")]
-            );
-
-            let groups = lines(&db, &["dlq", "groups", "--verdict", verdict], &["verdict"]);
-            assert_eq!(groups, [verdict]);
-
-            let explained = run(&db, &["classify", &id, "-o", "json"])
-                .expect_status(0)
-                .json();
-            assert_eq!(explained["data"][0]["rule"], rule);
+            assert_dead_letter_verdict(&db, &id, verdict, rule);
         }
     }
 
     for (id, verdict, rule) in &expected {
-        let one = [format!("{id} {rule}")];
-        let columns = ["message_id", "rule"];
-        assert_eq!(
-            lines(
-                &db,
-                &[
-                    "poison",
-                    "list",
-                    "--min-attempts",
-                    "0",
-                    "--verdict",
-                    verdict
-                ],
-                &columns
-            ),
-            one
-        );
-        assert_eq!(
-            lines(&db, &["stream", "blocked", "--verdict", verdict], &columns),
-            one
-        );
-
-        let explained = run(&db, &["classify", id, "-o", "json"])
-            .expect_status(0)
-            .json();
-        assert_eq!(
-            (
-                &explained["data"][0]["verdict"],
-                &explained["data"][0]["rule"]
-            ),
-            (&(*verdict).into(), &(*rule).into())
-        );
-
-        let plan = [
-            "promote",
-            "--verdict",
-            verdict,
-            "--reason",
-            "r",
-            "--dry-run",
-            "-o",
-            "json",
-        ];
-        assert_eq!(
-            run(&db, &plan).expect_status(0).json()["summary"]["matched"],
-            1,
-            "{verdict}"
-        );
+        assert_work_row_verdict(&db, id, verdict, rule);
     }
 }
 
 async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
-    let mut often = Vec::new();
+    let mut repeating = Vec::new();
     for table in WorkTable::ALL {
         for (name, tries, repeats) in [
             ("Sel.Order", 3, false),
@@ -197,7 +185,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
             };
             let id = db.insert(row).await.to_string();
             if repeats {
-                often.push(id);
+                repeating.push(id);
             }
         }
 
@@ -205,10 +193,10 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
         db.insert(table.row().attempts(20).failures(20)).await;
     }
 
-    often.sort();
+    repeating.sort();
     assert_eq!(
         lines(&db, &["poison", "list", "--by-signature"], &["message_id"]),
-        often
+        repeating
     );
 }
 
@@ -219,7 +207,7 @@ async fn rare_matches_are_found_in_few_queries() {
         .insert(
             Row::outbox()
                 .attempts(1)
-                .failed(&status(422))
+                .failed(&http_error(422))
                 .scheduled_in("1h"),
         )
         .await
@@ -252,18 +240,18 @@ async fn rare_matches_are_found_in_few_queries() {
             "{filter:?}"
         );
 
-        let looks = output.stderr.matches("list the poison candidates").count();
-        assert!((1..=10).contains(&looks), "{filter:?}: {looks} looks");
+        let queries = output.stderr.matches("list the poison candidates").count();
+        assert!((1..=10).contains(&queries), "{filter:?}: {queries} queries");
     }
 }
 
 #[tokio::test]
-async fn without_its_rules_nothing_is_judged() {
+async fn invalid_rules_stop_only_commands_that_need_a_verdict() {
     let db = TestDatabase::new(Era::C).await;
     let broken = |args: &[&str]| {
         let whizbang = Whizbang::new(&db)
             .config("[[classify]]\nname = \"x\"\n")
-            .args(args.iter().copied());
+            .args(args);
         whizbang.stdin("boom").run()
     };
 

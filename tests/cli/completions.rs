@@ -14,7 +14,7 @@ use crate::support::screens::Screens;
 on_every_era!(database_values_are_offered_with_descriptions);
 
 /// Requests completions as the fish script does, with the cursor at the end of the line.
-fn ask(program: Whizbang, line: &str) -> Output {
+fn complete(program: Whizbang, line: &str) -> Output {
     let words: Vec<&str> = line.split(' ').collect();
     let program = program
         .env("WHIZBANG_COMPLETE", "fish")
@@ -25,18 +25,25 @@ fn ask(program: Whizbang, line: &str) -> Output {
     output
 }
 
-/// With time enough for a busy machine.
-fn offered(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
-    let output = ask(
+/// The values and their descriptions. The timeout is long enough for a busy machine.
+fn candidates(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
+    parse_candidates(&complete_patiently(db, line))
+}
+
+fn complete_patiently(db: &TestDatabase, line: &str) -> Output {
+    complete(
         Whizbang::new(db).env("WHIZBANG_COMPLETE_TIMEOUT", "1m"),
         line,
-    );
-    let parted = |line: &str| {
-        let (value, about) = line.split_once('\t').unwrap_or((line, ""));
-        (value.to_owned(), about.to_owned())
+    )
+}
+
+fn parse_candidates(output: &Output) -> Vec<(String, String)> {
+    let split_candidate = |line: &str| {
+        let (value, description) = line.split_once('\t').unwrap_or((line, ""));
+        (value.to_owned(), description.to_owned())
     };
 
-    output.stdout.lines().map(parted).collect()
+    output.stdout.lines().map(split_candidate).collect()
 }
 
 async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
@@ -57,7 +64,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         .to_string();
 
     for line in ["whizbang stream blocked ", "whizbang dlq list --stream "] {
-        let found = offered(&db, line);
+        let found = candidates(&db, line);
         assert_eq!(
             found,
             [(stream.to_string(), r#"it's "odd": a\tb"#.to_owned())],
@@ -65,19 +72,26 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         );
     }
 
-    assert_eq!(offered(&db, "whizbang promote ")[0].0, message.to_string());
+    assert_eq!(
+        candidates(&db, "whizbang promote ")[0].0,
+        message.to_string()
+    );
 
-    let (id, about) = &offered(&db, "whizbang replay ")[0];
-    assert!(*id == letter && about.contains("Placed"), "{id} {about}");
+    let (id, description) = &candidates(&db, "whizbang replay ")[0];
+    assert!(
+        *id == letter && description.contains("Placed"),
+        "{id} {description}"
+    );
 
-    let reasons = offered(&db, "whizbang dlq list --failure-reason ");
+    let output = complete_patiently(&db, "whizbang dlq list --failure-reason ");
+    let reasons = parse_candidates(&output);
     assert_eq!(reasons[0].0, "serialization-error");
-    screens.add_text("description of a failure reason", &reasons[0].1);
+    screens.add_part(&output, "first description", &reasons[0].1);
     assert!(
         reasons.iter().any(|(reason, _)| reason == "throttled"),
         "{reasons:?}"
     );
-    assert_eq!(offered(&db, "whizbang overview --schema ")[0].0, SCHEMA);
+    assert_eq!(candidates(&db, "whizbang overview --schema ")[0].0, SCHEMA);
 
     let hold = [
         "dlq",
@@ -89,10 +103,10 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
 
-    let (_, about) = &offered(&db, "whizbang undo ")[0];
+    let (_, description) = &candidates(&db, "whizbang undo ")[0];
     assert!(
-        about.starts_with("hold, settled, ") && about.ends_with(": wait for the fix"),
-        "{about}"
+        description.starts_with("hold, settled, ") && description.ends_with(": wait for the fix"),
+        "{description}"
     );
 
     let plan = [
@@ -107,7 +121,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
 
     for line in ["whizbang operation cancel ", "whizbang undo "] {
         assert!(
-            offered(&db, line)[0].1.starts_with("give-up, planned, "),
+            candidates(&db, line)[0].1.starts_with("give-up, planned, "),
             "open ones come first"
         );
     }
@@ -119,9 +133,9 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
     db.insert(DeadLetter::outbox()).await;
     let stalled = Proxy::new(&db);
     stalled.freeze();
-
     let gone = Proxy::new(&db);
     gone.cut();
+
     let program = || Whizbang::without_database();
     for program in [
         program(),
@@ -135,7 +149,7 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
         program().env("WHIZBANG_DATABASE_URL", gone.url()),
         Whizbang::new(&db).env("WHIZBANG_SCHEMA", "nowhere"),
     ] {
-        let text = ask(program, "whizbang dlq show ").stdout;
+        let text = complete(program, "whizbang dlq show ").stdout;
         assert!(text.lines().all(|line| line.starts_with('-')), "{text}");
     }
 }
@@ -147,23 +161,24 @@ fn profiles_and_commands_need_no_database() {
         Whizbang::without_database()
             .config("[profile.one]\nurl = 'postgresql://h'\n[profile.two]\nurl = 'postgresql://h'")
     };
+
     assert_eq!(
-        ask(program(), "whizbang overview --profile ").stdout,
+        complete(program(), "whizbang overview --profile ").stdout,
         "one\ntwo\n"
     );
     assert_eq!(
-        ask(program(), "whizbang dlq --profile=t").stdout,
+        complete(program(), "whizbang dlq --profile=t").stdout,
         "--profile=two\n"
     );
 
-    let of_profile = ask(program(), "whizbang --profile demo dlq his").stdout;
-    assert!(of_profile.starts_with("histogram\t"), "{of_profile}");
-    screens.add(&ask(program(), "whizbang dlq his"));
-    screens.add(&ask(program(), "whizbang invariant check past"));
+    let with_profile = complete(program(), "whizbang --profile demo dlq his").stdout;
+    assert!(with_profile.starts_with("histogram\t"), "{with_profile}");
+    screens.add(&complete(program(), "whizbang dlq his"));
+    screens.add(&complete(program(), "whizbang invariant check past"));
 }
 
 #[test]
-fn a_script_is_for_the_name_by_which_the_program_was_called() {
+fn a_script_uses_the_name_that_whizbang_was_called_by() {
     let folder = tempfile::tempdir().unwrap();
     let link = folder.path().join("whizbang-ops");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_whizbang"), &link).unwrap();
@@ -174,13 +189,10 @@ fn a_script_is_for_the_name_by_which_the_program_was_called() {
             .output()
             .unwrap();
         let script = String::from_utf8(output.stdout).unwrap();
+
         assert!(script.lines().count() < 50, "{script}");
         assert!(
-            script
-                .replace("whizbang-ops", "")
-                .matches("whizbang ")
-                .count()
-                == 0,
+            !script.replace("whizbang-ops", "").contains("whizbang "),
             "{script}"
         );
         assert!(

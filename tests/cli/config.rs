@@ -14,15 +14,17 @@ schema = "orders_svc"
 "#;
 
 #[test]
-fn show_tells_each_value_and_its_origin_but_no_password() {
+fn show_prints_each_value_and_its_origin_but_no_password() {
     let mut screens = Screens::new();
     let program = Whizbang::without_database()
         .config(CONFIG)
         .env("WHIZBANG_TICKET", "INC-1");
+
     let output = program
         .args(["config", "show", "--origin", "--profile", "live"])
         .run()
         .expect_status(0);
+
     let line = |key: &str| {
         let found = output.stdout.lines().find(|line| line.starts_with(key));
         found
@@ -30,7 +32,7 @@ fn show_tells_each_value_and_its_origin_but_no_password() {
             .to_owned()
     };
     assert!(line("host ").contains("db.example"));
-    screens.add_text("host", line("host "));
+    screens.add_part(&output, "host line", line("host "));
     assert!(line("ticket").contains("WHIZBANG_TICKET"));
     assert!(
         line("statement_timeout").contains("30s") && line("statement_timeout").contains("default")
@@ -45,7 +47,7 @@ fn show_without_origin_leaves_it_out_of_the_table_only() {
             Whizbang::without_database().env("DATABASE_URL", "postgresql://u@db.example/orders");
         program
             .args(["config", "show"])
-            .args(more.iter().copied())
+            .args(more)
             .run()
             .expect_status(0)
     };
@@ -62,10 +64,8 @@ fn show_without_origin_leaves_it_out_of_the_table_only() {
         .find(|row| row["setting"] == "host")
         .unwrap()
         .clone();
-    assert_eq!(
-        (host["value"].as_str(), host["origin"].as_str()),
-        (Some("db.example"), Some("DATABASE_URL"))
-    );
+    assert_eq!(host["value"].as_str(), Some("db.example"));
+    assert_eq!(host["origin"].as_str(), Some("DATABASE_URL"));
 }
 
 #[test]
@@ -73,10 +73,12 @@ fn check_lists_everything_that_is_wrong_and_exits_78() {
     let program = Whizbang::without_database()
         .config(CONFIG)
         .env("PGSSLMODE", "verify_full");
+
     let output = program
         .args(["config", "check", "-o", "json"])
         .run()
         .expect_status(78);
+
     let report = output.json();
     assert!(
         report["summary"]["problems"].as_u64().unwrap() >= 1,
@@ -91,12 +93,14 @@ fn check_lists_everything_that_is_wrong_and_exits_78() {
 }
 
 #[test]
-fn check_of_good_settings_says_where_commands_go() {
+fn check_of_valid_settings_names_the_database() {
     let mut screens = Screens::new();
     let program = Whizbang::without_database()
         .config("")
         .env("DATABASE_URL", "postgresql://u@db.example/orders");
+
     let output = program.args(["config", "check"]).run().expect_status(0);
+
     screens.add(&output);
 }
 
@@ -107,14 +111,13 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     let id = db.insert(Row::outbox()).await.to_string();
     let typo = "[redact]\nkeys = [\"iban\"]\n[profile.live]\nurl = \"postgresql://db.example/x\"\n\
                 shema = \"x\"\n";
-    let run =
-        |program: Whizbang, args: &[&str]| program.config(typo).args(args.iter().copied()).run();
+    let run = |program: Whizbang, args: &[&str]| program.config(typo).args(args).run();
     let named = || Whizbang::new(&db);
     let unnamed = || Whizbang::without_database();
 
     let output = run(named(), &["message", "show", &id, "-o", "ids"]).expect_status(0);
     assert_eq!(output.stdout.trim(), id);
-    screens.add_text("warning", &output.stderr);
+    screens.add(&output);
 
     run(
         unnamed(),

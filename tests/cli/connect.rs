@@ -38,7 +38,7 @@ fn write(path: &Path, text: &str) {
 }
 
 /// A solution with one service, whose real connection string is in its user secrets.
-fn solution(db: &TestDatabase, home: &Path) -> PathBuf {
+fn create_solution(db: &TestDatabase, home: &Path) -> PathBuf {
     let project = home.join("shop/src/Orders");
     let settings = "\u{feff}{ // checked in\n \"ConnectionStrings\": { \"orders-db\": \
                     \"Host=db.invalid;Database=orders\", \"cache\": \"localhost:6379\", }, }";
@@ -58,7 +58,7 @@ fn solution(db: &TestDatabase, home: &Path) -> PathBuf {
     home.join("shop")
 }
 
-fn config_of(program: &Whizbang) -> PathBuf {
+fn config_path(program: &Whizbang) -> PathBuf {
     program.home().join("config/whizbang/config.toml")
 }
 
@@ -69,17 +69,17 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     let program = Whizbang::without_database()
         .config(before)
         .env("DOTNET_ENVIRONMENT", "Development");
-    let folder = solution(&db, program.home());
+    let folder = create_solution(&db, program.home());
     let home = program.home().to_owned();
-    let config = config_of(&program);
+    let config = config_path(&program);
     let program = program
         .args(["connect", "--name", "orders", "--yes", "-o", "json"])
         .args([&folder]);
+
     let saved = program.run().expect_status(0).json()["data"][0].clone();
-    assert_eq!(
-        (&saved["schema"], &saved["environment"], &saved["default"]),
-        (&json!("orders_svc"), &json!(null), &json!(true))
-    );
+    assert_eq!(saved["schema"], "orders_svc");
+    assert_eq!(saved["environment"], json!(null));
+    assert_eq!(saved["default"], true);
 
     let text = fs::read_to_string(&config).unwrap();
     assert!(
@@ -136,22 +136,18 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
         "json",
     ];
     let saved = program.args(connect).run().expect_status(0).json()["data"][0].clone();
-    assert_eq!(
-        (&saved["profile"], &saved["source"]),
-        (
-            &json!("billing-api"),
-            &json!("appsettings.Development.json")
-        )
-    );
+    assert_eq!(saved["profile"], "billing-api");
+    assert_eq!(saved["source"], "appsettings.Development.json");
 }
 
 #[tokio::test]
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
-    let folder = solution(&db, program.home());
-    let config = config_of(&program);
+    let folder = create_solution(&db, program.home());
+    let config = config_path(&program);
     let program = program.args(["connect"]).args([folder]);
+
     let mut terminal = program.spawn_on_terminal_of(24, 200);
     terminal.expect("secrets.json");
     terminal.send("j\r");
@@ -180,26 +176,24 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
             )
             .env("CHAT_DB_URI", "postgresql://127.0.0.1:1/chat");
         let home = program.home().to_owned();
-        let config = config_of(&program);
+        let config = config_path(&program);
         let output = program.args(["connect"]).args([home]).args(more);
 
         (output.run(), fs::read_to_string(config).unwrap_or_default())
     };
+
     let (output, saved) = connect(&["--yes"]);
-    let told = output.expect_status(2).stderr;
+    let stderr = output.expect_status(2).stderr;
     assert!(
-        told.contains("chat-db in $CHAT_DB_URI")
-            && !told.contains("orders-init")
+        stderr.contains("chat-db in $CHAT_DB_URI")
+            && !stderr.contains("orders-init")
             && saved.is_empty(),
-        "{told}"
+        "{stderr}"
     );
 
     let (output, saved) = connect(&["--yes", "--connection", "chat-db"]);
-    assert_eq!(
-        (output.status, saved.as_str()),
-        (8, ""),
-        "a profile that doesn't work is not saved"
-    );
+    assert_eq!(output.status, 8);
+    assert_eq!(saved, "", "a profile that doesn't work is not saved");
 
     let (output, saved) = connect(&["--yes", "--connection", "ORDERS"]);
     output.expect_status(0);
@@ -222,8 +216,8 @@ async fn the_search_path_chooses_among_several_services() {
             .args(["dlq", "list"])
             .run()
     };
-    list("").expect_status(2);
 
+    list("").expect_status(2);
     list(";Search Path=public,orders_svc,billing").expect_status(0);
 }
 
@@ -239,6 +233,7 @@ fn profile(db: &TestDatabase, password_command: &str) -> String {
 async fn each_new_connection_gets_a_fresh_token() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, _) = db.create_role().await;
+
     db.execute(&format!(
         "GRANT pg_read_all_data TO {role}; ALTER ROLE {role} PASSWORD 'a&b=1'"
     ))
@@ -273,10 +268,10 @@ async fn each_new_connection_gets_a_fresh_token() {
     assert!(!running.wait().stderr.contains("second"));
 
     write(&token, "expired\n");
-    let told = program.run().expect_status(8).stderr;
+    let stderr = program.run().expect_status(8).stderr;
     assert!(
-        told.contains("came from password_command") && !told.contains("expired"),
-        "{told}"
+        stderr.contains("came from password_command") && !stderr.contains("expired"),
+        "{stderr}"
     );
 }
 
@@ -292,12 +287,15 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
     terminal.send_line(&npgsql(&db).1);
     terminal.finish().expect_status(0);
 
-    let told = program
+    let stderr = program
         .stdin(npgsql(&db).1 + "\n")
         .run()
         .expect_status(78)
         .stderr;
-    assert!(told.contains("the password_command of profile p"), "{told}");
+    assert!(
+        stderr.contains("the password_command of profile p"),
+        "{stderr}"
+    );
 }
 
 #[tokio::test]
@@ -390,6 +388,7 @@ async fn the_cron_job_runs_with_the_services_own_connection_string() {
         .find_map(|line| line.trim().strip_prefix("- name: WHIZBANG_"))
         .unwrap();
     let string = with_password(&db) + ";Maximum Pool Size=50;Search Path=orders_svc";
+
     let program = Whizbang::without_database()
         .env(format!("WHIZBANG_{variable}"), string)
         .without_env("HOME");

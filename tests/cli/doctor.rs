@@ -4,7 +4,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use crate::on_every_era;
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -16,17 +16,33 @@ on_every_era!(
     a_healthy_service_has_no_problem,
     a_missing_operator_schema_names_migrate_run,
     a_stale_overload_is_found_with_the_statement_that_drops_it,
-    a_service_without_a_live_instance_is_warned_of,
+    a_service_without_a_live_instance_gets_a_warning,
     a_missing_privilege_stops_no_other_check,
 );
 on_every_era!(always: missing_indexes_come_with_a_statement_that_works);
 
-fn doctor(db: &TestDatabase, url: &str) -> Vec<Value> {
-    let program = Whizbang::new(db)
+fn run_doctor(db: &TestDatabase, url: &str) -> Output {
+    Whizbang::new(db)
         .env("WHIZBANG_DATABASE_URL", url)
-        .args(["doctor", "-o", "json"]);
-    let report = program.run().expect_status(0).json();
-    report["data"].as_array().unwrap().clone()
+        .args(["doctor", "-o", "json"])
+        .run()
+        .expect_status(0)
+}
+
+fn findings_in(output: &Output) -> Vec<Value> {
+    output.json()["data"].as_array().unwrap().clone()
+}
+
+fn doctor(db: &TestDatabase, url: &str) -> Vec<Value> {
+    findings_in(&run_doctor(db, url))
+}
+
+/// Runs `doctor` as the owner and returns the finding of `check`, whose text goes in the snapshot.
+fn snapshot_finding(screens: &mut Screens, db: &TestDatabase, check: &str) -> Value {
+    let output = run_doctor(db, &db.url());
+    let found = finding(&findings_in(&output), check);
+    screens.add_part(&output, check, found["finding"].as_str().unwrap());
+    found
 }
 
 fn finding(findings: &[Value], check: &str) -> Value {
@@ -45,7 +61,9 @@ fn status(findings: &[Value], check: &str) -> String {
 
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
+
     let findings = doctor(&db, &db.url());
+
     assert!(
         findings
             .iter()
@@ -77,7 +95,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn what_waits_for_the_stamper_is_named() {
+async fn an_outbox_row_that_waits_for_its_sequence_number_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     assert_eq!(status(&doctor(&db, &db.url()), "outbox-sequence"), "ok");
 
@@ -112,7 +130,9 @@ async fn what_waits_for_the_stamper_is_named() {
 
 async fn a_missing_operator_schema_names_migrate_run(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
+
     let found = finding(&doctor(&db, &db.url()), "operator-schema");
+
     assert_eq!(found["status"], "warning");
     assert!(
         found["remedies"]
@@ -130,6 +150,7 @@ async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestData
     .await;
 
     let found = finding(&doctor(&db, &db.url()), "functions");
+
     assert_eq!(found["status"], "problem");
     assert!(
         found["remedies"]
@@ -139,12 +160,13 @@ async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestData
     );
 }
 
-async fn a_service_without_a_live_instance_is_warned_of(db: TestDatabase) {
+async fn a_service_without_a_live_instance_gets_a_warning(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::gone_instance()).await;
-    let found = finding(&doctor(&db, &db.url()), "instances");
+
+    let found = snapshot_finding(&mut screens, &db, "instances");
+
     assert_eq!(found["status"], "warning");
-    screens.add_text("finding", &found["finding"]);
 }
 
 async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
@@ -159,7 +181,7 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
             .contains("whizbang migrate grants")
     );
 
-    // The service without its instances and our schema.
+    // The role can read everything except the instances.
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, whizbang_operator, public TO {role};
          GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA}, whizbang_operator, public TO {role};
@@ -188,7 +210,9 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
             .map(|finding| finding["remedies"][0].as_str().unwrap().to_owned())
             .collect()
     };
+
     let statements = missing(doctor(&db, &db.url()));
+
     let followers =
         format!("CREATE INDEX CONCURRENTLY ON {SCHEMA}.wh_outbox (stream_id, created_at)");
     assert_eq!(
@@ -225,34 +249,31 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
     ))
     .await;
 
-    let found = finding(&doctor(&db, &db.url()), "twin-dead-letters");
+    let found = snapshot_finding(&mut screens, &db, "twin-dead-letters");
     assert_eq!(found["status"], "warning");
-    screens.add_text("finding", &found["finding"]);
 }
 
 #[tokio::test]
-async fn inbox_rows_without_state_row_are_a_problem() {
+async fn inbox_rows_without_a_state_row_are_a_problem() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
     assert_eq!(status(&doctor(&db, &db.url()), "inbox-state"), "ok");
 
     let id = db.insert(Row::inbox().at("-2h").without_state()).await;
-    let found = finding(&doctor(&db, &db.url()), "inbox-state");
+    let found = snapshot_finding(&mut screens, &db, "inbox-state");
     assert_eq!(found["status"], "problem");
 
     let text = found["finding"].as_str().unwrap();
     assert!(text.contains(&id.to_string()), "{text}");
-    screens.add_text("one row", text);
 
     for _ in 0..5 {
         db.insert(Row::inbox().without_state()).await;
     }
 
-    let found = finding(&doctor(&db, &db.url()), "inbox-state");
-    screens.add_text("six rows", &found["finding"]);
+    let found = snapshot_finding(&mut screens, &db, "inbox-state");
 
-    // No list leads to such a row, so the command that mends it is printed whole.
+    // No list shows such a row, so the remedy is a complete command.
     let command = found["remedies"]
         .as_array()
         .unwrap()
@@ -271,10 +292,8 @@ async fn inbox_rows_without_state_row_are_a_problem() {
         .args(["--yes"])
         .run()
         .expect_status(0);
-    screens.add_text(
-        "after the remedy",
-        &finding(&doctor(&db, &db.url()), "inbox-state")["finding"],
-    );
+
+    snapshot_finding(&mut screens, &db, "inbox-state");
 }
 
 #[tokio::test]
@@ -338,7 +357,9 @@ async fn every_service_of_the_database_is_checked() {
 #[tokio::test]
 async fn a_database_without_a_service_names_the_stand_alone_schema() {
     let db = TestDatabase::empty().await;
+
     let found = finding(&doctor(&db, &db.url()), "services");
+
     assert_eq!(found["status"], "problem");
     assert!(
         found["remedies"].to_string().contains("--stand-alone"),
@@ -359,32 +380,25 @@ async fn without_a_server_it_exits_8() {
 #[tokio::test]
 async fn a_table_shows_each_remedy_below_its_finding() {
     let db = TestDatabase::empty().await;
+
     let output = Whizbang::new(&db)
         .args(["doctor"])
         .run()
         .expect_status(0)
         .stdout;
-    let at = output
+
+    let remedy = output
         .lines()
-        .position(|line| line.starts_with("problem  services"))
+        .skip_while(|line| !line.starts_with("problem  services"))
+        .nth(1)
         .unwrap();
-    assert!(
-        output
-            .lines()
-            .nth(at + 1)
-            .unwrap()
-            .trim_start()
-            .starts_with("> "),
-        "{output}"
-    );
+    assert!(remedy.trim_start().starts_with("> "), "{output}");
 }
 
 #[tokio::test]
-async fn verbs_that_the_schema_lacks_are_not_called_allowed() {
+async fn changes_that_the_schema_does_not_support_are_not_listed_as_allowed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;
-    screens.add_text(
-        "finding",
-        &finding(&doctor(&db, &db.url()), "privileges")["finding"],
-    );
+
+    snapshot_finding(&mut screens, &db, "privileges");
 }

@@ -13,21 +13,25 @@ use crate::support::screens::Screens;
 
 on_every_era!(
     matches_in_troubled_rows_come_first,
-    an_id_is_found_whatever_it_names,
+    every_kind_of_id_is_found,
     the_suggested_command_is_accepted,
     the_first_command_frees_an_order_that_is_stuck,
     a_dead_letter_is_found_by_its_tenant
 );
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args.iter().copied()).run()
+    Whizbang::new(db).args(args).run()
+}
+
+fn run_find(db: &TestDatabase, args: &[&str]) -> Output {
+    run(db, &[&["find"], args, &["-o", "json"]].concat()).expect_status(0)
 }
 
 fn found(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
-    let report = run(db, &[&["find"], args, &["-o", "json"]].concat())
-        .expect_status(0)
-        .json();
-    report["data"].as_array().unwrap().clone()
+    run_find(db, args).json()["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 /// Where the text is and how often, in the order of the report.
@@ -69,6 +73,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
 
     db.insert(DeadLetter::outbox().error("order so-77 was refused"))
         .await;
+
     let rows = found(&db, &["so-77"]);
     assert_eq!(
         places(&rows),
@@ -97,13 +102,14 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     );
 }
 
-async fn an_id_is_found_whatever_it_names(db: TestDatabase) {
+async fn every_kind_of_id_is_found(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let message = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     let waiting = db.insert(Row::inbox()).await;
+
     for (id, place) in [
         (letter, "1 dead-letters service id"),
         (message, "1 dead-letters service id"),
@@ -159,7 +165,7 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
 
         for command in commands {
             let line = command.replace("--reason '..'", "--reason test --yes");
-            let words = shell(&line);
+            let words = shell_words(&line);
             let output = run(
                 &db,
                 &words[1..].iter().map(String::as_str).collect::<Vec<_>>(),
@@ -195,14 +201,15 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
     }
 
     for text in ["SO-7", "so-"] {
-        let rows = found(&db, &[text]);
-        let next: Vec<&str> = rows[0]["next"]
+        let output = run_find(&db, &[text]);
+        let report = output.json();
+        let next: Vec<&str> = report["data"][0]["next"]
             .as_array()
             .unwrap()
             .iter()
             .filter_map(Value::as_str)
             .collect();
-        screens.add_text(text, next[0]);
+        screens.add_field(&output, "/data/0/next/0");
 
         let command = next
             .iter()
@@ -216,7 +223,7 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
 }
 
 /// Splits a line as a shell would. Supports single quotes only.
-fn shell(line: &str) -> Vec<String> {
+fn shell_words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut quoted = false;
     let mut literal = false;
@@ -238,10 +245,12 @@ fn shell(line: &str) -> Vec<String> {
 
 async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     let hop = |tenant: &str| json!({"sc": {"v": {"Sc": {"t": tenant}}}});
-    let told = json!({"event_data": {"p": {}, "h": [hop("first"), hop("zeta"), {"ty": 1, "sc": hop("cause")["sc"]}]}, "metadata": {}});
-    let saved = json!({"event_data": {}, "metadata": {}, "is_event": true, "scope": {"t": "zeta"}});
+    let hops = json!([hop("first"), hop("zeta"), {"ty": 1, "sc": hop("cause")["sc"]}]);
+    let in_hops = json!({"event_data": {"p": {}, "h": hops}, "metadata": {}});
+    let in_scope =
+        json!({"event_data": {}, "metadata": {}, "is_event": true, "scope": {"t": "zeta"}});
     let mut letters = Vec::new();
-    for envelope in [told, saved] {
+    for envelope in [in_hops, in_scope] {
         letters.push(
             db.insert(DeadLetter::outbox().column("envelope", envelope))
                 .await
@@ -267,17 +276,13 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
         assert_eq!(ids, letters, "{condition}");
     }
 
-    let by = run(&db, &["dlq", "histogram", "--by", "tenant", "-o", "json"])
+    let histogram = run(&db, &["dlq", "histogram", "--by", "tenant", "-o", "json"])
         .expect_status(0)
         .json();
-    assert_eq!(
-        (&by["data"][0]["group"], &by["data"][0]["count"]),
-        (&json!("zeta"), &json!(3))
-    );
-    assert_eq!(
-        (&by["data"][1]["group"], &by["data"][1]["count"]),
-        (&json!("acme"), &json!(1))
-    );
+    assert_eq!(histogram["data"][0]["group"], "zeta");
+    assert_eq!(histogram["data"][0]["count"], 3);
+    assert_eq!(histogram["data"][1]["group"], "acme");
+    assert_eq!(histogram["data"][1]["count"], 1);
 
     let list = run(&db, &["dlq", "list", "--columns", "tenant", "-o", "csv"]).expect_status(0);
     assert_eq!(list.stdout.matches("zeta").count(), 3, "{}", list.stdout);
@@ -304,8 +309,10 @@ async fn a_text_is_found_behind_many_rows_that_lack_it() {
         .as_array()
         .unwrap()
         .iter()
-        .filter(|one| one["place"] == "outbox");
-    let rows: i64 = outbox.map(|one| one["rows"].as_i64().unwrap()).sum();
+        .filter(|searched| searched["place"] == "outbox");
+    let rows: i64 = outbox
+        .map(|searched| searched["rows"].as_i64().unwrap())
+        .sum();
     assert_eq!(rows, 3001);
 }
 
@@ -314,7 +321,8 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
     for row in [Row::outbox, Row::inbox] {
         let db = TestDatabase::new(Era::C).await;
         db.insert(Row::live_instance()).await;
-        let of_tenant = || {
+
+        let tenant_row = || {
             row()
                 .stream(Uuid::now_v7())
                 .scope(json!({"t": "zeta"}))
@@ -323,7 +331,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
 
         let worst = db
             .insert(
-                of_tenant()
+                tenant_row()
                     .failed("402 card declined")
                     .attempts(9)
                     .at("-1h"),
@@ -331,7 +339,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
             .await;
 
         for _ in 0..4 {
-            db.insert(of_tenant().failed("timeout").attempts(1)).await;
+            db.insert(tenant_row().failed("timeout").attempts(1)).await;
         }
 
         let rows = found(&db, &["zeta"]);

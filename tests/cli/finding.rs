@@ -1,14 +1,13 @@
-//! Findings: opened once, closed and opened again by checks, settled by people.
-
-use std::time::Duration;
+//! `finding`: checks open, close and reopen findings, and people resolve them.
 
 use serde_json::{Value, json};
 
 use crate::migrate::{migrate, psql};
-use crate::support::command::{Output, Whizbang};
+use crate::support::command::{Output, Running, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::pooler::Pooler;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 const CONFIG: &str = r#"
@@ -20,7 +19,7 @@ saga = "checkout"
 timeout = "2s"
 "#;
 
-async fn captures() -> TestDatabase {
+async fn database_with_captures() -> TestDatabase {
     let db = TestDatabase::new(Era::C).await;
     db.execute(&format!(
         "CREATE TABLE {SCHEMA}.captures (saga_id text PRIMARY KEY, amount numeric, captures int)"
@@ -38,7 +37,7 @@ async fn capture(db: &TestDatabase, saga: &str, captures: i32) {
 }
 
 fn whizbang(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db).config(CONFIG).args(args.iter().copied())
+    Whizbang::new(db).config(CONFIG).args(args)
 }
 
 fn check(db: &TestDatabase) -> Output {
@@ -47,7 +46,7 @@ fn check(db: &TestDatabase) -> Output {
 
 fn list(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
     let list = whizbang(db, &["finding", "list", "-o", "json"])
-        .args(args.iter().copied())
+        .args(args)
         .run();
     list.expect_status(0).json()["data"]
         .as_array()
@@ -76,7 +75,7 @@ fn states(db: &TestDatabase) -> Vec<String> {
 
 #[tokio::test]
 async fn a_finding_is_opened_once_closed_and_opened_again() {
-    let db = captures().await;
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
     capture(&db, "s-2", 1).await;
 
@@ -84,17 +83,13 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
         let line = output.json()["data"][0].clone();
         ["opened", "reopened", "closed", "resolved"].map(|key| line[key].as_i64().unwrap())
     };
+
     let first = check(&db).expect_status(1);
     assert_eq!(counts(&first), [1, 0, 0, 0]);
     assert_eq!(counts(&check(&db).expect_status(1)), [0, 0, 0, 0]);
     assert_eq!(states(&db), ["s-1 open 2 0"]);
-    assert_eq!(
-        (
-            list(&db, &["--since", "1h"]).len(),
-            list(&db, &["--until", "1h"]).len()
-        ),
-        (1, 0)
-    );
+    assert_eq!(list(&db, &["--since", "1h"]).len(), 1);
+    assert_eq!(list(&db, &["--until", "1h"]).len(), 0);
 
     capture(&db, "s-1", 1).await;
     capture(&db, "s-2", 2).await;
@@ -133,8 +128,8 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
 }
 
 #[tokio::test]
-async fn checks_at_the_same_moment_open_one_finding() {
-    let db = captures().await;
+async fn concurrent_checks_open_each_finding_once() {
+    let db = database_with_captures().await;
     for saga in 0..40 {
         capture(&db, &format!("s-{saga}"), 2).await;
     }
@@ -150,7 +145,8 @@ async fn checks_at_the_same_moment_open_one_finding() {
         opened += output.json()["data"][0]["opened"].as_i64().unwrap();
     }
 
-    assert_eq!((opened, list(&db, &[]).len()), (40, 40));
+    assert_eq!(opened, 40);
+    assert_eq!(list(&db, &[]).len(), 40);
     assert!(
         list(&db, &[])
             .iter()
@@ -159,10 +155,11 @@ async fn checks_at_the_same_moment_open_one_finding() {
 }
 
 #[tokio::test]
-async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
-    let db = captures().await;
+async fn an_incomplete_check_closes_nothing() {
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
+
     db.execute(&format!("ALTER TABLE {SCHEMA}.captures RENAME TO away"))
         .await;
     check(&db).expect_status(3);
@@ -195,9 +192,10 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
 
 #[tokio::test]
 async fn a_check_of_an_older_snapshot_changes_nothing() {
-    let db = captures().await;
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
+
     db.execute("UPDATE whizbang_operator.findings SET checked_at = now() + interval '1h'")
         .await;
     capture(&db, "s-1", 1).await;
@@ -212,9 +210,9 @@ async fn a_check_of_an_older_snapshot_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_settled_finding_stays_settled_until_its_details_change() {
+async fn a_resolved_finding_stays_resolved_until_its_details_change() {
     let mut screens = Screens::new();
-    let db = captures().await;
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
 
@@ -223,6 +221,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
         let fixed = ["finding", "resolve", &id, "--reason", "r", "-o", "json"];
         whizbang(&db, &[&fixed, args].concat()).run()
     };
+
     resolve(&["--yes"]).expect_status(2);
     resolve(&["--evidence", " ", "--yes"]).expect_status(2);
     resolve(&["--evidence", "x"]).expect_status(5);
@@ -235,7 +234,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
         .as_str()
         .unwrap()
         .to_owned();
-    screens.add_text("warning", &done.json()["data"][0]["warnings"][0]);
+    screens.add_field(&done, "/data/0/warnings/0");
 
     let finding = list(&db, &["--state", "resolved"]).remove(0);
     assert_eq!(finding["evidence"], "refund 4711 booked");
@@ -253,10 +252,8 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
     whizbang(&db, &["audit", "verify"]).run().expect_status(0);
 
     let same = check(&db).expect_status(0).json();
-    assert_eq!(
-        (&same["data"][0]["verdict"], &same["data"][0]["resolved"]),
-        (&json!("violated"), &json!(1))
-    );
+    assert_eq!(same["data"][0]["verdict"], "violated");
+    assert_eq!(same["data"][0]["resolved"], 1);
 
     capture(&db, "s-1", 3).await;
     let other = check(&db).expect_status(1).json();
@@ -265,30 +262,17 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
 }
 
 #[tokio::test]
-async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
-    let db = captures().await;
+async fn a_resolved_finding_reopens_when_it_goes_away_and_returns() {
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
 
-    let resolve = [
-        "finding",
-        "resolve",
-        "s-1",
-        "--evidence",
-        "refund 4711 booked",
-        "--reason",
-        "r",
-        "--yes",
-        "--break-glass",
-    ];
-
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
-    whizbang(
-        &db,
-        &resolve.map(|word| if word == "s-1" { id.as_str() } else { word }),
-    )
-    .run()
-    .expect_status(0);
+    whizbang(&db, &["finding", "resolve", &id])
+        .args(["--evidence", "refund 4711 booked"])
+        .args(["--reason", "r", "--yes", "--break-glass"])
+        .run()
+        .expect_status(0);
 
     capture(&db, "s-1", 1).await;
     assert_eq!(check(&db).expect_status(0).json()["data"][0]["closed"], 1);
@@ -300,8 +284,8 @@ async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
 }
 
 #[tokio::test]
-async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
-    let db = captures().await;
+async fn a_closed_or_unknown_finding_cannot_be_resolved() {
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
     capture(&db, "s-1", 1).await;
@@ -312,21 +296,13 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
         .unwrap()
         .to_owned();
     let resolve = |id: &str| {
-        let args = [
-            "finding",
-            "resolve",
-            id,
-            "--evidence",
-            "x",
-            "--reason",
-            "r",
-            "--yes",
-            "-o",
-            "json",
-        ];
-
-        whizbang(&db, &args).run().expect_status(6).json()
+        whizbang(&db, &["finding", "resolve", id, "--evidence", "x"])
+            .args(["--reason", "r", "--yes", "-o", "json"])
+            .run()
+            .expect_status(6)
+            .json()
     };
+
     assert_eq!(resolve(&id)["data"][0]["code"], "closed");
     assert_eq!(
         resolve("0198c9a4-0000-7000-8000-000000000001")["data"][0]["code"],
@@ -343,14 +319,13 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
 
 #[tokio::test]
 async fn findings_are_filtered_and_paged() {
-    let db = captures().await;
+    let db = database_with_captures().await;
     for saga in ["s-1", "s-2", "s-3"] {
         capture(&db, saga, 2).await;
         check(&db).expect_status(1);
     }
 
-    db.insert(crate::support::row::Row::outbox().attempts(11))
-        .await;
+    db.insert(Row::outbox().attempts(11)).await;
     whizbang(&db, &["invariant", "check", "past-cap-without-error"])
         .run()
         .expect_status(1);
@@ -358,9 +333,10 @@ async fn findings_are_filtered_and_paged() {
     let sagas = |args: &[&str]| {
         list(&db, args)
             .iter()
-            .map(|one| one["saga_id"].as_str().unwrap_or("-").to_owned())
+            .map(|finding| finding["saga_id"].as_str().unwrap_or("-").to_owned())
             .collect::<Vec<_>>()
     };
+
     assert_eq!(sagas(&[]), ["-", "s-3", "s-2", "s-1"]);
     assert_eq!(sagas(&["--sort", "oldest", "--limit", "2"]), ["s-1", "s-2"]);
     assert_eq!(sagas(&["--saga", "checkout"]), ["s-3", "s-2", "s-1"]);
@@ -382,8 +358,9 @@ async fn findings_are_filtered_and_paged() {
 
 #[tokio::test]
 async fn findings_are_not_stored_when_disabled_or_not_permitted() {
-    let db = captures().await;
+    let db = database_with_captures().await;
     capture(&db, "s-1", 2).await;
+
     let args = ["invariant", "check", "double-capture", "-o", "json"];
     whizbang(&db, &args)
         .args(["--no-record"])
@@ -405,7 +382,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     assert_eq!(output.json()["summary"]["recorded"], false);
     assert_eq!(states(&db), Vec::<String>::new());
 
-    // An operator may check and settle.
+    // An operator may check and resolve.
     let grants = migrate(&db, &["grants", "--role", &role]).expect_status(0);
     psql(&db, &grants.stdout).expect_status(0);
     let output = whizbang(&db, &args)
@@ -415,27 +392,16 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     assert_eq!(output.json()["summary"]["recorded"], true);
 
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
-    let resolve = [
-        "finding",
-        "resolve",
-        &id,
-        "--evidence",
-        "x",
-        "--reason",
-        "r",
-        "--yes",
-        "--break-glass",
-    ];
-
-    whizbang(&db, &resolve)
+    whizbang(&db, &["finding", "resolve", &id, "--evidence", "x"])
+        .args(["--reason", "r", "--yes", "--break-glass"])
         .env("WHIZBANG_DATABASE_URL", &url)
         .run()
         .expect_status(0);
 }
 
 #[tokio::test]
-async fn without_its_migration_a_check_names_it() {
-    let db = captures().await;
+async fn a_missing_migration_is_reported_with_its_remedy() {
+    let db = database_with_captures().await;
     db.execute(
         "DROP TABLE whizbang_operator.finding_changes, whizbang_operator.findings, \
          whizbang_operator.invariant_checks",
@@ -462,54 +428,40 @@ async fn without_its_migration_a_check_names_it() {
 }
 
 /// Starts a repeating check and waits until it holds its lock.
-async fn going_on(db: &TestDatabase, program: &Whizbang) -> crate::support::command::Running {
+async fn start_repeating_check(db: &TestDatabase, program: &Whizbang) -> Running {
     let running = program.spawn();
-    for _ in 0..600 {
-        let held: i64 = db
-            .scalar(
-                "SELECT count(*) FROM pg_locks \
-                 WHERE locktype = 'advisory' AND objsubid = 2 AND granted",
-            )
-            .await;
-        if held > 0 {
-            return running;
-        }
-
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-
-    panic!("the check takes no lock");
+    db.until(
+        "SELECT count(*) > 0 FROM pg_locks \
+         WHERE locktype = 'advisory' AND objsubid = 2 AND granted",
+    )
+    .await;
+    running
 }
 
-async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
+async fn assert_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     capture(db, "s-1", 2).await;
-    let at = |args: &[&str]| whizbang(db, args).env("WHIZBANG_DATABASE_URL", url);
+    let on_url = |args: &[&str]| whizbang(db, args).env("WHIZBANG_DATABASE_URL", url);
     let every = ["invariant", "check", "double-capture", "--every", "100ms"];
-    let first = at(&every);
-    let running = going_on(db, &first).await;
+    let first = on_url(&every);
+    let running = start_repeating_check(db, &first).await;
 
     // The lock is still held several transactions later.
-    while db
-        .scalar::<i64>("SELECT coalesce(max(occurrences), 0) FROM whizbang_operator.findings")
-        .await
-        < 5
-    {
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    db.until("SELECT coalesce(max(occurrences), 0) >= 5 FROM whizbang_operator.findings")
+        .await;
 
-    let second = at(&every).run().expect_status(6);
+    let second = on_url(&every).run().expect_status(6);
     assert!(
         second.stderr.contains("--skip-if-running"),
         "{}",
         second.stderr
     );
 
-    at(&[&every[..], &["--skip-if-running"]].concat())
+    on_url(&[&every[..], &["--skip-if-running"]].concat())
         .run()
         .expect_status(0);
 
     // The lock blocks neither another invariant nor a one-off check.
-    at(&[
+    on_url(&[
         "invariant",
         "check",
         "past-cap-without-error",
@@ -521,27 +473,27 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     .run()
     .expect_status(10);
 
-    at(&["invariant", "check", "double-capture"])
+    on_url(&["invariant", "check", "double-capture"])
         .run()
         .expect_status(1);
     running.signal(nix::sys::signal::Signal::SIGINT);
     assert_eq!(running.wait().status, 130);
 
-    at(&[&every[..], &["--timeout", "1s"]].concat())
+    on_url(&[&every[..], &["--timeout", "1s"]].concat())
         .run()
         .expect_status(10);
 }
 
 #[tokio::test]
 async fn a_second_run_of_the_same_check_ends_at_once() {
-    let db = captures().await;
-    a_second_run_ends_at_once(&db, &db.operator_url()).await;
+    let db = database_with_captures().await;
+    assert_second_run_ends_at_once(&db, &db.operator_url()).await;
 }
 
 #[tokio::test]
 #[ignore = "needs PgBouncer"]
 async fn a_second_run_ends_at_once_behind_a_pooler() {
-    let db = captures().await;
+    let db = database_with_captures().await;
     let pooler = Pooler::new(&db);
-    a_second_run_ends_at_once(&db, pooler.url()).await;
+    assert_second_run_ends_at_once(&db, pooler.url()).await;
 }

@@ -5,7 +5,8 @@ use crate::support::command::Whizbang;
 #[test]
 fn a_run_has_status_and_output() {
     let output = Whizbang::without_database().args(["--version"]).run();
-    assert_eq!((output.status, output.stderr.as_str()), (0, ""));
+    assert_eq!(output.status, 0);
+    assert_eq!(output.stderr.as_str(), "");
 }
 
 #[test]

@@ -7,38 +7,32 @@ use clap::CommandFactory;
 use whizbang::testing::Cli;
 use whizbang::testing::{examples, with_pages};
 
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
 /// A default terminal's height, plus slack for the longest commands.
-const LINES: usize = 40;
+const MAX_PAGE_LINES: usize = 40;
 
-fn run(args: &[&str], status: i32) -> String {
-    let output = Whizbang::without_database()
-        .args(args.iter().copied())
-        .run()
-        .expect_status(status);
+fn run(args: &[&str]) -> Output {
+    Whizbang::without_database().args(args).run()
+}
 
-    if status == 0 {
-        output.stdout
-    } else {
-        output.stderr
-    }
+fn help_page(args: &[&str]) -> String {
+    run(args).expect_status(0).stdout
 }
 
 /// Splits a line as a shell would, replacing ID with an id.
-fn words(line: &str) -> Vec<String> {
+fn shell_words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     for (part, text) in line.split('\'').enumerate() {
-        let mut pieces = if part % 2 == 1 {
+        let is_quoted = part % 2 == 1;
+        let pieces = if is_quoted {
             vec![text]
         } else {
             text.split(' ').collect()
-        }
-        .into_iter();
-        words.last_mut().unwrap().push_str(pieces.next().unwrap());
-
-        words.extend(pieces.map(str::to_owned));
+        };
+        words.last_mut().unwrap().push_str(pieces[0]);
+        words.extend(pieces[1..].iter().copied().map(str::to_owned));
     }
 
     let id = "0198c9a4-0000-7000-8000-000000000001";
@@ -49,19 +43,20 @@ fn words(line: &str) -> Vec<String> {
         .collect()
 }
 
-fn commands(above: &clap::Command, path: &str, found: &mut Vec<(String, bool)>) {
-    for below in above.get_subcommands() {
-        let path = format!("{path} {}", below.get_name())
+fn collect_commands(parent: &clap::Command, path: &str, found: &mut Vec<(String, bool)>) {
+    for child in parent.get_subcommands() {
+        let path = format!("{path} {}", child.get_name())
             .trim_start()
             .to_owned();
-        commands(below, &path, found);
-        found.push((path, !below.has_subcommands()));
+        collect_commands(child, &path, found);
+        found.push((path, !child.has_subcommands()));
     }
 }
 
+/// The path of each command, and whether it is a leaf, without subcommands.
 fn every_command() -> Vec<(String, bool)> {
     let mut found = Vec::new();
-    commands(&Cli::whole(), "", &mut found);
+    collect_commands(&Cli::whole(), "", &mut found);
     found
 }
 
@@ -75,7 +70,7 @@ fn every_example_works_when_pasted() {
             "{example:?}"
         );
 
-        if let Err(error) = Cli::command().try_get_matches_from(words(example.line)) {
+        if let Err(error) = Cli::command().try_get_matches_from(shell_words(example.line)) {
             panic!("{}: {error}", example.line);
         }
     }
@@ -84,16 +79,16 @@ fn every_example_works_when_pasted() {
 #[test]
 fn every_command_that_does_something_has_an_example() {
     let shown: BTreeSet<&str> = examples().map(|example| example.command).collect();
-    let lacking: Vec<String> = every_command()
+    let missing: Vec<String> = every_command()
         .into_iter()
-        .filter(|(path, does)| {
-            *does && !shown.contains(path.as_str()) && !["help", "man"].contains(&path.as_str())
+        .filter(|(path, is_leaf)| {
+            *is_leaf && !shown.contains(path.as_str()) && !["help", "man"].contains(&path.as_str())
         })
         .map(|(path, _)| path)
         .collect();
     assert!(
-        lacking.is_empty(),
-        "write one into src/cli/help/examples.txt for: {lacking:?}"
+        missing.is_empty(),
+        "write one into src/cli/help/examples.txt for: {missing:?}"
     );
 }
 
@@ -119,14 +114,14 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
         }
 
         assert!(
-            short.lines().count() <= LINES,
+            short.lines().count() <= MAX_PAGE_LINES,
             "{path}: {}\n{short}",
             short.lines().count()
         );
 
         let command = words
             .iter()
-            .fold(&root, |above, word| above.find_subcommand(word).unwrap());
+            .fold(&root, |parent, word| parent.find_subcommand(word).unwrap());
 
         for flag in command
             .get_arguments()
@@ -141,21 +136,21 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
 
             assert!(
                 long.contains(&format!("--{name}")),
-                "{path} does not tell of --{name}"
+                "{path} does not mention --{name}"
             );
         }
 
         assert!(
             !long.contains("--connect-timeout"),
-            "{path}: flags of every command stand on the first page"
+            "{path}: global flags belong on the first page"
         );
     }
 }
 
 #[test]
-fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
-    let first = run(&["--help"], 0);
-    assert_eq!(run(&["help"], 0), first);
+fn the_first_page_has_the_incident_commands_and_the_global_flags() {
+    let first = help_page(&["--help"]);
+    assert_eq!(help_page(&["help"]), first);
 
     for word in [
         "stream blocked",
@@ -172,12 +167,12 @@ fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
     assert!(
         first
             .lines()
-            .chain(run(&["-h"], 0).lines())
+            .chain(help_page(&["-h"]).lines())
             .all(|line| line.chars().count() <= 80),
         "{first}"
     );
 
-    let all = run(&["help", "all"], 0);
+    let all = help_page(&["help", "all"]);
     for command in Cli::command().get_subcommands() {
         assert!(
             all.contains(&format!("  {} ", command.get_name())),
@@ -190,12 +185,16 @@ fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
 #[test]
 fn the_help_command_prints_the_same_page_as_the_help_flag() {
     let mut screens = Screens::new();
+
     assert_eq!(
-        run(&["help", "dlq", "list"], 0),
-        run(&["dlq", "list", "--help"], 0)
+        help_page(&["help", "dlq", "list"]),
+        help_page(&["dlq", "list", "--help"])
     );
-    assert_eq!(run(&["help", "stream"], 0), run(&["stream", "--help"], 0));
-    screens.add_text("help dlq lost", run(&["help", "dlq", "lost"], 2));
+    assert_eq!(
+        help_page(&["help", "stream"]),
+        help_page(&["stream", "--help"])
+    );
+    screens.add(&run(&["help", "dlq", "lost"]).expect_status(2));
 }
 
 #[test]
@@ -212,6 +211,6 @@ fn a_mistyped_command_line_gets_a_suggestion() {
         &["xyzzy"],
         &["overview", "--xyzzy"],
     ] {
-        screens.add_text(&args.join(" "), run(args, 2));
+        screens.add(&run(args).expect_status(2));
     }
 }

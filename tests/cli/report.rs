@@ -11,12 +11,22 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
+on_eras!([era_c C, era_e_plus EPlus] only_the_window_counts_and_a_message_counts_once);
+on_eras!([era_e_plus EPlus]
+    the_html_report_escapes_text_and_leaves_out_bodies,
+    a_slow_part_is_left_out_and_names_the_flag,
+);
+on_eras!([era_c C]
+    a_missing_part_hides_no_other,
+    a_saga_that_several_services_see_counts_once,
+);
+
 const REPORT: [&str; 5] = ["report", "--since", "3h", "--within", "1m"];
 
-fn numbers(db: &TestDatabase, more: &[&str]) -> Value {
+fn report_data(db: &TestDatabase, flags: &[&str]) -> Value {
     let output = Whizbang::new(db)
         .args(REPORT)
-        .args(more)
+        .args(flags)
         .args(["-o", "json"])
         .run();
     output.expect_status(0).json()["data"][0].clone()
@@ -45,7 +55,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     db.insert(Row::outbox().stream(Uuid::now_v7()).at("-5h").parked())
         .await;
 
-    let report = numbers(
+    let report = report_data(
         &db,
         &[
             "--until",
@@ -73,7 +83,6 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     assert_eq!(report["money"][0]["unknown"], 1);
     assert_eq!(report["money"][1]["currency"], "USD");
 }
-on_eras!([era_c C, era_e_plus EPlus] only_the_window_counts_and_a_message_counts_once);
 
 async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     let id = db
@@ -87,7 +96,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("incident.html");
-    let more = [
+    let flags = [
         "--to",
         file.to_str().unwrap(),
         "--amount",
@@ -98,7 +107,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
 
     let output = Whizbang::new(&db)
         .args(REPORT)
-        .args(more)
+        .args(flags)
         .run()
         .expect_status(0);
     assert!(
@@ -129,7 +138,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
 
     Whizbang::new(&db)
         .args(REPORT)
-        .args(more)
+        .args(flags)
         .run()
         .expect_status(6);
 
@@ -139,14 +148,13 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .run()
         .expect_status(2);
 }
-on_eras!([era_e_plus EPlus] the_html_report_escapes_text_and_leaves_out_bodies);
 
 async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.execute("DROP TABLE wh_dead_letters CASCADE").await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
 
-    let report = numbers(&db, &[]);
+    let report = report_data(&db, &[]);
     assert!(
         report["dead_letters"].is_null() && report["changes"].is_null(),
         "{report}"
@@ -154,23 +162,23 @@ async fn a_missing_part_hides_no_other(db: TestDatabase) {
     assert_eq!(report["left_out"][0]["part"], "dead-letters");
     assert_eq!(report["backlog"], 1);
 }
-on_eras!([era_c C] a_missing_part_hides_no_other);
 
 async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     let slow =
         "[saga.slow]\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(600)\"\nterminal = [\"DONE\"]\n";
+
     let output = Whizbang::new(&db)
         .config(slow)
         .args(["report", "--within", "1s"])
         .run()
         .expect_status(3);
+
     assert!(
         output.stderr.contains("slow") && output.stderr.contains("--within 60s"),
         "{}",
         output.stderr
     );
 }
-on_eras!([era_e_plus EPlus] a_slow_part_is_left_out_and_names_the_flag);
 
 async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     let mut screens = Screens::new();
@@ -178,14 +186,15 @@ async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     let sagas = "[saga.checkout]\nterminal = ['DONE']\n\
                  query = \"SELECT *, 'PAID' AS state, 'EUR' AS currency FROM (VALUES ('shared', \
                  100), (current_setting('search_path'), 7)) AS s (saga_id, amount)\"\n";
-    let program =
-        Whizbang::new(&db)
-            .config(sagas)
-            .args(REPORT)
-            .args(["--all-schemas", "-o", "json"]);
-    let report = program.run().json();
+
+    let output = Whizbang::new(&db)
+        .config(sagas)
+        .args(REPORT)
+        .args(["--all-schemas", "-o", "json"])
+        .run();
+
+    let report = output.json();
     assert_eq!(report["data"][0]["money"][0]["amount"], "107", "{report}");
     assert_eq!(report["data"][1]["money"][0]["amount"], "7", "{report}");
-    screens.add_text("left out", &report["data"][1]["left_out"]);
+    screens.add_field(&output, "/data/1/left_out");
 }
-on_eras!([era_c C] a_saga_that_several_services_see_counts_once);

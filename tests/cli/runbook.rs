@@ -1,11 +1,11 @@
-//! `runbook`: steps under conditions, one record for all, and what stops it.
+//! `runbook`: conditional steps that form one operation, and what stops them.
 
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
 use crate::saga::repair::LOCKED;
-use crate::support::command::{Output, Whizbang};
+use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -15,10 +15,12 @@ use crate::{on_eras, on_every_era};
 
 on_every_era!(
     steps_run_in_order_as_parts_of_one_operation,
-    a_dry_run_goes_through_all_of_it_and_changes_nothing,
-    a_failed_step_is_the_last_and_its_exit_code_that_of_the_runbook,
+    a_dry_run_runs_every_step_and_changes_nothing,
+    a_failed_step_ends_the_runbook_with_its_exit_code,
 );
-on_eras!([era_c C, era_e_plus EPlus] the_example_replays_what_is_transient_and_pages_once_for_what_stays);
+on_eras!([era_c C, era_e_plus EPlus]
+    the_example_replays_transient_failures_and_pages_once_for_the_rest
+);
 
 const HOLD: &str = r#"
 reason = "quiet hours"
@@ -39,11 +41,11 @@ name = "look"
 run = ["overview"]
 "#;
 
-struct Book {
+struct Runbook {
     folder: tempfile::TempDir,
 }
 
-impl Book {
+impl Runbook {
     fn new(text: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("nightly.toml"), text).unwrap();
@@ -52,16 +54,11 @@ impl Book {
 
     fn command(&self, db: &TestDatabase, args: &[&str]) -> Whizbang {
         let file = self.folder.path().join("nightly.toml");
-        Whizbang::new(db)
-            .args(["runbook"])
-            .args([file])
-            .args(args.iter().copied())
+        Whizbang::new(db).args(["runbook"]).args([file]).args(args)
     }
 
     fn run(&self, db: &TestDatabase, args: &[&str]) -> Output {
-        self.command(db, &["-o", "json"])
-            .args(args.iter().copied())
-            .run()
+        self.command(db, &["-o", "json"]).args(args).run()
     }
 }
 
@@ -84,7 +81,7 @@ fn step(name: &str, result: &str, exit: Option<i64>) -> (String, String, Option<
     (name.to_owned(), result.to_owned(), exit)
 }
 
-async fn letters(db: &TestDatabase) {
+async fn insert_dead_letters(db: &TestDatabase) {
     for _ in 0..3 {
         db.insert(DeadLetter::outbox().reason(8)).await;
     }
@@ -97,11 +94,13 @@ async fn dispositions(db: &TestDatabase) -> Value {
 
 async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     let mut screens = Screens::new();
-    letters(&db).await;
-    let ran = Book::new(HOLD)
+    insert_dead_letters(&db).await;
+
+    let output = Runbook::new(HOLD)
         .run(&db, &["--yes", "--actor", "cron"])
         .expect_status(0);
-    let report = ran.json();
+
+    let report = output.json();
     assert_eq!(
         steps(&report),
         [
@@ -113,18 +112,13 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     );
 
     let summary = &report["summary"];
-    assert_eq!(
-        (
-            &summary["matched"],
-            &summary["done"],
-            &summary["skipped"],
-            &summary["failed"],
-            &summary["pending"]
-        ),
-        (&json!(4), &json!(3), &json!(1), &json!(0), &json!(0))
-    );
+    assert_eq!(summary["matched"], 4);
+    assert_eq!(summary["done"], 3);
+    assert_eq!(summary["skipped"], 1);
+    assert_eq!(summary["failed"], 0);
+    assert_eq!(summary["pending"], 0);
     assert_eq!(dispositions(&db).await, json!([2, 2, 2]));
-    assert!(ran.stderr.contains("2/4"), "{}", ran.stderr);
+    assert!(output.stderr.contains("2/4"), "{}", output.stderr);
 
     let operations: Value = db
         .scalar(
@@ -143,8 +137,11 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
         ])
     );
 
-    let whole = Whizbang::new(&db).args(["audit", "verify"]).run();
-    whole.expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+
     let undo = [
         "undo",
         summary["operation_id"].as_str().unwrap(),
@@ -161,31 +158,26 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
     let db = TestDatabase::new(Era::D).await;
     let letter = db.insert(DeadLetter::outbox().reason(8)).await;
     let before = db.checksum_wh_tables().await;
-    let books = [
+    let runbooks = [
         r#"["-q", "replay", "--all", "--allow-lossy", "--allow-out-of-order", "--yes"]"#,
         r#"["dlq", "--wide", "hold", "--all", "--yes"]"#,
         &format!(r#"["dlq", "note", "--yes", "{letter}", "--", "--dry-run"]"#),
         r#"["check", "--ack", "dead-letters", "--until", "+2h"]"#,
     ]
     .map(|run| {
-        Book::new(&format!(
+        Runbook::new(&format!(
             "reason = 'outage'\n[[step]]\nname = 'only'\nrun = {run}"
         ))
     });
 
     let recorded = "SELECT count(*) FROM whizbang_operator.operations";
-    for book in &books {
-        book.run(&db, &["--dry-run"]).expect_status(0);
-        assert_eq!(
-            (
-                db.checksum_wh_tables().await,
-                db.scalar::<i64>(recorded).await
-            ),
-            (before.clone(), 0)
-        );
+    for runbook in &runbooks {
+        runbook.run(&db, &["--dry-run"]).expect_status(0);
+        assert_eq!(db.checksum_wh_tables().await, before.clone());
+        assert_eq!(db.scalar::<i64>(recorded).await, 0);
     }
 
-    let check = Book::new("[[step]]\nname = 'only'\nrun = ['invariant', 'check']");
+    let check = Runbook::new("[[step]]\nname = 'only'\nrun = ['invariant', 'check']");
     for (flags, is_recorded) in [(&["--dry-run"][..], false), (&[], true)] {
         check.run(&db, flags).expect_status(0);
         assert_eq!(
@@ -196,19 +188,20 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
     }
 
     // Each of them does write in a real run.
-    for book in books.iter().rev() {
+    for runbook in runbooks.iter().rev() {
         let before: i64 = db.scalar(recorded).await;
-        book.run(&db, &[]).expect_status(0);
+        runbook.run(&db, &[]).expect_status(0);
         assert!(db.scalar::<i64>(recorded).await > before);
         db.execute("UPDATE wh_dead_letters SET recovery_status = 0, operator_disposition = 0")
             .await;
     }
 }
 
-async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) {
+async fn a_dry_run_runs_every_step_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
-    letters(&db).await;
-    let report = Book::new(HOLD)
+    insert_dead_letters(&db).await;
+
+    let report = Runbook::new(HOLD)
         .run(&db, &["--dry-run"])
         .expect_status(0)
         .json();
@@ -217,13 +210,8 @@ async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) 
         report["data"][1]["summary"]["ready"], 3,
         "what would be done: {report}"
     );
-    assert_eq!(
-        (
-            &report["summary"]["dry_run"],
-            &report["summary"]["operation_id"]
-        ),
-        (&json!(true), &Value::Null)
-    );
+    assert_eq!(report["summary"]["dry_run"], true);
+    assert_eq!(report["summary"]["operation_id"], Value::Null);
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
 
     let recorded: Value = db
@@ -233,7 +221,7 @@ async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) 
         .await;
     assert_eq!(recorded, 0);
 
-    // How a change ends is not known before it is made.
+    // The outcome of a change is unknown before it is made.
     let after = r#"
 [[step]]
 name = "after"
@@ -245,10 +233,10 @@ run = ["overview"]
 when = { step = "hold", summary = { matched = ">3", done = ">0" } }
 "#;
 
-    let report = Book::new(&format!("{HOLD}{after}"))
+    let output = Runbook::new(&format!("{HOLD}{after}"))
         .run(&db, &["--dry-run"])
-        .expect_status(0)
-        .json();
+        .expect_status(0);
+    let report = output.json();
     assert_eq!(
         steps(&report)[4..],
         [
@@ -256,17 +244,17 @@ when = { step = "hold", summary = { matched = ">3", done = ">0" } }
             step("never", "skipped", None)
         ]
     );
-    screens.add_text("message", &report["data"][4]["message"]);
+    screens.add_field(&output, "/data/4/message");
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
 }
 
-async fn a_failed_step_is_the_last_and_its_exit_code_that_of_the_runbook(db: TestDatabase) {
-    letters(&db).await;
+async fn a_failed_step_ends_the_runbook_with_its_exit_code(db: TestDatabase) {
+    insert_dead_letters(&db).await;
 
-    // Nobody said yes.
-    let ran = Book::new(HOLD).run(&db, &[]).expect_status(5);
+    // The change is not confirmed.
+    let output = Runbook::new(HOLD).run(&db, &[]).expect_status(5);
     assert_eq!(
-        steps(&ran.json()),
+        steps(&output.json()),
         [
             step("count", "done", Some(0)),
             step("hold", "failed", Some(5)),
@@ -288,7 +276,7 @@ async fn a_failed_step_is_the_last_and_its_exit_code_that_of_the_runbook(db: Tes
 /// The example of `whizbang runbook --help`.
 const EXAMPLE: &str = include_str!("../../src/commands/runbook/example.toml");
 
-async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db: TestDatabase) {
+async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: TestDatabase) {
     let help = Whizbang::without_database()
         .args(["runbook", "--help"])
         .run()
@@ -297,17 +285,17 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
 
     let folder = tempfile::tempdir().unwrap();
     let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
-    let book = Book::new(&example);
+    let runbook = Runbook::new(&example);
     db.insert(DeadLetter::alone().at("-1h").reason(8)).await;
     assert_eq!(
-        book.run(&db, &[]).expect_status(0).json()["data"][0]["summary"]["done"],
+        runbook.run(&db, &[]).expect_status(0).json()["data"][0]["summary"]["done"],
         1
     );
 
     // Whether a later message of its stream has run is unknown, so that a replay leaves it alone.
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
-    book.run(&db, &["--dry-run"]).expect_status(12);
-    let paged = book.run(&db, &[]).expect_status(12);
+    runbook.run(&db, &["--dry-run"]).expect_status(12);
+    let paged = runbook.run(&db, &[]).expect_status(12);
     assert_eq!(
         steps(&paged.json()),
         [
@@ -316,12 +304,12 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
         ]
     );
 
-    book.run(&db, &[]).expect_status(0);
+    runbook.run(&db, &[]).expect_status(0);
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
-    book.run(&db, &[]).expect_status(12);
+    runbook.run(&db, &[]).expect_status(12);
 
     // Without the line that the error names, the first step is the last.
-    let strict = Book::new(&example.replace("allow_skipped = true\n", ""));
+    let strict = Runbook::new(&example.replace("allow_skipped = true\n", ""));
     let ended = strict.run(&db, &[]).expect_status(6).json();
     let message = ended["data"][0]["message"].as_str().unwrap();
     assert!(message.contains("allow_skipped = true"), "{message}");
@@ -331,8 +319,8 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
 fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     let mut screens = Screens::new();
     let run = |text: &str| {
-        let book = Book::new(text);
-        let file = book.folder.path().join("nightly.toml");
+        let runbook = Runbook::new(text);
+        let file = runbook.folder.path().join("nightly.toml");
         Whizbang::without_database()
             .args(["runbook"])
             .args([file])
@@ -345,21 +333,21 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
         .run()
         .expect_status(0)
         .stdout;
-    screens.add_text("stderr", &run(&example).expect_status(0).stderr);
+    screens.add(&run(&example).expect_status(0));
 
     let steps =
         "[[step]]\nname = \"a\"\nrun = [\"fnd\"]\n[[step]]\nname = \"b\"\nrun = [\"dlq list\"]\n";
-    screens.add_text("stderr", &run(steps).expect_status(78).stderr);
+    screens.add(&run(steps).expect_status(78));
 }
 
 #[tokio::test]
-async fn a_read_only_runbook_needs_no_record() {
+async fn a_read_only_runbook_needs_no_operator_schema() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let book = Book::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
-    book.run(&db, &[]).expect_status(0);
+    let runbook = Runbook::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
+    runbook.run(&db, &[]).expect_status(0);
 
-    let changing = Book::new(HOLD).run(&db, &["--yes"]).expect_status(7);
+    let changing = Runbook::new(HOLD).run(&db, &["--yes"]).expect_status(7);
     assert!(
         changing.stderr.contains("migrate run"),
         "{}",
@@ -373,14 +361,10 @@ async fn a_runbook_runs_once_at_a_time() {
     let db = TestDatabase::new(Era::C).await;
 
     // The lock is keyed by the runbook's name. Here another session holds it.
-    let slow = Book::new(
+    let slow = Runbook::new(
         "[[step]]\nname = \"a\"\nrun = [\"dlq\", \"list\", \"--error-matches\", \"x\"]\n",
     );
-    let mut blocker = db.connect().await;
-    sqlx::raw_sql("BEGIN; LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE")
-        .execute(&mut blocker)
-        .await
-        .unwrap();
+    let mut blocker = lock_dead_letters(&db).await;
 
     let first = slow
         .command(
@@ -392,7 +376,7 @@ async fn a_runbook_runs_once_at_a_time() {
     // Only one that has the lock keeps the second from running.
     db.until(LOCKED).await;
     let second = slow.run(&db, &[]).expect_status(6);
-    screens.add_text("stderr", &second.stderr);
+    screens.add_stderr(&second);
 
     slow.run(&db, &["--skip-if-running"]).expect_status(0);
     sqlx::raw_sql("ROLLBACK")
@@ -403,21 +387,19 @@ async fn a_runbook_runs_once_at_a_time() {
 }
 
 #[tokio::test]
-async fn a_step_over_its_time_is_stopped_and_the_rest_is_not_run() {
+async fn a_step_that_times_out_ends_the_runbook() {
     let db = TestDatabase::new(Era::C).await;
-    let book = Book::new(
-        "[[step]]\nname = \"slow\"\nrun = [\"dlq\", \"list\", \"--lock-timeout\", \"30s\"]\ntimeout = \"300ms\"\n\
+    let runbook = Runbook::new(
+        "[[step]]\nname = \"slow\"\nrun = [\"dlq\", \"list\", \"--lock-timeout\", \"30s\"]\n\
+         timeout = \"300ms\"\n\
          [[step]]\nname = \"rest\"\nrun = [\"overview\"]\n",
     );
-    let mut blocker = db.connect().await;
-    sqlx::raw_sql("BEGIN; LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE")
-        .execute(&mut blocker)
-        .await
-        .unwrap();
+    let _blocker = lock_dead_letters(&db).await;
 
-    let ran = book.run(&db, &[]).expect_status(10);
+    let output = runbook.run(&db, &[]).expect_status(10);
+
     assert_eq!(
-        steps(&ran.json()),
+        steps(&output.json()),
         [
             step("slow", "failed", Some(10)),
             step("rest", "not-run", None)
@@ -429,43 +411,34 @@ async fn a_step_over_its_time_is_stopped_and_the_rest_is_not_run() {
 const WAITING: &str = "SELECT count(*) FROM pg_stat_activity
                        WHERE wait_event_type = 'Lock' AND datname = current_database()";
 
-/// Starts a runbook whose first step waits for the transaction that is returned.
-async fn held_up(
-    db: &TestDatabase,
-    book: &Book,
-) -> (crate::support::command::Running, sqlx::PgConnection) {
-    letters(db).await;
+/// Returns a connection whose open transaction locks the dead letters.
+async fn lock_dead_letters(db: &TestDatabase) -> sqlx::PgConnection {
     let mut blocker = db.connect().await;
     sqlx::raw_sql("BEGIN; LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE")
         .execute(&mut blocker)
         .await
         .unwrap();
+    blocker
+}
 
-    let running = book
-        .command(
-            db,
-            &[
-                "--yes",
-                "--lock-timeout",
-                "30s",
-                "--statement-timeout",
-                "30s",
-            ],
-        )
+/// Starts a runbook whose first step waits for the transaction that is returned.
+async fn start_blocked(db: &TestDatabase, runbook: &Runbook) -> (Running, sqlx::PgConnection) {
+    insert_dead_letters(db).await;
+    let blocker = lock_dead_letters(db).await;
+
+    let running = runbook
+        .command(db, &["--yes"])
+        .args(["--lock-timeout", "30s", "--statement-timeout", "30s"])
         .spawn();
-
-    let begun = Instant::now();
-    while db.scalar::<i64>(WAITING).await == 0 {
-        assert!(begun.elapsed() < Duration::from_secs(20), "no step waits");
-    }
+    db.until(&format!("SELECT ({WAITING}) > 0")).await;
 
     (running, blocker)
 }
 
 #[tokio::test]
-async fn a_runbook_that_is_killed_takes_its_step_along() {
+async fn killing_a_runbook_ends_its_step() {
     let db = TestDatabase::new(Era::C).await;
-    let (running, _blocker) = held_up(&db, &Book::new(HOLD)).await;
+    let (running, _blocker) = start_blocked(&db, &Runbook::new(HOLD)).await;
     running.signal(nix::sys::signal::Signal::SIGKILL);
     running.wait();
 
@@ -483,8 +456,8 @@ async fn a_runbook_that_is_killed_takes_its_step_along() {
 async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let book = Book::new(HOLD);
-    let (running, mut blocker) = held_up(&db, &book).await;
+    let runbook = Runbook::new(HOLD);
+    let (running, mut blocker) = start_blocked(&db, &runbook).await;
     running.signal(nix::sys::signal::Signal::SIGTERM);
 
     let stopped = running.wait();
@@ -505,10 +478,8 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
             "SELECT to_jsonb(o) FROM whizbang_operator.operations AS o WHERE o.action = 'runbook'",
         )
         .await;
-    assert_eq!(
-        (&operation["state"], &operation["settled_at"]),
-        (&json!("running"), &Value::Null)
-    );
+    assert_eq!(operation["state"], "running");
+    assert_eq!(operation["settled_at"], Value::Null);
 
     let id = operation["operation_id"].as_str().unwrap();
     for verb in ["resume", "cancel"] {
@@ -520,19 +491,20 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     }
 
     // The lock went with it.
-    book.run(&db, &["--dry-run"]).expect_status(0);
+    runbook.run(&db, &["--dry-run"]).expect_status(0);
 }
 
 #[tokio::test]
 async fn no_password_appears_in_step_arguments() {
     let db = TestDatabase::new(Era::C).await;
-    let book = Book::new("[[step]]\nname = \"who\"\nrun = [\"config\", \"show\", \"--origin\"]\n");
-    let file = book.folder.path().join("nightly.toml");
-    let ran = Whizbang::without_database()
+    let runbook =
+        Runbook::new("[[step]]\nname = \"who\"\nrun = [\"config\", \"show\", \"--origin\"]\n");
+    let file = runbook.folder.path().join("nightly.toml");
+    let output = Whizbang::without_database()
         .args(["runbook".into(), file.into_os_string()])
         .args(["--database-url", &db.operator_url(), "-o", "json", "--wide"])
         .run();
-    let report = ran.expect_status(0).json();
+    let report = output.expect_status(0).json();
     assert!(
         !report["data"][0]["command"]
             .as_str()
@@ -543,24 +515,24 @@ async fn no_password_appears_in_step_arguments() {
 }
 
 #[tokio::test]
-async fn a_wrong_runbook_runs_nothing() {
+async fn an_invalid_runbook_runs_nothing() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    letters(&db).await;
+    insert_dead_letters(&db).await;
 
-    let book = Book::new(&format!(
+    let runbook = Runbook::new(&format!(
         "{HOLD}[[step]]\nname = \"bad\"\nrun = [\"dlq\", \"lst\"]\n"
     ));
 
     for args in [&["--yes"][..], &["--check"]] {
-        let refused = book.run(&db, args).expect_status(78);
-        screens.add_text("stderr", &refused.stderr);
+        let refused = runbook.run(&db, args).expect_status(78);
+        screens.add_stderr(&refused);
     }
 
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
 
-    let right = Book::new(HOLD).run(&db, &["--check"]).expect_status(0);
-    screens.add_text("stderr", &right.stderr);
+    let valid = Runbook::new(HOLD).run(&db, &["--check"]).expect_status(0);
+    screens.add_stderr(&valid);
 }
 
 #[tokio::test]
@@ -568,7 +540,7 @@ async fn all_steps_use_the_same_server_if_the_url_names_several() {
     let db = TestDatabase::new(Era::EPlus).await;
     let proxies = [Proxy::new(&db), Proxy::new(&db)];
     let step = |n: u8| format!("[[step]]\nname = \"{n}\"\nrun = [\"overview\"]\n");
-    let book = Book::new(&(1..=6).map(step).collect::<String>());
+    let runbook = Runbook::new(&(1..=6).map(step).collect::<String>());
     let [first, second] = proxies
         .each_ref()
         .map(|proxy| url::Url::parse(proxy.url()).unwrap());
@@ -580,7 +552,7 @@ async fn all_steps_use_the_same_server_if_the_url_names_several() {
     let url = first
         .as_str()
         .replace(&format!("127.0.0.1:{}", first.port().unwrap()), &both);
-    let program = book.command(&db, &[]).env(
+    let program = runbook.command(&db, &[]).env(
         "WHIZBANG_DATABASE_URL",
         format!("{url}&load_balance_hosts=random"),
     );

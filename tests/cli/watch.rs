@@ -17,16 +17,16 @@ use crate::support::terminal::Terminal;
 on_every_era!(samples_show_totals_arrivals_and_departures);
 
 /// Escape sequences that leave the alternate screen and show the cursor.
-const GIVEN_BACK: [&str; 2] = ["\u{1b}[?1049l", "\u{1b}[?25h"];
+const RESTORE_SEQUENCES: [&str; 2] = ["\u{1b}[?1049l", "\u{1b}[?25h"];
 
 #[track_caller]
-fn given_back(output: &Output) {
+fn assert_terminal_is_restored(output: &Output) {
     assert!(
         output.stdout.contains("\u{1b}[?1049h"),
         "it was a screen: {output:?}"
     );
 
-    for sequence in GIVEN_BACK {
+    for sequence in RESTORE_SEQUENCES {
         assert!(
             output.stdout.contains(sequence),
             "{sequence:?} is missing: {output:?}"
@@ -34,14 +34,14 @@ fn given_back(output: &Output) {
     }
 }
 
-fn live(db: &TestDatabase) -> Terminal {
+fn start_watch(db: &TestDatabase) -> Terminal {
     Whizbang::new(db)
         .args(["watch", "--every", "1s"])
         .spawn_on_terminal()
 }
 
 /// A blocked stream with its follower, and a dead letter.
-async fn blocked(db: &TestDatabase) -> Uuid {
+async fn insert_blocked_stream(db: &TestDatabase) -> Uuid {
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().stream(stream).at("-2h").parked())
@@ -52,7 +52,7 @@ async fn blocked(db: &TestDatabase) -> Uuid {
 }
 
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
-    let stream = blocked(&db).await;
+    let stream = insert_blocked_stream(&db).await;
     let watch = Whizbang::new(&db)
         .args(["watch", "-o", "ndjson", "--every", "4s", "--samples", "2"])
         .spawn();
@@ -63,6 +63,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     }
 
     db.hang_up();
+
     let output = watch.wait().expect_status(0);
     let samples: Vec<Value> = output
         .stdout
@@ -72,20 +73,15 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let [first, second] = samples.as_slice() else {
         panic!("{output:?}")
     };
-    assert_eq!(
-        (&first["since"], &second["since"]),
-        (&Value::Null, &first["at"])
-    );
+
+    assert_eq!(first["since"], Value::Null);
+    assert_eq!(second["since"], first["at"]);
 
     let outbox = |sample: &Value, field: &str| sample["tables"][0][field].clone();
-    assert_eq!(
-        (outbox(first, "waiting"), outbox(first, "parked")),
-        (json!(1), json!(1))
-    );
-    assert_eq!(
-        (outbox(second, "waiting"), outbox(first, "stored")),
-        (json!(4), Value::Null)
-    );
+    assert_eq!(outbox(first, "waiting"), json!(1));
+    assert_eq!(outbox(first, "parked"), json!(1));
+    assert_eq!(outbox(second, "waiting"), json!(4));
+    assert_eq!(outbox(first, "stored"), Value::Null);
 
     // Server statistics lag, so they may include rows from before the first sample.
     assert!(outbox(second, "stored").as_i64().unwrap() >= 3, "{second}");
@@ -94,26 +90,21 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
         first["reasons"],
         json!([{"failure_reason": "max-attempts-exceeded", "count": 1}])
     );
-    assert_eq!(
-        (&first["blocked_streams"], &first["stalled_streams"]),
-        (&json!(1), &json!(1))
-    );
+    assert_eq!(first["blocked_streams"], 1);
+    assert_eq!(first["stalled_streams"], 1);
 
     let worst = &first["worst_streams"][0];
-    assert_eq!(
-        (&worst["stream_id"], &worst["stalled"]),
-        (&json!(stream), &json!(true))
-    );
-    assert_eq!(
-        (&first["instances_live"], &first["operations"]),
-        (&json!(1), &json!([]))
-    );
+    assert_eq!(worst["stream_id"], json!(stream));
+    assert_eq!(worst["stalled"], true);
+    assert_eq!(first["instances_live"], 1);
+    assert_eq!(first["operations"], json!([]));
 }
 
 #[tokio::test]
 async fn without_a_terminal_watch_can_only_print_samples() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
+
     let refused = Whizbang::new(&db).args(["watch"]).run().expect_status(2);
     assert_eq!(refused.stdout, "");
     screens.add(&refused);
@@ -125,19 +116,19 @@ async fn without_a_terminal_watch_can_only_print_samples() {
     ] {
         Whizbang::new(&db)
             .args(["watch"])
-            .args(args.iter().copied())
+            .args(args)
             .run()
             .expect_status(2);
     }
 
-    let dumb = Whizbang::new(&db)
+    let csv = Whizbang::new(&db)
         .args(["watch", "--samples", "1", "-o", "csv"])
         .run()
         .expect_status(0);
     assert!(
-        dumb.stdout.starts_with("service,at,since,"),
+        csv.stdout.starts_with("service,at,since,"),
         "{}",
-        dumb.stdout
+        csv.stdout
     );
 }
 
@@ -183,10 +174,10 @@ fn select(terminal: &mut Terminal, text: &str) {
     });
 }
 
-fn with_reason(db: &TestDatabase, more: &[&str]) -> Terminal {
+fn start_watch_with_reason(db: &TestDatabase, more: &[&str]) -> Terminal {
     let watch = Whizbang::new(db)
         .args(["watch", "--every", "1s"])
-        .args(more.iter().copied());
+        .args(more);
     watch
         .env("WHIZBANG_REASON", "INC-1")
         .spawn_on_terminal_of(24, 80)
@@ -195,9 +186,10 @@ fn with_reason(db: &TestDatabase, more: &[&str]) -> Terminal {
 #[tokio::test]
 async fn browsing_changes_and_records_nothing() {
     let db = TestDatabase::new(Era::C).await;
-    blocked(&db).await;
+    insert_blocked_stream(&db).await;
     let before = db.checksum_wh_tables().await;
-    let mut terminal = with_reason(&db, &["--read-only"]);
+
+    let mut terminal = start_watch_with_reason(&db, &["--read-only"]);
     terminal.expect_screen(": parked");
     terminal.send("j");
     terminal.expect_screen("outbox is stuck");
@@ -208,7 +200,7 @@ async fn browsing_changes_and_records_nothing() {
     terminal.send("hq");
 
     let output = terminal.finish().expect_status(0);
-    given_back(&output);
+    assert_terminal_is_restored(&output);
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -220,9 +212,10 @@ async fn browsing_changes_and_records_nothing() {
 #[tokio::test]
 async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     let db = TestDatabase::new(Era::EPlus).await;
-    blocked(&db).await;
+    insert_blocked_stream(&db).await;
     let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
-    let mut terminal = with_reason(&db, &["--actor", "ada"]);
+
+    let mut terminal = start_watch_with_reason(&db, &["--actor", "ada"]);
     terminal.expect_screen(": parked");
 
     // The `y` is typed before the question, so it doesn't answer it.
@@ -252,7 +245,7 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
 
     terminal.send("q");
     let output = terminal.finish().expect_status(0);
-    let (_, log) = output.stdout.rsplit_once(GIVEN_BACK[0]).unwrap();
+    let (_, log) = output.stdout.rsplit_once(RESTORE_SEQUENCES[0]).unwrap();
     assert!(
         log.contains("promote: 1 promoted") && log.contains("whizbang audit show"),
         "{log}"
@@ -322,7 +315,7 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
 #[tokio::test]
 async fn the_screen_follows_what_happens() {
     let db = TestDatabase::new(Era::C).await;
-    let mut terminal = live(&db);
+    let mut terminal = start_watch(&db);
     terminal.expect_screen("Backlog 0");
     db.insert(Row::outbox()).await;
     terminal.expect_screen("Backlog 1");
@@ -335,20 +328,20 @@ async fn the_screen_follows_what_happens() {
 #[tokio::test]
 async fn the_terminal_is_restored_on_every_exit() {
     let db = TestDatabase::new(Era::C).await;
-    let mut terminal = live(&db);
+    let mut terminal = start_watch(&db);
     terminal.expect_screen("waiting");
     terminal.send("\u{3}");
-    given_back(&terminal.finish().expect_status(130));
+    assert_terminal_is_restored(&terminal.finish().expect_status(130));
 
-    let terminal = live(&db);
+    let terminal = start_watch(&db);
     terminal.expect_screen("waiting");
     terminal.signal(Signal::SIGTERM);
 
     let output = terminal.finish().expect_status(130);
-    given_back(&output);
-    let told = output.stdout.find("interrupted").unwrap();
+    assert_terminal_is_restored(&output);
+    let message_position = output.stdout.find("interrupted").unwrap();
     assert!(
-        output.stdout.find(GIVEN_BACK[0]).unwrap() < told,
+        output.stdout.find(RESTORE_SEQUENCES[0]).unwrap() < message_position,
         "the message stays on the terminal"
     );
 }
@@ -356,8 +349,9 @@ async fn the_terminal_is_restored_on_every_exit() {
 #[tokio::test]
 async fn a_small_terminal_shows_the_selection() {
     let db = TestDatabase::new(Era::C).await;
-    blocked(&db).await;
-    let mut terminal = live(&db);
+    insert_blocked_stream(&db).await;
+
+    let mut terminal = start_watch(&db);
     terminal.expect_screen(": parked");
     terminal.send("j");
     terminal.resize(8, 60);
@@ -370,14 +364,15 @@ async fn a_small_terminal_shows_the_selection() {
     });
 
     terminal.send("q");
-    given_back(&terminal.finish().expect_status(0));
+    assert_terminal_is_restored(&terminal.finish().expect_status(0));
 }
 
 #[tokio::test]
 async fn keys_work_while_the_database_is_slow() {
     let db = TestDatabase::new(Era::C).await;
-    blocked(&db).await;
-    let mut terminal = with_reason(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
+    insert_blocked_stream(&db).await;
+    let mut terminal =
+        start_watch_with_reason(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
     terminal.expect_screen(": parked");
 
     let mut other = db.connect().await;
@@ -392,7 +387,7 @@ async fn keys_work_while_the_database_is_slow() {
     terminal.send("?");
     terminal.expect_screen("mark a row");
     terminal.send(" q");
-    given_back(&terminal.finish().expect_status(0));
+    assert_terminal_is_restored(&terminal.finish().expect_status(0));
 
     db.until(&format!("SELECT NOT {waiting}")).await;
 }
@@ -400,10 +395,11 @@ async fn keys_work_while_the_database_is_slow() {
 #[tokio::test]
 async fn a_server_that_goes_away_is_reported_on_the_screen() {
     let db = TestDatabase::on_private_server(Era::C).await;
-    let mut terminal = live(&db);
+    let mut terminal = start_watch(&db);
+
     terminal.expect_screen("waiting");
     db.cluster().stop();
     terminal.expect_screen("Refresh failed");
     terminal.send("q");
-    given_back(&terminal.finish().expect_status(0));
+    assert_terminal_is_restored(&terminal.finish().expect_status(0));
 }

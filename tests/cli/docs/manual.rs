@@ -1,7 +1,7 @@
-//! The manual, which is README.md and `docs/`, against whizbang: every command and every exit code
-//! is in it, every link leads somewhere, and every example is what whizbang prints on a terminal of
-//! 100 columns. `WHIZBANG_BLESS=1 cargo test --test cli manual` writes the examples and the picture
-//! anew.
+//! Checks the manual, which is README.md and `docs/`: it has every command and every exit code,
+//! every link works, and every example is what whizbang prints on a terminal of 100 columns.
+//!
+//! `WHIZBANG_BLESS=1 cargo test --test cli manual` rewrites the examples and the picture.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn blesses() -> bool {
+fn is_blessing() -> bool {
     std::env::var_os("WHIZBANG_BLESS").is_some()
 }
 
@@ -47,12 +47,12 @@ fn pages() -> Vec<(PathBuf, String)> {
 
 /// The link anchor of a heading.
 fn anchor(heading: &str) -> String {
-    let kept = |letter: &char| letter.is_alphanumeric() || [' ', '-', '_'].contains(letter);
+    let kept = |c: &char| c.is_alphanumeric() || [' ', '-', '_'].contains(c);
     heading
         .to_lowercase()
         .chars()
         .filter(kept)
-        .map(|letter| if letter == ' ' { '-' } else { letter })
+        .map(|c| if c == ' ' { '-' } else { c })
         .collect()
 }
 
@@ -95,7 +95,7 @@ fn every_link_leads_somewhere() {
 }
 
 /// The names of all commands that do something, in full.
-fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
+fn collect_leaves(command: &Command, path: &str, found: &mut Vec<String>) {
     let path = format!("{path} {}", command.get_name())
         .trim_start()
         .to_owned();
@@ -105,15 +105,15 @@ fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
         return;
     }
 
-    command
-        .get_subcommands()
-        .for_each(|sub| leaves(sub, &path, found));
+    for subcommand in command.get_subcommands() {
+        collect_leaves(subcommand, &path, found);
+    }
 }
 
 #[test]
 fn every_command_is_in_the_manual() {
     let mut commands = Vec::new();
-    leaves(&Cli::whole(), "", &mut commands);
+    collect_leaves(&Cli::whole(), "", &mut commands);
     assert!(commands.len() > 30, "{commands:?}");
 
     let missing: Vec<_> = commands
@@ -136,13 +136,13 @@ fn every_exit_code_is_in_the_manual() {
 /// Maps the ids on a page to their counterparts in this demo.
 struct Ids {
     /// Incident ids, matched by suffix because only the prefix depends on the time.
-    of_the_incident: HashMap<String, String>,
+    incident_ids: HashMap<String, String>,
     /// Ids created by commands, matched in the order printed.
-    made: HashMap<String, String>,
+    created: HashMap<String, String>,
 }
 
 impl Ids {
-    async fn of(demo: &Demo) -> Self {
+    async fn for_demo(demo: &Demo) -> Self {
         let ids: Vec<Uuid> = sqlx::query_scalar(
             "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox UNION SELECT message_id
                FROM wh_inbox
@@ -156,47 +156,52 @@ impl Ids {
         .await
         .unwrap();
 
-        let of_the_incident = ids
+        let incident_ids = ids
             .iter()
-            .map(|id| (end(&id.to_string()), id.to_string()))
+            .map(|id| (suffix(&id.to_string()), id.to_string()))
             .collect();
 
         Self {
-            of_the_incident,
-            made: HashMap::new(),
+            incident_ids,
+            created: HashMap::new(),
         }
     }
 
-    fn here(&self, text: &str) -> String {
-        ids(text).iter().fold(text.to_owned(), |text, id| {
-            let here = self
-                .made
-                .get(*id)
-                .or_else(|| self.of_the_incident.get(&end(id)));
-            here.map_or(text.clone(), |here| text.replace(id, here))
-        })
+    /// Replaces the ids of a page by those of this demo.
+    fn translate(&self, text: &str) -> String {
+        let mut translated = text.to_owned();
+        for id in ids(text) {
+            let counterpart = self
+                .created
+                .get(id)
+                .or_else(|| self.incident_ids.get(&suffix(id)));
+            if let Some(counterpart) = counterpart {
+                translated = translated.replace(id, counterpart);
+            }
+        }
+        translated
     }
 
     fn learn(&mut self, shown: &str, printed: &str) {
-        let made = |text| {
+        let created = |text| {
             ids(text)
                 .into_iter()
-                .filter(|id| !self.of_the_incident.contains_key(&end(id)))
+                .filter(|id| !self.incident_ids.contains_key(&suffix(id)))
                 .map(str::to_owned)
         };
-        let pairs: Vec<_> = made(shown).zip(made(printed)).collect();
-        self.made.extend(pairs);
+        let pairs: Vec<_> = created(shown).zip(created(printed)).collect();
+        self.created.extend(pairs);
     }
 }
 
-fn end(id: &str) -> String {
+fn suffix(id: &str) -> String {
     id[13..].to_owned()
 }
 
 /// Each id once, in order.
 fn ids(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
-    for word in text.split(|letter: char| !letter.is_ascii_hexdigit() && letter != '-') {
+    for word in text.split(|c: char| !c.is_ascii_hexdigit() && c != '-') {
         if word.len() == 36 && Uuid::parse_str(word).is_ok() && !found.contains(&word) {
             found.push(word);
         }
@@ -221,15 +226,11 @@ fn words(command: &str) -> Vec<String> {
 
 /// What a command prints on a terminal. While a canary waits, a service handles what was replayed.
 async fn printed(demo: &Demo, command: &str) -> String {
-    let environment = [
-        ("WHIZBANG_PROFILE", "demo"),
-        ("WHIZBANG_ACTOR", "maria@oncall-2"),
-        ("NO_COLOR", "1"),
-    ];
-    let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path());
-    let program = environment
-        .into_iter()
-        .fold(program, |program, (name, value)| program.env(name, value));
+    let program = Whizbang::without_database()
+        .env("WHIZBANG_DEMO_DIR", demo.0.path())
+        .env("WHIZBANG_PROFILE", "demo")
+        .env("WHIZBANG_ACTOR", "maria@oncall-2")
+        .env("NO_COLOR", "1");
     let words = words(command);
     assert_eq!(words[0], "whizbang", "{command}");
 
@@ -262,18 +263,18 @@ async fn printed(demo: &Demo, command: &str) -> String {
 
 /// The text without what differs from run to run: ids, spans of time, positions in a list, and the
 /// width of columns.
-fn lasting(text: &str) -> String {
+fn normalize(text: &str) -> String {
     let text = redact(text);
-    let mut lasting: Vec<String> = Vec::new();
+    let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         let mut rest = word;
         let mut kept = String::new();
-        while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
+        while let Some(start) = rest.find(|c: char| c.is_ascii_digit()) {
             let digits = rest[start..].bytes().take_while(u8::is_ascii_digit).count();
             let before = &rest[..start];
             let number = &rest[start..start + digits];
             let after = &rest[start + digits..];
-            let alone = !before.ends_with(|letter: char| letter.is_alphanumeric() || letter == '.');
+            let alone = !before.ends_with(|c: char| c.is_alphanumeric() || c == '.');
             let unit = after.starts_with(['s', 'm', 'h', 'd'])
                 && !after[1..].starts_with(char::is_alphanumeric);
             kept.push_str(before);
@@ -292,31 +293,31 @@ fn lasting(text: &str) -> String {
         // What was 59 seconds ago is a minute ago or now in another run.
         match kept.as_str() {
             "ago" => {}
-            "now" => lasting.push("[span]".to_owned()),
-            _ => lasting.push(kept),
+            "now" => words.push("[span]".to_owned()),
+            _ => words.push(kept),
         }
     }
 
     // "1h 58m;" is one span, and what follows it stays.
-    lasting.dedup_by(|next, before| {
-        let one = next.starts_with("[span]") && before == "[span]";
-        if one {
+    words.dedup_by(|next, before| {
+        let is_same_span = next.starts_with("[span]") && before == "[span]";
+        if is_same_span {
             std::mem::swap(next, before);
         }
-        one
+        is_same_span
     });
 
-    lasting.join(" ")
+    words.join(" ")
 }
 
 #[test]
 fn normalizing_removes_only_ids_and_times() {
     assert_eq!(
-        lasting("30 rows,  the oldest for 1h 58m; 'x'=71s;5"),
+        normalize("30 rows,  the oldest for 1h 58m; 'x'=71s;5"),
         "30 rows, the oldest for [span]; 'x'=[span];5"
     );
-    assert_eq!(lasting("2m 3s ago  7"), lasting("now 7"));
-    assert_ne!(lasting("2 rows"), lasting("3 rows"));
+    assert_eq!(normalize("2m 3s ago  7"), normalize("now 7"));
+    assert_ne!(normalize("2 rows"), normalize("3 rows"));
 }
 
 /// Runs the examples of a page one after the other, on an incident of their own.
@@ -326,7 +327,7 @@ async fn examples_are_what_the_program_prints(name: &str) {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
 
-    let mut known = Ids::of(&demo).await;
+    let mut ids = Ids::for_demo(&demo).await;
     let mut page = String::new();
     let mut different = Vec::new();
     let mut lines = text.lines().peekable();
@@ -342,11 +343,11 @@ async fn examples_are_what_the_program_prints(name: &str) {
                 shown.extend([line, "\n"]);
             }
 
-            let command = known.here(&command[2..]);
+            let command = ids.translate(&command[2..]);
             let printed = printed(&demo, &command).await;
-            known.learn(&shown, &printed);
+            ids.learn(&shown, &printed);
 
-            if lasting(&shown) != lasting(&printed) {
+            if normalize(&shown) != normalize(&printed) {
                 different.push(format!(
                     "$ {command}\n{printed}--- but the page has\n{shown}"
                 ));
@@ -356,7 +357,7 @@ async fn examples_are_what_the_program_prints(name: &str) {
         }
     }
 
-    if blesses() {
+    if is_blessing() {
         std::fs::write(path, page).unwrap();
     } else {
         let remedy = "run `WHIZBANG_BLESS=1 cargo test --test cli manual`";
@@ -409,7 +410,7 @@ fn text_of(svg: &str) -> Vec<String> {
         .map(|(_, text)| text)
         .collect();
     let is_word = |word: &&str| {
-        word.len() > 3 && *word != "just" && word.chars().all(|letter| letter.is_ascii_alphabetic())
+        word.len() > 3 && *word != "just" && word.chars().all(|c| c.is_ascii_alphabetic())
     };
     let words: std::collections::BTreeSet<&str> = text.split_whitespace().filter(is_word).collect();
 
@@ -436,12 +437,12 @@ fn the_picture_shows_what_the_program_prints() {
 
     let svg = anstyle_svg::Term::new().render_svg(&terminal.picture());
     let picture = root().join("docs/triage.svg");
-    if blesses() {
+    if is_blessing() {
         std::fs::write(picture, svg).unwrap();
     } else {
-        let known = std::fs::read_to_string(picture).unwrap();
+        let stored = std::fs::read_to_string(picture).unwrap();
         assert_eq!(
-            text_of(&known),
+            text_of(&stored),
             text_of(&svg),
             "run `WHIZBANG_BLESS=1 cargo test --test cli manual`"
         );

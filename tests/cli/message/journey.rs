@@ -39,7 +39,7 @@ impl Shop {
 
         program
             .args(["message", "show", &id.to_string(), "--fleet", "shop"])
-            .args(args.iter().copied())
+            .args(args)
             .run()
     }
 
@@ -65,9 +65,9 @@ fn event() -> Row {
 }
 
 #[tokio::test]
-async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
+async fn a_correlation_id_leads_from_the_origin_to_the_dead_letter() {
     let shop = Shop::new(Era::B, Era::EPlus).await;
-    let [placed, asked, other] = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
+    let [placed, requested, other] = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
     shop.a
         .insert(
             event()
@@ -93,14 +93,14 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
         .insert(
             DeadLetter::outbox()
                 .id(Uuid::now_v7())
-                .source(asked)
+                .source(requested)
                 .at("-5m")
                 .metadata(json!({}))
                 .body(body),
         )
         .await;
 
-    for (id, message, count) in [(placed, placed, 3), (dead, asked, 2)] {
+    for (id, message, count) in [(placed, placed, 3), (dead, requested, 2)] {
         let table = shop.show(id, &[]).stdout;
         let marked: Vec<&str> = table.lines().filter(|line| line.starts_with('*')).collect();
         assert_eq!(marked.len(), count, "{table}");
@@ -135,7 +135,10 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
 #[tokio::test]
 async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
     let shop = Shop::new(Era::A, Era::D).await;
-    let traced = |span: u32| json!({"correlationId": Uuid::nil(), "traceparent": format!("00-{}-{span:016}-01", "ab".repeat(16))});
+    let traced = |span: u32| {
+        let traceparent = format!("00-{}-{span:016}-01", "ab".repeat(16));
+        json!({"correlationId": Uuid::nil(), "traceparent": traceparent})
+    };
     let id = shop
         .a
         .insert(Row::outbox().at("-2m").metadata(traced(1)))
@@ -145,6 +148,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
         .await;
 
     let journey = shop.journey(id);
+
     assert_eq!(
         steps(&journey),
         [
@@ -170,16 +174,18 @@ async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_ori
     shop.b
         .insert(dead.status(3).column("recovered_at", time("-1h")))
         .await;
+
     assert_eq!(
         steps(&shop.journey(id)),
         ["a stored", "b received", "b died", "b recovered"]
     );
-    screens.add_text("stderr", shop.show(id, &[]).expect_status(0).stderr);
+    screens.add_stderr(&shop.show(id, &[]).expect_status(0));
 }
 
 #[tokio::test]
 async fn an_unknown_id_exits_6_and_bodies_are_refused() {
     let shop = Shop::new(Era::B, Era::E).await;
+
     shop.show(Uuid::now_v7(), &[]).expect_status(6);
     for flag in ["--payload", "--raw"] {
         assert!(

@@ -22,7 +22,7 @@ on_every_era!(
     an_operator_can_do_everything_to_dead_letters,
 );
 on_eras!([era_b B, era_c C, era_d D] a_role_with_the_grants_of_0_1_0_acts_as_before);
-on_every_era_and_e!(a_reader_needs_the_grants_of_a_reader);
+on_every_era_and_e!(read_only_commands_need_the_read_only_grants);
 on_era_e!(an_operator_replays_through_the_services_functions);
 
 /// Every command that only reads and needs rights to do so; ID is a message with a stream of the
@@ -55,34 +55,34 @@ pub const READS: &[&[&str]] = &[
 
 /// Creates a role with only the printed grants, in a database where every function needs a grant.
 /// Returns its name and login URL.
-async fn granted(db: &TestDatabase, more: &[&str]) -> (String, String) {
+async fn create_granted_role(db: &TestDatabase, flags: &[&str]) -> (String, String) {
     let (role, url) = db.create_role().await;
-    grant(db, &role, more);
+    grant(db, &role, flags);
     (role, url)
 }
 
 /// A role with the grants that version 0.1.0 printed for the era.
-async fn granted_by_0_1_0(db: &TestDatabase) -> (String, String) {
+async fn create_role_of_0_1_0(db: &TestDatabase) -> (String, String) {
     let (role, url) = db.create_role().await;
     let grants = Release::FIRST.read(&format!("grants-{}.sql", db.era().letter()));
     psql(db, &grants.replace("\"oncall\"", &format!("\"{role}\""))).expect_status(0);
     (role, url)
 }
 
-fn grant(db: &TestDatabase, role: &str, more: &[&str]) {
-    let grants = migrate(db, &[&["grants", "--role", role], more].concat()).expect_status(0);
+fn grant(db: &TestDatabase, role: &str, flags: &[&str]) {
+    let grants = migrate(db, &[&["grants", "--role", role], flags].concat()).expect_status(0);
     db.psql(&grants.stdout).expect_status(0);
 }
 
-fn at(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
+fn run_as(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
     Whizbang::new(db)
         .env("WHIZBANG_DATABASE_URL", url)
-        .args(args.iter().copied())
+        .args(args)
         .run()
 }
 
-fn act(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
-    at(db, url, &[args, &["--yes", "--reason", "x"]].concat())
+fn change_as(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
+    run_as(db, url, &[args, &["--yes", "--reason", "x"]].concat())
 }
 
 /// Cuts each line where PostgreSQL's own error text begins.
@@ -93,7 +93,7 @@ fn without_server_errors(text: &str) -> String {
         .join("\n")
 }
 
-async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
+async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let id = Uuid::now_v7();
     db.insert(Row::outbox().id(id).stream(id)).await;
@@ -105,7 +105,7 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
             .map(|word| word.replace("ID", &id.to_string()))
             .collect();
 
-        at(
+        run_as(
             &db,
             &url,
             &args.iter().map(String::as_str).collect::<Vec<_>>(),
@@ -136,7 +136,7 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
 
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (_, url) = granted(&db, &["--read-only"]).await;
+    let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom: 1").attempts(11).failures(11))
             .await;
@@ -153,7 +153,8 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("System.TwoException: 2"))
         .await;
     let before = db.checksum_wh_tables().await;
-    let looks: [(&[&str], u64); 8] = [
+
+    let previews: [(&[&str], u64); 8] = [
         (&["replay", "--all", "--override-disposition"], 4),
         (&["dlq", "hold", "--table", "outbox", "--all"], 1),
         (
@@ -177,18 +178,15 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
         (&["retry", "--error-contains", "nowhere"], 0),
     ];
 
-    for (words, count) in looks {
+    for (words, count) in previews {
         let fixed = ["--dry-run", "--reason", "r", "-o", "json"];
-        let seen = at(&db, &url, &[words, &fixed].concat()).expect_status(0);
-        assert_eq!(seen.json()["summary"]["matched"], count, "{words:?}");
-        assert_eq!(
-            seen.json()["summary"]["digest"],
-            serde_json::Value::Null,
-            "{words:?}"
-        );
-        screens.add_text(&words.join(" "), without_server_errors(&seen.stderr));
+        let output = run_as(&db, &url, &[words, &fixed].concat()).expect_status(0);
+        let summary = &output.json()["summary"];
+        assert_eq!(summary["matched"], count, "{words:?}");
+        assert_eq!(summary["digest"], serde_json::Value::Null, "{words:?}");
+        screens.add_part(&output, "stderr", without_server_errors(&output.stderr));
 
-        at(
+        run_as(
             &db,
             &url,
             &[words, &["--dry-run", "--reason", "r", "--expect", "9"]].concat(),
@@ -206,7 +204,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
 
 async fn a_reader_can_change_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (_, url) = granted(&db, &["--read-only"]).await;
+    let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
@@ -226,23 +224,24 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
     ];
 
     for verb in verbs {
-        let output = act(&db, &url, verb).expect_status(9);
+        let output = change_as(&db, &url, verb).expect_status(9);
         assert!(
             output.stderr.contains("whizbang migrate grants"),
             "{verb:?}: {}",
             output.stderr
         );
 
-        let output = act(&db, &url, &[verb, &["--dry-run"]].concat()).expect_status(0);
-        screens.add_text(&verb.join(" "), without_server_errors(&output.stderr));
+        let output = change_as(&db, &url, &[verb, &["--dry-run"]].concat()).expect_status(0);
+        screens.add_part(&output, "stderr", without_server_errors(&output.stderr));
     }
 
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
 async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
-    let (role, url) = granted(&db, &[]).await;
+    let (role, url) = create_granted_role(&db, &[]).await;
     act_on_work_rows(&db, &url).await;
+
     let forged = psql(
         &db,
         &format!(
@@ -258,14 +257,14 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
 }
 
 async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
-    let (_, url) = granted_by_0_1_0(&db).await;
+    let (_, url) = create_role_of_0_1_0(&db).await;
     act_on_work_rows(&db, &url).await;
 }
 
 #[tokio::test]
 async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let db = TestDatabase::new(Era::D).await;
-    let (role, url) = granted_by_0_1_0(&db).await;
+    let (role, url) = create_role_of_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let deploy = template::upgrade(Shape::D, Shape::Complete);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
@@ -273,18 +272,18 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
 
     let before = db.checksum_wh_tables().await;
     let words = ["replay", "--assume-own", "--allow-out-of-order", &letter];
-    let refused = act(&db, &url, &words).expect_status(9);
+    let refused = change_as(&db, &url, &words).expect_status(9);
     let missing = format!("GRANT USAGE ON SEQUENCE {SCHEMA}.");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
 
     // The suggested grants are enough.
-    let told = refused
+    let suggested = refused
         .stderr
         .split('`')
         .filter(|word| word.starts_with("GRANT "));
-    psql(&db, &told.collect::<Vec<_>>().join("\n")).expect_status(0);
-    act(&db, &url, &words).expect_status(0);
+    psql(&db, &suggested.collect::<Vec<_>>().join("\n")).expect_status(0);
+    change_as(&db, &url, &words).expect_status(0);
     assert!(refused.stderr.contains(&role));
 }
 
@@ -333,8 +332,8 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
         }
 
         for verb in verbs {
-            act(db, url, &[*verb, &[&*id, "--dry-run"]].concat()).expect_status(0);
-            let output = act(db, url, &[*verb, &[&*id]].concat());
+            change_as(db, url, &[*verb, &[&*id, "--dry-run"]].concat()).expect_status(0);
+            let output = change_as(db, url, &[*verb, &[&*id]].concat());
             assert_eq!(
                 output.status, 0,
                 "{verb:?} on {table:?}: {}{}",
@@ -345,7 +344,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
 
     if db.era() >= Era::D {
         let id = db.insert(Row::inbox().without_state()).await;
-        act(db, url, &["retry", &id.to_string()]).expect_status(0);
+        change_as(db, url, &["retry", &id.to_string()]).expect_status(0);
         let states: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM wh_inbox_state WHERE message_id = '{id}'"
@@ -356,7 +355,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
 }
 
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
-    let (role, url) = granted(&db, &[]).await;
+    let (role, url) = create_granted_role(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let stream = Uuid::now_v7();
         let event = Uuid::now_v7();
@@ -366,9 +365,9 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
             .insert(table.row().stream(stream).event(event))
             .await
             .to_string();
-        act(&db, &url, &["promote", "--generation", "v1", &id]).expect_status(0);
+        change_as(&db, &url, &["promote", "--generation", "v1", &id]).expect_status(0);
 
-        act(
+        change_as(
             &db,
             &url,
             &["replay", "--assume-own", "--allow-out-of-order", &id],
@@ -391,7 +390,7 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
         "--allow-lossy",
         &letter,
     ];
-    let refused = act(&db, &url, &words).expect_status(9);
+    let refused = change_as(&db, &url, &words).expect_status(9);
     let missing = format!("GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_recover_dead_letter(");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -411,11 +410,9 @@ async fn an_operator_can_repair_sagas() {
         let program = Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", url)
             .config(&config);
-        program
-            .args(args.iter().copied())
-            .args(["--reason", "x", "--yes"])
-            .run()
+        program.args(args).args(["--reason", "x", "--yes"]).run()
     };
+
     act(&url, &["saga", "compensate", &to_undo]).expect_status(0);
     act(&url, &["saga", "complete", &to_complete]).expect_status(5);
 
@@ -427,12 +424,13 @@ async fn an_operator_can_repair_sagas() {
     act(&db.url(), &["operation", "approve", &planned]).expect_status(0);
     act(&url, &["operation", "apply", &planned]).expect_status(0);
     act(&url, &["reconcile", "checkout", "--apply"]).expect_status(0);
+
     let swept = format!("SELECT state FROM checkouts WHERE id = '{to_sweep}'");
     assert_eq!(db.scalar::<String>(&swept).await, "COMPENSATED");
 }
 
 async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
-    let (_, url) = granted(&db, &[]).await;
+    let (_, url) = create_granted_role(&db, &[]).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let verbs: &[&[&str]] = &[
         &["dlq", "hold", &id],
@@ -448,8 +446,8 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
     ];
 
     for verb in verbs {
-        act(&db, &url, &[*verb, &["--dry-run"]].concat()).expect_status(0);
-        let output = act(&db, &url, verb);
+        change_as(&db, &url, &[*verb, &["--dry-run"]].concat()).expect_status(0);
+        let output = change_as(&db, &url, verb);
         assert_eq!(
             output.status, 0,
             "{verb:?}: {}{}",
@@ -457,28 +455,30 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         );
     }
 
-    let edited = db.insert(DeadLetter::outbox()).await.to_string();
-    let output = Whizbang::new(&db)
-        .env("WHIZBANG_DATABASE_URL", &url)
-        .args([
-            "dlq",
-            "edit",
-            &edited,
-            "--body",
-            "-",
-            "--assume-own",
-            "--allow-lossy",
-            "--allow-out-of-order",
-        ])
-        .args(["--yes", "--reason", "x"])
-        .stdin("{}")
-        .run();
-    assert_eq!(output.status, 0, "{}{}", output.stdout, output.stderr);
+    edit_a_dead_letter(&db, &url).await;
 
-    let purged: Uuid = db
+    let purge: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations WHERE action = 'purge'")
         .await;
-    act(&db, &url, &["dlq", "restore", &purged.to_string()]).expect_status(0);
+    change_as(&db, &url, &["dlq", "restore", &purge.to_string()]).expect_status(0);
+
+    replay_in_every_way(&db, &url).await;
+}
+
+async fn edit_a_dead_letter(db: &TestDatabase, url: &str) {
+    let edited = db.insert(DeadLetter::outbox()).await.to_string();
+    Whizbang::new(db)
+        .env("WHIZBANG_DATABASE_URL", url)
+        .args(["dlq", "edit", &edited, "--body", "-"])
+        .args(["--assume-own", "--allow-lossy", "--allow-out-of-order"])
+        .args(["--yes", "--reason", "x"])
+        .stdin("{}")
+        .run()
+        .expect_status(0);
+}
+
+/// Replays by a filter, a message with two dead letters, and a dead letter from the broker.
+async fn replay_in_every_way(db: &TestDatabase, url: &str) {
     db.insert(DeadLetter::outbox().message_type("Many.Placed"))
         .await;
     db.insert(DeadLetter::outbox().message_type("Many.Placed"))
@@ -492,8 +492,8 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         "--allow-lossy",
         "--allow-out-of-order",
     ];
-    act(&db, &url, &[&many[..], &["--dry-run"]].concat()).expect_status(0);
-    act(&db, &url, &many).expect_status(0);
+    change_as(db, url, &[&many[..], &["--dry-run"]].concat()).expect_status(0);
+    change_as(db, url, &many).expect_status(0);
 
     let message = Uuid::now_v7();
     db.insert(DeadLetter::alone().source(message).at("-2h"))
@@ -502,24 +502,21 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         .await;
     db.insert(Row::deduplication(message, 3)).await;
 
-    let output = act(
-        &db,
-        &url,
-        &[
-            "replay",
-            &message.to_string(),
-            "--supersede-older",
-            "--assume-own",
-            "--again",
-        ],
-    );
-    output.expect_status(0);
+    let id = message.to_string();
+    let supersede = [
+        "replay",
+        &id,
+        "--supersede-older",
+        "--assume-own",
+        "--again",
+    ];
+    change_as(db, url, &supersede).expect_status(0);
 
     if db.era() != Era::B && db.era() < Era::E {
         let broker = db.insert(DeadLetter::broker()).await.to_string();
-        act(
-            &db,
-            &url,
+        change_as(
+            db,
+            url,
             &["replay", &broker, "--assume-own", "--allow-lossy"],
         )
         .expect_status(0);

@@ -1,6 +1,7 @@
 //! `migrate`: our own schema, the stand-alone schema, and privileges.
 
 pub mod grants;
+mod stand_alone;
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -14,13 +15,12 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
-use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(run_keeps_its_bookkeeping_away_from_the_service,);
+on_every_era!(run_keeps_its_bookkeeping_away_from_the_service);
 
-fn migrations() -> u64 {
+fn migration_count() -> u64 {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator");
     std::fs::read_dir(folder).unwrap().count() as u64
 }
@@ -41,21 +41,14 @@ async fn commands_that_print_sql_take_no_format() {
 }
 
 pub fn migrate(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(["migrate"])
-        .args(args.iter().copied())
-        .run()
+    Whizbang::new(db).args(["migrate"]).args(args).run()
 }
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = [
         "migrate", "run", "--yes", "--reason", "set up", "-o", "json",
     ];
-    Whizbang::new(db)
-        .by_owner()
-        .args(fixed)
-        .args(args.iter().copied())
-        .run()
+    Whizbang::new(db).by_owner().args(fixed).args(args).run()
 }
 
 pub fn psql(db: &TestDatabase, script: &str) -> Output {
@@ -101,21 +94,26 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     let report = run(&db, &[]).expect_status(0).json();
     let summary = &report["summary"];
     assert_eq!(
-        (summary["matched"].as_u64(), summary["done"].as_u64()),
-        (Some(migrations()), Some(migrations())),
+        summary["matched"].as_u64(),
+        Some(migration_count()),
+        "{report}"
+    );
+    assert_eq!(
+        summary["done"].as_u64(),
+        Some(migration_count()),
         "{report}"
     );
     assert!(up_to_date(&db));
     assert_eq!(before, db.checksum_wh_tables().await);
 
-    let homes: Vec<String> = db
+    let schemas: Vec<String> = db
         .scalar(
             "SELECT array_agg(n.nspname::text)
                FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
              WHERE c.relname = '_sqlx_migrations'",
         )
         .await;
-    assert_eq!(homes, ["whizbang_operator"]);
+    assert_eq!(schemas, ["whizbang_operator"]);
 
     let record: String = db
         .scalar(
@@ -136,7 +134,8 @@ async fn run_is_idempotent() {
 
     let again = run(&db, &[]).expect_status(0);
     assert_eq!(again.json()["summary"]["matched"].as_u64(), Some(0));
-    screens.add_text("stderr", &again.stderr);
+
+    screens.add_stderr(&again);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -145,7 +144,7 @@ async fn run_is_idempotent() {
 }
 
 #[tokio::test]
-async fn runs_at_the_same_time_apply_each_migration_once() {
+async fn concurrent_runs_apply_each_migration_once() {
     let db = TestDatabase::empty().await;
     let program = || {
         Whizbang::new(&db).by_owner().args([
@@ -184,11 +183,11 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
         .json();
     assert_eq!(
         preview["summary"]["pending"].as_u64(),
-        Some(migrations()),
+        Some(migration_count()),
         "{preview}"
     );
 
-    let another = (migrations() + 1).to_string();
+    let another = (migration_count() + 1).to_string();
     migrate(
         &db,
         &["run", "--reason", "x", "--yes", "--expect", &another],
@@ -230,179 +229,8 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
         .expect_status(0);
 }
 
-#[tokio::test]
-async fn psql_can_run_a_stand_alone_plan() {
-    let db = TestDatabase::empty().await;
-    let plan = migrate(&db, &["plan", "--stand-alone", "--schema", "Odd \"name"]).expect_status(0);
-    psql(&db, &plan.stdout).expect_status(0);
-    assert!(up_to_date(&db));
-
-    Whizbang::new(&db)
-        .args(["dlq", "list"])
-        .run()
-        .expect_status(0);
-}
-
-#[tokio::test]
-async fn a_stand_alone_run_serves_an_empty_database() {
-    for schema in ["public", "odd name"] {
-        let db = TestDatabase::empty().await;
-        run(&db, &["--stand-alone", "--schema", schema]).expect_status(0);
-        let home: String = db
-            .scalar("SELECT service FROM whizbang_operator.operations")
-            .await;
-        assert_eq!(home, schema);
-
-        Whizbang::new(&db)
-            .args(["dlq", "list"])
-            .run()
-            .expect_status(0);
-    }
-}
-
-#[tokio::test]
-async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
-    let db = TestDatabase::new(Era::C).await;
-    let before = db.checksum_wh_tables().await;
-    let refused = run(&db, &["--stand-alone", "--schema", "another"])
-        .expect_status(6)
-        .json();
-    assert_eq!(
-        refused["data"][0]["code"], "whizbang-tables-exist",
-        "{refused}"
-    );
-    assert_eq!(before, db.checksum_wh_tables().await);
-    assert!(
-        db.scalar::<bool>("SELECT to_regnamespace('another') IS NULL")
-            .await
-    );
-
-    let recorded: String = db
-        .scalar("SELECT string_agg(state, ',') FROM whizbang_operator.operations")
-        .await;
-    assert_eq!(recorded, "refused");
-
-    // Nor is a schema taken over that a service migrates itself.
-    db.execute(
-        "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id) \
-         VALUES ('001', '', 1)",
-    )
-    .await;
-    migrate(&db, &["plan", "--stand-alone"]).expect_status(6);
-}
-
-/// Copies the service's rows to tables outside its schema.
-async fn keep_rows(db: &TestDatabase) -> Vec<String> {
-    let tables: Vec<String> = db
-        .scalar(
-            "SELECT array_agg(relname::text) FROM pg_class
-             WHERE relnamespace = 'orders'::regnamespace AND relkind = 'r'",
-        )
-        .await;
-
-    db.execute("CREATE SCHEMA kept").await;
-    for table in &tables {
-        db.execute(&format!(
-            "CREATE TABLE kept.of_{table} AS SELECT to_jsonb(row) AS row FROM orders.{table} AS row"
-        ))
-        .await;
-    }
-
-    tables
-}
-
-/// Counts the copied rows that are now missing or changed.
-async fn lost(db: &TestDatabase, table: &str) -> i64 {
-    let rows = match table {
-        "wh_inbox" => {
-            "SELECT to_jsonb(i) || to_jsonb(s) AS row \
-             FROM orders.wh_inbox i JOIN orders.wh_inbox_state s USING (message_id)"
-        }
-        _ => &format!("SELECT to_jsonb(t) AS row FROM orders.{table} AS t"),
-    };
-
-    let sql = format!(
-        "SELECT count(*) FROM (
-         SELECT row FROM kept.of_{table}
-         EXCEPT ALL
-         SELECT (SELECT jsonb_object_agg(key, value) FROM jsonb_each(now.row) WHERE known.row ? key)
-           FROM ({rows}) AS now, (SELECT row FROM kept.of_{table} LIMIT 1) AS known) AS lost"
-    );
-    db.scalar(&sql).await
-}
-
-#[tokio::test]
-async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
-    let mut screens = Screens::new();
-    for by_plan in [false, true] {
-        let db = TestDatabase::released(Release::FIRST).await;
-        db.execute(
-            "INSERT INTO orders.wh_receptor_processing (id, event_id, receptor_name, stream_id)
-             SELECT event_id, event_id, 'kept', stream_id FROM orders.wh_event_store LIMIT 1",
-        )
-        .await;
-
-        let tables = keep_rows(&db).await;
-        let before = db.checksum_wh_tables().await;
-
-        db.execute("UPDATE orders.wh_service_instances SET last_heartbeat_at = now()")
-            .await;
-        let refused = run(&db, &["--stand-alone"]).expect_status(6).json();
-        assert_eq!(refused["data"][0]["code"], "instances-alive", "{refused}");
-
-        db.execute(
-            "UPDATE orders.wh_service_instances i
-               SET last_heartbeat_at = (row ->> 'last_heartbeat_at')::timestamptz
-             FROM kept.of_wh_service_instances WHERE row ->> 'instance_id' = i.instance_id::text",
-        )
-        .await;
-
-        let preview = run(&db, &["--stand-alone", "--dry-run"])
-            .expect_status(0)
-            .json();
-        screens.add_text("message", &preview["data"][0]["message"]);
-        assert_eq!(before, db.checksum_wh_tables().await);
-
-        if by_plan {
-            let plan = migrate(&db, &["plan", "--stand-alone"]).expect_status(0);
-            psql(&db, &plan.stdout).expect_status(0);
-        } else {
-            run(&db, &["--stand-alone"]).expect_status(0);
-        }
-
-        for table in &tables {
-            assert_eq!(lost(&db, table).await, 0, "{table}");
-        }
-
-        let again = run(&db, &["--stand-alone"]).expect_status(0).json();
-        assert_eq!(again["summary"]["matched"], 0, "{again}");
-
-        // It works as a new one does.
-        let letter: Uuid = db
-            .scalar(
-                "SELECT dead_letter_id FROM orders.wh_dead_letters
-                 WHERE source_table = 'wh_outbox' AND recovery_status = 0
-                   ORDER BY dead_letter_id DESC LIMIT 1",
-            )
-            .await;
-
-        let words = ["replay", "--allow-out-of-order", "--yes", "--reason", "x"];
-        Whizbang::new(&db)
-            .args(words)
-            .args([letter.to_string()])
-            .run()
-            .expect_status(0);
-
-        Whizbang::new(&db)
-            .args(["audit", "verify"])
-            .run()
-            .expect_status(0);
-    }
-}
-
-#[tokio::test]
-async fn an_older_schema_is_upgraded_with_its_records() {
-    let db = TestDatabase::new(Era::C).await;
+/// Replaces the operator schema by its first version, with one settled operation.
+async fn downgrade_to_first_migration(db: &TestDatabase) {
     let kept = "CREATE TABLE public.kept AS SELECT * FROM whizbang_operator._sqlx_migrations \
                 WHERE version = 1";
     db.execute(kept).await;
@@ -416,15 +244,23 @@ async fn an_older_schema_is_upgraded_with_its_records() {
     );
     db.execute(&format!(
         "{older}; INSERT INTO _sqlx_migrations SELECT * FROM public.kept; DROP TABLE public.kept;
-         INSERT INTO operations (operation_id, action, service, actor, os_user, host, reason, tool_version, era)
-         VALUES ('00000000-0000-4000-8000-000000000001', 'park', '{SCHEMA}', 'a', 'a', 'h', 'r', '0.1.0', 'C');
+         INSERT INTO operations
+           (operation_id, action, service, actor, os_user, host, reason, tool_version, era)
+         VALUES ('00000000-0000-4000-8000-000000000001', 'park', '{SCHEMA}', 'a', 'a', 'h', 'r',
+           '0.1.0', 'C');
          INSERT INTO items (operation_id, ordinal, named, result, before)
-         SELECT operation_id, n, n::text, 'done', '{{\"a\": 1}}' FROM operations, generate_series(0, 2) AS n;
+         SELECT operation_id, n, n::text, 'done', '{{\"a\": 1}}'
+           FROM operations, generate_series(0, 2) AS n;
          UPDATE operations SET state = 'settled', settled_at = now(), matched = 3, done = 3;
          SELECT append_audit(operation_id) FROM operations"
     ))
     .await;
+}
 
+#[tokio::test]
+async fn an_older_schema_is_upgraded_with_its_records() {
+    let db = TestDatabase::new(Era::C).await;
+    downgrade_to_first_migration(&db).await;
     let id = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let changes: [&[&str]; 4] = [
@@ -436,7 +272,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
 
     let act = |args: &[&str]| {
         Whizbang::new(&db)
-            .args(args.iter().copied())
+            .args(args)
             .args(["--yes", "--reason", "r"])
             .run()
     };
@@ -453,32 +289,32 @@ async fn an_older_schema_is_upgraded_with_its_records() {
 
     assert_eq!(before, db.checksum_wh_tables().await);
 
-    let look = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
-    let refused = look(&["audit", "verify"]).expect_status(7);
+    let read = |args: &[&str]| Whizbang::new(&db).args(args).run();
+    let refused = read(&["audit", "verify"]).expect_status(7);
     assert!(
         refused.stderr.contains("whizbang migrate run"),
         "{}",
         refused.stderr
     );
 
-    look(&["dlq", "list"]).expect_status(0);
-    look(&["message", "show", &id]).expect_status(0);
+    read(&["dlq", "list"]).expect_status(0);
+    read(&["message", "show", &id]).expect_status(0);
 
     assert_eq!(
         run(&db, &[]).expect_status(0).json()["summary"]["done"].as_u64(),
-        Some(migrations() - 1)
+        Some(migration_count() - 1)
     );
 
-    look(&["audit", "verify"]).expect_status(0);
+    read(&["audit", "verify"]).expect_status(0);
     act(&["park", &id]).expect_status(0);
-    look(&["audit", "verify"]).expect_status(0);
+    read(&["audit", "verify"]).expect_status(0);
     db.execute(
         "SET session_replication_role = replica; \
          UPDATE whizbang_operator.items SET message = 'x' WHERE ordinal = 1",
     )
     .await;
 
-    look(&["audit", "verify"]).expect_status(1);
+    read(&["audit", "verify"]).expect_status(1);
 }
 
 #[tokio::test]
@@ -529,41 +365,36 @@ async fn run_refuses_a_pooler() {
 }
 
 #[tokio::test]
-async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
+async fn a_dry_run_suggests_yes_only_if_the_real_run_would_change_something() {
     let mut screens = Screens::new();
-    let mut preview = |program: Whizbang, args: &[&str]| {
-        let dry = ["migrate", "run", "--dry-run", "--reason", "x"];
-        let told = program
-            .args(dry)
-            .args(args.iter().copied())
+    let mut preview = |db: &TestDatabase, args: &[&str]| {
+        let output = Whizbang::new(db)
+            .by_owner()
+            .args(["migrate", "run", "--dry-run", "--reason", "x"])
+            .args(args)
             .run()
-            .expect_status(0)
-            .stderr;
-        screens.add_text(&[&dry, args].concat().join(" "), &told);
-        told
+            .expect_status(0);
+        screens.add_stderr(&output);
+        output.stderr
     };
 
     let db = TestDatabase::empty().await;
-    let asks = |told: &str| told.contains("--yes");
-    let told = preview(Whizbang::new(&db).by_owner(), &[]);
-    assert!(asks(&told), "{told}");
+    let stderr = preview(&db, &[]);
+    assert!(stderr.contains("--yes"), "{stderr}");
 
-    let told = preview(Whizbang::new(&db).by_owner(), &["--expect", "70"]);
-    assert!(!asks(&told), "{told}");
+    let stderr = preview(&db, &["--expect", "70"]);
+    assert!(!stderr.contains("--yes"), "{stderr}");
 
     let db = TestDatabase::new(Era::C).await;
-    let told = preview(
-        Whizbang::new(&db).by_owner(),
-        &["--stand-alone", "--schema", "another"],
-    );
-    assert!(!asks(&told), "{told}");
+    let stderr = preview(&db, &["--stand-alone", "--schema", "another"]);
+    assert!(!stderr.contains("--yes"), "{stderr}");
 
-    let told = preview(Whizbang::new(&db).by_owner(), &[]);
-    assert!(!asks(&told), "{told}");
+    let stderr = preview(&db, &[]);
+    assert!(!stderr.contains("--yes"), "{stderr}");
 }
 
 #[tokio::test]
-async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
+async fn a_run_whose_commit_is_lost_asks_the_server_for_the_outcome() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let proxy = Proxy::to(&db.tcp_url());
@@ -594,6 +425,7 @@ async fn run_without_the_privilege_names_the_plan() {
     let db = TestDatabase::empty().await;
     let (_, url) = db.create_role().await;
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", url);
+
     let output = program
         .args(["migrate", "run", "--yes", "--reason", "x"])
         .run()

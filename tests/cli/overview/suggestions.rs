@@ -8,7 +8,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-fn started() -> Demo {
+fn started_demo() -> Demo {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
     demo
@@ -45,21 +45,16 @@ fn follow(demo: &Demo, output: &Output, start: &str) -> Output {
 
 #[test]
 fn each_count_equals_the_rows_of_its_command() {
-    let demo = started();
+    let demo = started_demo();
     let overview = &rows(&demo, "overview")[0];
+
     let lines = ["needs", "on_hold"]
         .into_iter()
         .flat_map(|list| overview[list].as_array().unwrap());
     let mut compared = 0;
     for line in lines {
-        let Ok(count) = line["text"]
-            .as_str()
-            .unwrap()
-            .split(' ')
-            .next()
-            .unwrap()
-            .parse::<u64>()
-        else {
+        let first_word = line["text"].as_str().unwrap().split(' ').next().unwrap();
+        let Ok(count) = first_word.parse::<u64>() else {
             continue;
         };
 
@@ -88,8 +83,10 @@ fn each_count_equals_the_rows_of_its_command() {
 
 #[test]
 fn the_suggested_commands_change_something_and_held_work_stays_listed() {
-    let demo = started();
+    let demo = started_demo();
+
     follow(&demo, &run(&demo, "poison list"), "promote").expect_status(0);
+
     let groups = "dlq groups --status undecided";
     assert!(
         run(&demo, groups)
@@ -126,7 +123,7 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
 
 #[test]
 fn a_manual_repair_closes_the_findings_of_its_saga() {
-    let demo = started();
+    let demo = started_demo();
     follow(&demo, &run(&demo, "saga stuck"), "reconcile");
     let saga = rows(&demo, "saga list --standing compensation-failed")[0]["saga_id"]
         .as_str()
@@ -138,6 +135,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
             .filter(|row| row["saga_id"] == *saga)
             .count()
     };
+
     assert!(open() > 0);
     assert!(
         rows(&demo, &format!("finding show {saga}"))
@@ -156,8 +154,8 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
 
 #[test]
 fn the_overview_and_a_preview_fit_a_small_terminal() {
-    let demo = started();
-    for (line, most) in [("overview", 23), ("replay --all --dry-run", 17)] {
+    let demo = started_demo();
+    for (line, max_lines) in [("overview", 23), ("replay --all --dry-run", 17)] {
         let command = demo.command(
             &line
                 .split(' ')
@@ -176,7 +174,7 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
             .lines()
             .filter(|line| !line.contains("checking items"))
             .collect();
-        assert!(lines.len() <= most, "{screen}");
+        assert!(lines.len() <= max_lines, "{screen}");
     }
 }
 
@@ -204,6 +202,7 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
         "dlq hold {letter} --reason by-hand --yes --actor maria"
     ));
     run(&format!("runbook {} --yes", runbook.display()));
+
     assert!(!run("audit list").stdout.contains("idle run"));
     assert!(run("audit list --all").stdout.contains("idle run"));
     assert!(run("audit list -o json").stdout.contains("idle run"));

@@ -1,5 +1,5 @@
-//! Whatever breaks, each saga comes to its end or to a failed compensation with a finding, and
-//! nothing is done twice.
+//! After any failure, each saga ends or has a failed compensation with a finding, and no repair is
+//! made twice.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use super::*;
 use crate::saga::repair::{begun, killed_while_it_holds};
 use crate::support::screens::Screens;
 
-/// Every saga is at its end, or its compensation failed and somebody is told.
-async fn all_is_settled(db: &TestDatabase) {
+/// Every saga has ended, or has an open finding for its failed compensation.
+async fn assert_all_settled(db: &TestDatabase) {
     let open: i64 = db
         .scalar(
             "SELECT count(*) FROM checkouts AS c
@@ -27,7 +27,8 @@ async fn all_is_settled(db: &TestDatabase) {
              GROUP BY checkout HAVING count(*) > 1) AS twice",
         )
         .await;
-    assert_eq!((open, twice), (0, 0));
+    assert_eq!(open, 0);
+    assert_eq!(twice, 0);
 }
 
 #[tokio::test]
@@ -45,16 +46,19 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
     let program = Whizbang::new(&db)
         .config(&slow)
         .args(["reconcile", "checkout"])
-        .args(APPLY.iter().copied());
+        .args(APPLY);
+
     let running = program.spawn();
-    let making = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
+    let is_running = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
                   query LIKE '%slowly%' AND pid <> pg_backend_pid())";
-    db.until(&format!("SELECT {making}")).await;
+    db.until(&format!("SELECT {is_running}")).await;
     running.signal(Signal::SIGKILL);
     running.wait();
-    db.until(&format!("SELECT NOT {making}")).await;
+    db.until(&format!("SELECT NOT {is_running}")).await;
+
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
-    all_is_settled(&db).await;
+
+    assert_all_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
 }
 
@@ -69,20 +73,21 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     let program = Whizbang::new(&db)
         .config(&config)
         .args(["reconcile", "checkout"])
-        .args(APPLY.iter().copied());
+        .args(APPLY);
+
     let running = program.spawn();
     begun(folder.path()).await;
     running.signal(Signal::SIGKILL);
     running.wait();
     tokio::time::sleep(Duration::from_millis(1_100)).await;
 
-    // It had its time, and the capture is still there: a person has to see to it.
+    // The settle time is over and the capture is still there, so it needs a manual repair.
     reconcile(&db, &config, APPLY).expect_status(1);
-    all_is_settled(&db).await;
+    assert_all_settled(&db).await;
     reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(keys(folder.path()).len(), 1);
 
-    all_is_settled(&db).await;
+    assert_all_settled(&db).await;
 }
 
 #[tokio::test]
@@ -90,13 +95,17 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
     let (db, id) = paid("WAITING").await;
     let unpaid = checkout(2, "WAITING").times("-3h", "-2h").insert(&db).await;
     let config = format!("{}{COMPLETE}", by_policy("probe-and-complete"));
+
     reconcile(&db, &config, APPLY).expect_status(0);
 
-    let of = |id: &str| format!("SELECT state FROM checkouts WHERE id = '{id}'");
-    assert_eq!(db.scalar::<String>(&of(&id)).await, "COMPLETED");
-    assert_eq!(db.scalar::<String>(&of(&unpaid)).await, "COMPENSATED");
+    let state_query = |id: &str| format!("SELECT state FROM checkouts WHERE id = '{id}'");
+    assert_eq!(db.scalar::<String>(&state_query(&id)).await, "COMPLETED");
+    assert_eq!(
+        db.scalar::<String>(&state_query(&unpaid)).await,
+        "COMPENSATED"
+    );
 
-    all_is_settled(&db).await;
+    assert_all_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM captures").await, 1);
 }
 
@@ -110,7 +119,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     let output = reconcile(&db, &by_policy("compensate"), APPLY).expect_status(1);
     assert_eq!(rows(&output)[0]["repair_state"], "compensation-failed");
 
-    all_is_settled(&db).await;
+    assert_all_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 
     let check = Whizbang::new(&db)
@@ -118,7 +127,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
         .args(["check", "compensation-failed"]);
     screens.add(&check.run().expect_status(2));
 
-    // It comes after all; a person has that confirmed.
+    // The compensation takes effect after all, and an operator has that confirmed.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
         .await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
@@ -141,11 +150,11 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
     db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()")
         .await;
     let proposed = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
-    screens.add_text("message", &rows(&proposed)[0]["message"]);
+    screens.add_field(&proposed, "/data/0/message");
 
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
-    let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
-    assert_eq!(db.scalar::<i64>(&back).await, 1);
+    let released = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
+    assert_eq!(db.scalar::<i64>(&released).await, 1);
     assert_eq!(
         rows(&reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0)).len(),
         0

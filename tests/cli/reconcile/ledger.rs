@@ -1,9 +1,10 @@
-//! The saga log against a provider's report.
+//! `reconcile --ledger`: compares the sagas with a provider's report.
 
 use super::*;
+use crate::support::row::time;
 use crate::support::screens::Screens;
 
-fn compared(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
+fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
     let program = Whizbang::new(db).config(&by_policy("compensate"));
     std::fs::write(program.home().join("captures.csv"), csv).unwrap();
     let args = [
@@ -15,13 +16,13 @@ fn compared(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
         "captures.csv",
     ];
 
-    program.args(args).args(more.iter().copied()).run()
+    program.args(args).args(more).run()
 }
 
 #[tokio::test]
 async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
-    let (db, fine) = paid("COMPLETED").await;
-    let mut ids = vec![fine];
+    let (db, matching) = paid("COMPLETED").await;
+    let mut ids = vec![matching];
     for n in 2..=4 {
         ids.push(captured(&db, n, "COMPLETED").await);
     }
@@ -33,35 +34,31 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         .await;
     let orphan = checkout_id(99);
     let csv = format!(
-        "when,order,total,unit\n1,{},12.5,EUR\n1,{},12.50,EUR\n2,{},12.50,EUR\n1,{},\"12.49\",EUR\n1,{orphan},7,EUR\n",
+        "when,order,total,unit\n\
+         1,{},12.5,EUR\n\
+         1,{},12.50,EUR\n\
+         2,{},12.50,EUR\n\
+         1,{},\"12.49\",EUR\n\
+         1,{orphan},7,EUR\n",
         ids[0], ids[1], ids[1], ids[2]
     );
+    let as_of = time("-10m");
+    let columns = ["--key", "order", "--amount", "total", "--currency", "unit"];
+    let flags = [&columns[..], &["--as-of", &as_of], APPLY].concat();
 
-    let columns = [
-        "--key",
-        "order",
-        "--amount",
-        "total",
-        "--currency",
-        "unit",
-        "--as-of",
-        "10m",
-    ];
+    let output = compare_with_ledger(&db, &csv, &flags).expect_status(0);
 
-    let as_of = crate::support::row::time("-10m");
-    let columns = [&columns[..7], &[as_of.as_str()]].concat();
-    let output = compared(&db, &csv, &[&columns[..], APPLY].concat()).expect_status(0);
-    let wrong = |id: &str| {
+    let mismatch = |id: &str| {
         let rows = rows(&output);
         let row = rows.iter().find(|row| row["saga_id"] == id)?;
         assert_eq!(row["repair"], "human");
         Some(row["wrong"][0].as_str()?.split(':').next()?.to_owned())
     };
 
-    let told: Vec<Option<String>> = ids
+    let mismatches: Vec<Option<String>> = ids
         .iter()
         .chain([&orphan, &young])
-        .map(|id| wrong(id))
+        .map(|id| mismatch(id))
         .collect();
 
     let expected = [
@@ -73,7 +70,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         None,
     ];
     assert_eq!(
-        told,
+        mismatches,
         expected.map(|word| word.map(str::to_owned)),
         "{}",
         output.stdout
@@ -86,12 +83,13 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
 }
 
 #[tokio::test]
-async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
+async fn a_ledger_reads_the_same_in_every_spreadsheet_format() {
     let (db, id) = paid("COMPLETED").await;
     db.execute("UPDATE checkouts SET amount = 1228.98").await;
     let as_of = ["--as-of", "now"];
     let utf16 =
         |text: &str| -> Vec<u8> { text.encode_utf16().flat_map(u16::to_le_bytes).collect() };
+
     for text in [
         format!("saga_id,amount,currency\n{id},1228.98,EUR\n").into_bytes(),
         format!("saga_id;amount;currency\r\n{id};1228,98;EUR\r\n").into_bytes(),
@@ -107,7 +105,7 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
         .into_bytes(),
         format!("saga_id;amount;currency\n{id};1.200;EUR\n{id};28,98;EUR\n").into_bytes(),
     ] {
-        let output = compared(&db, &text, &as_of).expect_status(0);
+        let output = compare_with_ledger(&db, &text, &as_of).expect_status(0);
         assert_eq!(
             rows(&output).len(),
             0,
@@ -118,7 +116,7 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
     }
 
     let other = format!("saga_id,amount,currency\n{id},1228.98,JPY\n");
-    let output = compared(&db, &other, &as_of).expect_status(0);
+    let output = compare_with_ledger(&db, &other, &as_of).expect_status(0);
     assert!(
         rows(&output)[0]["wrong"][0]
             .as_str()
@@ -130,12 +128,12 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
 }
 
 #[tokio::test]
-async fn an_empty_or_ambiguous_report_changes_no_finding() {
+async fn an_empty_or_ambiguous_ledger_changes_no_finding() {
     let mut screens = Screens::new();
     let (db, id) = paid("COMPLETED").await;
     let other = captured(&db, 2, "COMPLETED").await;
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");
-    compared(&db, &good, &["--as-of", "now"]).expect_status(0);
+    compare_with_ledger(&db, &good, &["--as-of", "now"]).expect_status(0);
 
     let findings = "SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' \
                     ORDER BY saga_id) FROM whizbang_operator.findings";
@@ -158,7 +156,7 @@ async fn an_empty_or_ambiguous_report_changes_no_finding() {
 
     for (csv, more) in cases {
         screens.add_text("captures.csv", &csv);
-        screens.add(&compared(&db, &csv, more).expect_status(2));
+        screens.add(&compare_with_ledger(&db, &csv, more).expect_status(2));
     }
 
     assert_eq!(db.scalar::<String>(findings).await, before);

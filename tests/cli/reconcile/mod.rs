@@ -1,4 +1,4 @@
-//! `reconcile`: what it finds, what it proposes, and what it makes of it.
+//! `reconcile`: what it finds, proposes and repairs.
 
 use serde_json::{Value, json};
 
@@ -12,7 +12,7 @@ mod chaos;
 mod ledger;
 mod scenarios;
 
-/// The policy compensates, at once after the deadline.
+/// A configuration with this repair policy, which applies right after the deadline.
 fn by_policy(policy: &str) -> String {
     config(
         &format!("settle = \"1ms\"\nrepair = \"{policy}\""),
@@ -40,19 +40,15 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
     let config = by_policy("compensate");
     let proposed = reconcile(&db, &config, &[]).expect_status(0);
     let row = &rows(&proposed)[0];
-    assert_eq!((rows(&proposed).len(), &row["saga_id"]), (1, &json!(id)));
-    assert_eq!(
-        (&row["repair"], &row["probes"], &row["result"]),
-        (
-            &json!("compensate"),
-            &json!(["payment durable"]),
-            &Value::Null
-        )
-    );
+    assert_eq!(rows(&proposed).len(), 1);
+    assert_eq!(row["saga_id"], json!(id));
+    assert_eq!(row["repair"], "compensate");
+    assert_eq!(row["probes"], json!(["payment durable"]));
+    assert_eq!(row["result"], Value::Null);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 
-    let made = reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!(rows(&made)[0]["result"], "done", "{}", made.stdout);
+    let applied = reconcile(&db, &config, APPLY).expect_status(0);
+    assert_eq!(rows(&applied)[0]["result"], "done", "{}", applied.stdout);
     assert_eq!(
         db.scalar::<String>("SELECT state FROM whizbang_operator.findings")
             .await,
@@ -80,7 +76,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     let config = by_policy("compensate").replace("count(*) > 0 AS durable", &silent);
     let output = reconcile(&db, &config, APPLY).expect_status(1);
     assert_eq!(output.json()["summary"]["applied"], false);
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 
     // A command is suggested only if it would be accepted, and then in full.
@@ -97,17 +93,12 @@ async fn a_participant_that_is_down_stops_all_repairs() {
 
     let output =
         reconcile(&db, &config, &[APPLY, &["--max-unknown", "20%"]].concat()).expect_status(0);
-    assert_eq!(
-        (
-            &output.json()["summary"]["wait"],
-            db.scalar::<i64>("SELECT count(*) FROM refunds").await
-        ),
-        (&json!(1), 7)
-    );
+    assert_eq!(output.json()["summary"]["wait"], 1);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 7);
 }
 
 #[tokio::test]
-async fn no_more_repairs_are_begun_than_asked_for() {
+async fn max_repairs_limits_the_repairs() {
     let (db, _) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
     captured(&db, 3, "PAID").await;
@@ -129,7 +120,7 @@ async fn no_more_repairs_are_begun_than_asked_for() {
 }
 
 #[tokio::test]
-async fn two_reconcilers_at_the_same_moment_repair_once() {
+async fn concurrent_reconcilers_repair_once() {
     let (db, _) = paid("PAID").await;
     let sql = REFUND.replace(
         "WHERE id = $1::uuid",
@@ -142,26 +133,29 @@ async fn two_reconcilers_at_the_same_moment_repair_once() {
     let program = Whizbang::new(&db)
         .config(&config)
         .args(["reconcile", "checkout"])
-        .args(APPLY.iter().copied());
+        .args(APPLY);
+
     let first = program.spawn();
     db.until(LOCKED).await;
     reconcile(&db, &config, APPLY).expect_status(6);
     reconcile(&db, &config, &[APPLY, &["--skip-if-running"]].concat()).expect_status(0);
     first.wait().expect_status(0);
+
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
 }
 
-/// Shipped without paid, by the tables of the tests.
+/// An invariant that is violated by a checkout that was shipped but not paid.
 const SHIPPED: &str = r#"
 [[invariant]]
 name = "shipped-without-paid"
 saga = "checkout"
 repair = "POLICY"
-query = "SELECT id AS saga_id, state FROM checkouts AS c WHERE state = 'SHIPPED' AND NOT EXISTS (SELECT FROM captures WHERE checkout = c.id)"
+query = """SELECT id AS saga_id, state FROM checkouts AS c \
+           WHERE state = 'SHIPPED' AND NOT EXISTS (SELECT FROM captures WHERE checkout = c.id)"""
 "#;
 
 #[tokio::test]
-async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_a_person_settled_it() {
+async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_resolved() {
     let (db, _) = paid("COMPLETED").await;
     let id = checkout(2, "SHIPPED").insert(&db).await;
     let with = |policy: &str| {
@@ -171,17 +165,14 @@ async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_a_per
             SHIPPED.replace("POLICY", policy)
         )
     };
+
     let output = reconcile(&db, &with("human"), APPLY).expect_status(0);
-    assert_eq!(
-        (&rows(&output)[0]["saga_id"], &rows(&output)[0]["repair"]),
-        (&json!(id), &json!("human"))
-    );
+    assert_eq!(rows(&output)[0]["saga_id"], json!(id));
+    assert_eq!(rows(&output)[0]["repair"], "human");
 
     let output = reconcile(&db, &with("compensate"), &[]).expect_status(0);
-    assert_eq!(
-        (&rows(&output)[0]["repair"], &rows(&output)[0]["invariant"]),
-        (&json!("compensate"), &json!("shipped-without-paid"))
-    );
+    assert_eq!(rows(&output)[0]["repair"], "compensate");
+    assert_eq!(rows(&output)[0]["invariant"], "shipped-without-paid");
 
     let finding: String = db
         .scalar("SELECT finding_id::text FROM whizbang_operator.findings WHERE state = 'open'")
@@ -211,7 +202,9 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
         .replace("POLICY", "human")
         .replace("FROM checkouts", "FROM gone");
     let config = format!("{}{broken}", by_policy("compensate"));
+
     let output = reconcile(&db, &config, APPLY).expect_status(78);
+
     assert!(
         output.stderr.contains("shipped-without-paid"),
         "{}",
@@ -219,13 +212,13 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 
-    let looked = reconcile(&db, &config, &[]).expect_status(3);
+    let proposed = reconcile(&db, &config, &[]).expect_status(3);
     assert!(
-        looked.stderr.contains("shipped-without-paid"),
+        proposed.stderr.contains("shipped-without-paid"),
         "{}",
-        looked.stderr
+        proposed.stderr
     );
-    assert!(!looked.stderr.contains("--apply"), "{}", looked.stderr);
+    assert!(!proposed.stderr.contains("--apply"), "{}", proposed.stderr);
 }
 
 #[tokio::test]
@@ -264,10 +257,8 @@ async fn a_saga_without_an_id_harms_no_other() {
     let nameless = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
     let config = by_policy("compensate").replace("SELECT id AS saga_id", &nameless);
     let output = reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!(
-        (rows(&output).len(), &rows(&output)[0]["saga_id"]),
-        (1, &json!(id))
-    );
+    assert_eq!(rows(&output).len(), 1);
+    assert_eq!(rows(&output)[0]["saga_id"], json!(id));
     assert_eq!(output.json()["summary"]["overdue_unknown"], 1);
 
     let list = Whizbang::new(&db)
@@ -275,7 +266,7 @@ async fn a_saga_without_an_id_harms_no_other() {
         .args(["saga", "list"])
         .run()
         .expect_status(0);
-    screens.add_text("stderr", &list.stderr);
+    screens.add_stderr(&list);
 }
 
 #[tokio::test]

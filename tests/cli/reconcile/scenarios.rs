@@ -9,7 +9,7 @@ fn verdict(text: &str, more: &[&str]) -> Value {
     let output = Whizbang::without_database()
         .stdin(text)
         .args(args)
-        .args(more.iter().copied())
+        .args(more)
         .run();
     rows(&output.expect_status(0))[0]["verdict"].clone()
 }
@@ -43,7 +43,9 @@ fn a_poison_payload_is_quarantined() {
 #[tokio::test]
 async fn a_partial_completion_is_compensated_by_policy() {
     let (db, id) = paid("PAID").await;
+
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+
     assert_eq!(
         db.scalar::<String>(&format!("SELECT state FROM checkouts WHERE id = '{id}'"))
             .await,
@@ -60,6 +62,7 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
         "settle = \"1ms\"\nrepair = \"compensate\"",
         &script(folder.path(), "exit 1"),
     );
+
     reconcile(&db, &config, APPLY).expect_status(1);
 
     let check = Whizbang::new(&db)
@@ -70,15 +73,17 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
 }
 
 #[tokio::test]
-async fn a_duplicate_delivery_is_no_second_repair() {
+async fn a_duplicate_delivery_causes_no_second_repair() {
     let (db, id) = paid("PAID").await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
     let program = Whizbang::new(&db)
         .config(&by_policy("compensate"))
         .args(args);
+
     program.run().expect_status(0);
     program.run().expect_status(6);
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
     assert_ne!(
         verdict(
@@ -132,6 +137,7 @@ async fn a_lease_skew_is_refused_by_the_version() {
     .await;
     db.execute("UPDATE checkouts SET version = version + 1")
         .await;
+
     assert_eq!(rows(&running.wait().expect_status(6))[0]["code"], "moved");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
@@ -143,11 +149,9 @@ async fn a_zombie_is_swept() {
     checkout(2, "RUNNING").insert(&db).await;
 
     let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
-    assert_eq!(
-        (rows(&output).len(), &rows(&output)[0]["saga_id"]),
-        (1, &json!(id))
-    );
-    screens.add_text("wrong", &rows(&output)[0]["wrong"]);
+    assert_eq!(rows(&output).len(), 1);
+    assert_eq!(rows(&output)[0]["saga_id"], json!(id));
+    screens.add_field(&output, "/data/0/wrong");
 }
 
 #[tokio::test]
@@ -161,7 +165,7 @@ async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
 }
 
 #[tokio::test]
-async fn a_probe_of_the_participant_decides_and_not_the_age() {
+async fn the_probe_decides_rather_than_the_age() {
     let (db, _) = paid("WAITING").await;
     let config = format!("{}{COMPLETE}", by_policy("probe-and-complete"));
     let doubtful = config.replace("count(*) < 2 AS unique, ", "");
@@ -197,10 +201,9 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
     )
     .expect_status(0);
     let row = &rows(&output)[0];
-    assert_eq!(
-        (&row["saga_id"], &row["repair"], &row["state"]),
-        (&json!(orphan), &json!("human"), &Value::Null)
-    );
+    assert_eq!(row["saga_id"], json!(orphan));
+    assert_eq!(row["repair"], "human");
+    assert_eq!(row["state"], Value::Null);
 }
 
 #[tokio::test]
@@ -226,8 +229,6 @@ async fn a_manual_compensation_is_audited() {
     let record: Value = db
         .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
         .await;
-    assert_eq!(
-        (&record["reason"], &record["parameters"]["saga_id"]),
-        (&json!("customer called"), &json!(id))
-    );
+    assert_eq!(record["reason"], "customer called");
+    assert_eq!(record["parameters"]["saga_id"], json!(id));
 }

@@ -15,7 +15,7 @@ struct Report {
 
 #[test]
 fn every_field_still_exists() {
-    // The released lists have no paths such as `summary.`. `generated/promise.rs` checks those.
+    // The released lists have no paths such as `summary.`. `field_versions` checks those.
     let mut current = now();
     for fields in current.values_mut().flat_map(BTreeMap::values_mut) {
         let names: Vec<String> = fields

@@ -32,7 +32,7 @@ macro_rules! on_every_release {
 on_every_release!(
     what_was_recorded_is_shown_and_verified,
     a_repaired_saga_shows_its_repair_and_is_not_repaired_again,
-    a_kept_plan_is_applied,
+    a_saved_plan_is_applied,
     operations_are_undone_to_the_last_column,
 );
 
@@ -74,12 +74,10 @@ impl Fixture {
             .json()
     }
 
-    fn assert_chain_is_whole(&self) {
+    fn assert_audit_log_is_intact(&self) {
         let verified = rows(&self.run(&["audit", "verify"]).expect_status(0)).remove(0);
-        assert_eq!(
-            (&verified["result"], &verified["first"]),
-            (&json!("whole"), &json!(1))
-        );
+        assert_eq!(verified["result"], "whole");
+        assert_eq!(verified["first"], 1);
     }
 
     async fn row_counts(&self) -> (i64, i64) {
@@ -125,7 +123,7 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
         status.json()["summary"]["pending"]
     );
 
-    fixture.assert_chain_is_whole();
+    fixture.assert_audit_log_is_intact();
     let (length, hash) = recorded.chain;
     assert_eq!(
         column(&read(&["audit", "export"]), "hash")[length - 1],
@@ -135,6 +133,14 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
         column(&read(&["operation", "list"]), "operation_id"),
         [recorded.plan.id]
     );
+
+    assert_operations_are_shown(&fixture);
+    assert_findings_and_history_are_shown(&fixture);
+}
+
+fn assert_operations_are_shown(fixture: &Fixture) {
+    let recorded = fixture.recorded;
+    let read = |args: &[&str]| fixture.run(args).expect_status(0);
 
     // Filter by action, because newer migrations have operations too.
     let actions: Vec<&str> = recorded
@@ -150,11 +156,8 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
         assert_eq!(column(report, "operation_id"), ids);
 
         for (row, (id, action, state, expected)) in rows(report).iter().zip(recorded.operations) {
-            assert_eq!(
-                (&row["action"], &row["state"]),
-                (&json!(action), &json!(state)),
-                "{id}"
-            );
+            assert_eq!(row["action"], json!(action), "{id}");
+            assert_eq!(row["state"], json!(state), "{id}");
             assert_eq!(totals(row), *expected, "{id}");
         }
     }
@@ -173,8 +176,7 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
         );
 
         let mut progress = *expected;
-        // A message that was handed over to the service is pending until the service has put it
-        // back.
+        // A message that was handed over to the service is pending until the service requeues it.
         let handed_over = row["items"]
             .as_array()
             .unwrap()
@@ -189,13 +191,18 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
             "{id}"
         );
     }
+}
+
+fn assert_findings_and_history_are_shown(fixture: &Fixture) {
+    let recorded = fixture.recorded;
+    let read = |args: &[&str]| fixture.run(args).expect_status(0);
 
     let findings = column(&read(&["finding", "list"]), "state");
     let closed = findings.iter().filter(|state| *state == "closed").count();
     assert_eq!((findings.len(), closed), recorded.findings);
 
     let timeline = rows(&read(&["message", "show", recorded.message]))[0]["timeline"].clone();
-    let by = timeline
+    let entries = timeline
         .as_array()
         .unwrap()
         .iter()
@@ -203,19 +210,20 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
     let history: Vec<_> = recorded
         .history_of_message
         .iter()
-        .map(|&index| ids[index])
+        .map(|&index| recorded.operations[index].0)
         .collect();
-    assert_eq!(by.map(|entry| &entry["id"]).collect::<Vec<_>>(), history);
+    assert_eq!(
+        entries.map(|entry| &entry["id"]).collect::<Vec<_>>(),
+        history
+    );
 }
 
 async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fixture) {
     let repaired = &fixture.recorded.saga;
     fixture.migrate();
     let saga = rows(&fixture.run(&["saga", "show", repaired.id]).expect_status(0)).remove(0);
-    assert_eq!(
-        (&saga["state"], &saga["version"]),
-        (&json!("FAILED"), &json!("6"))
-    );
+    assert_eq!(saga["state"], "FAILED");
+    assert_eq!(saga["version"], "6");
 
     let timeline = saga["timeline"].as_array().unwrap();
     let repairs = timeline
@@ -239,7 +247,7 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
     assert_eq!(fixture.db.scalar::<String>(payments).await, before);
 }
 
-async fn a_kept_plan_is_applied(fixture: Fixture) {
+async fn a_saved_plan_is_applied(fixture: Fixture) {
     let plan = &fixture.recorded.plan;
     fixture.migrate();
     let applied = fixture
@@ -248,20 +256,20 @@ async fn a_kept_plan_is_applied(fixture: Fixture) {
     assert_eq!(totals(&applied.json()["summary"]), plan.totals);
     assert_eq!(json!(column(&applied, "code")), json!(plan.codes));
 
-    let back = format!(
+    let requeued = format!(
         "SELECT count(*) FROM whizbang_operator.items JOIN orders.wh_outbox USING (message_id)
           JOIN orders.wh_dead_letters USING (dead_letter_id)
          WHERE operation_id = '{}' AND recovery_status = {}",
         plan.id,
         fixture.db.era().status_once_back()
     );
-    assert_eq!(fixture.db.scalar::<i64>(&back).await, plan.in_outbox);
+    assert_eq!(fixture.db.scalar::<i64>(&requeued).await, plan.in_outbox);
 
-    fixture.assert_chain_is_whole();
+    fixture.assert_audit_log_is_intact();
 }
 
 /// Counts the items of an operation whose rows match their earlier state in every column.
-async fn as_before(db: &TestDatabase, operation: &str) -> u64 {
+async fn count_restored(db: &TestDatabase, operation: &str) -> u64 {
     let count: i64 = db
         .scalar(&format!(
             "SELECT count(*) FROM whizbang_operator.items AS i
@@ -295,7 +303,11 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
         } else {
             ["operation", "undo", operation]
         };
-        assert_eq!(as_before(&fixture.db, operation).await, 0, "{operation}");
+        assert_eq!(
+            count_restored(&fixture.db, operation).await,
+            0,
+            "{operation}"
+        );
 
         let report = fixture.change(&command).expect_status(0);
         assert_eq!(
@@ -303,11 +315,15 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
             [done, done, 0, 0, 0],
             "{operation}"
         );
-        assert_eq!(as_before(&fixture.db, operation).await, done, "{operation}");
+        assert_eq!(
+            count_restored(&fixture.db, operation).await,
+            done,
+            "{operation}"
+        );
         assert_eq!(fixture.row_counts().await, rows, "{operation}");
     }
 
-    fixture.assert_chain_is_whole();
+    fixture.assert_audit_log_is_intact();
 }
 
 #[tokio::test]

@@ -42,10 +42,8 @@ fn takes_flag(argument: &Arg, flag: &str) -> bool {
 fn broken(release: Release, program: Command) -> Vec<String> {
     let mut broken = Vec::new();
     for (path, offered) in offered(release) {
-        let words = path.split(' ').filter(|word| *word != "whizbang");
-        let Some(command) = words
-            .into_iter()
-            .try_fold(&program, |above, word| above.find_subcommand(word))
+        let mut words = path.split(' ').filter(|word| *word != "whizbang");
+        let Some(command) = words.try_fold(&program, |parent, word| parent.find_subcommand(word))
         else {
             broken.push(format!("{path} is gone"));
             continue;
@@ -78,7 +76,7 @@ fn broken(release: Release, program: Command) -> Vec<String> {
 }
 
 #[test]
-fn every_command_flag_and_value_is_still_taken() {
+fn every_command_flag_and_value_is_still_accepted() {
     assert_eq!(
         Release::ALL.map(|release| offered(release).len()),
         [93, 104, 103]
@@ -94,7 +92,7 @@ fn every_command_flag_and_value_is_still_taken() {
 }
 
 #[test]
-fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
+fn a_rename_is_noticed_unless_the_old_name_stays_as_an_alias() {
     let renamed = |command: fn(Command) -> Command, flag: fn(Arg) -> Arg| {
         let list = move |list: Command| list.mut_arg("limit", flag);
         let program = Cli::whole().mut_subcommand("dlq", |dlq| dlq.mut_subcommand("list", list));

@@ -3,6 +3,7 @@
 use whizbang::testing::whizbang_schema::Shape;
 
 use super::{Role, Team, sql};
+use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -130,18 +131,17 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
 #[tokio::test]
 async fn public_may_not_execute_a_trigger_function_that_runs_as_its_owner() {
     let db = TestDatabase::empty().await;
-    let migrate = [
-        "migrate",
-        "run",
-        "--stand-alone",
-        "--reason",
-        "test",
-        "--yes",
-    ];
 
-    crate::support::command::Whizbang::new(&db)
+    Whizbang::new(&db)
         .by_owner()
-        .args(migrate)
+        .args([
+            "migrate",
+            "run",
+            "--stand-alone",
+            "--reason",
+            "test",
+            "--yes",
+        ])
         .run()
         .expect_status(0);
 

@@ -22,14 +22,9 @@ async fn slow_replay(team: &Team) -> Running {
     requester
 }
 
-async fn each_was_replayed_once(team: &Team) {
+async fn assert_each_was_replayed_once(team: &Team) {
     team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
-    assert_eq!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
-            .await,
-        12
-    );
+    assert_eq!(team.count_rows("wh_outbox").await, 12);
 
     let recorded = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
     assert_eq!(
@@ -37,14 +32,16 @@ async fn each_was_replayed_once(team: &Team) {
         ["settled 12"]
     );
 
-    team.audit_log_is_intact();
+    team.assert_audit_log_is_intact();
 }
 
 #[tokio::test]
 async fn without_a_runner_nothing_is_left_to_run_later() {
     let team = Team::new().await;
     let id = team.dead_letters(1).await.remove(0);
+
     let output = team.request(&["dlq", "hold", &id]).expect_status(8);
+
     assert!(
         output.stderr.contains("no runner is alive"),
         "{}",
@@ -54,12 +51,7 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
     team.change(&["dlq", "hold", &id, "--dry-run"])
         .run()
         .expect_status(0);
-    assert_eq!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM whizbang_operator.requests")
-            .await,
-        0
-    );
+    assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
 }
 
 #[tokio::test]
@@ -67,11 +59,13 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     let team = Team::new().await;
     drop(team.start_runner().await);
     let id = team.dead_letters(1).await.remove(0);
+
     let requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
     team.db
         .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
         .await;
+
     assert!(
         requester
             .wait()
@@ -128,6 +122,7 @@ async fn the_operation_continues_without_its_requester() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     requester.signal(Signal::SIGINT);
 
     let output = requester.wait().expect_status(130);
@@ -137,7 +132,7 @@ async fn the_operation_continues_without_its_requester() {
         output.stderr
     );
 
-    each_was_replayed_once(&team).await;
+    assert_each_was_replayed_once(&team).await;
 }
 
 #[tokio::test]
@@ -166,6 +161,7 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
     let team = Team::new().await;
     let first = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     first.running.signal(Signal::SIGKILL);
     first.running.wait();
 
@@ -177,13 +173,10 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
     team.db.execute(silent).await;
 
     let summary = requester.wait().expect_status(0).json()["summary"].clone();
-    assert_eq!(
-        (summary["matched"].as_i64(), summary["done"].as_i64()),
-        (Some(12), Some(12)),
-        "{summary}"
-    );
+    assert_eq!(summary["matched"].as_i64(), Some(12), "{summary}");
+    assert_eq!(summary["done"].as_i64(), Some(12), "{summary}");
 
-    each_was_replayed_once(&team).await;
+    assert_each_was_replayed_once(&team).await;
 }
 
 #[tokio::test]
@@ -191,6 +184,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     let team = Team::new().await;
     let first = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     first.running.signal(Signal::SIGSTOP);
 
     let _second = team.start_runner().await;
@@ -216,7 +210,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
 
     first.running.signal(Signal::SIGCONT);
     requester.wait().expect_status(0);
-    each_was_replayed_once(&team).await;
+    assert_each_was_replayed_once(&team).await;
 }
 
 #[tokio::test]
@@ -224,6 +218,7 @@ async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     let team = Team::new().await;
     let first = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     first.running.signal(Signal::SIGTERM);
     first.running.wait().expect_status(0);
 
@@ -232,7 +227,7 @@ async fn a_runner_hands_over_at_once_when_it_is_terminated() {
 
     let _second = team.start_runner().await;
     requester.wait().expect_status(0);
-    each_was_replayed_once(&team).await;
+    assert_each_was_replayed_once(&team).await;
 }
 
 #[tokio::test]
@@ -240,27 +235,24 @@ async fn two_runners_execute_each_request_once() {
     let team = Team::new().await;
     let _runners = (team.start_runner().await, team.start_runner().await);
     let ids = team.dead_letters(10).await;
+
     let requesters: Vec<Running> = ids
         .iter()
         .map(|id| team.change(&["replay", id, "--yes"]).spawn())
         .collect();
-    requesters
-        .into_iter()
-        .for_each(|requester| drop(requester.wait().expect_status(0)));
+    for requester in requesters {
+        requester.wait().expect_status(0);
+    }
+
     assert_eq!(
         team.db
             .scalar::<i64>("SELECT sum(attempts) FROM whizbang_operator.requests")
             .await,
         10
     );
-    assert_eq!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
-            .await,
-        10
-    );
+    assert_eq!(team.count_rows("wh_outbox").await, 10);
 
-    team.audit_log_is_intact();
+    team.assert_audit_log_is_intact();
 }
 
 #[tokio::test]
@@ -268,6 +260,7 @@ async fn a_runner_reconnects_and_continues() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     let cut = format!(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{}'",
         team.runner.name
@@ -275,7 +268,7 @@ async fn a_runner_reconnects_and_continues() {
     team.db.execute(&cut).await;
     requester.wait().expect_status(0);
 
-    each_was_replayed_once(&team).await;
+    assert_each_was_replayed_once(&team).await;
 }
 
 #[tokio::test]
@@ -298,6 +291,7 @@ async fn a_runner_works_through_a_transaction_pooler() {
     let _runner = team
         .start(runner.env("WHIZBANG_DATABASE_URL", pooler.url()))
         .await;
+
     let id = team.dead_letters(1).await.remove(0);
     team.request(&["dlq", "hold", &id]).expect_status(0);
     assert_eq!(team.held().await, 1);
@@ -306,10 +300,12 @@ async fn a_runner_works_through_a_transaction_pooler() {
 #[tokio::test]
 async fn a_runner_without_its_grants_says_which_it_needs() {
     let team = Team::new().await;
+
     let output = team
         .command(&team.requester, &["runner"])
         .run()
         .expect_status(9);
+
     assert!(output.stderr.contains("--runner"), "{}", output.stderr);
 }
 
@@ -366,12 +362,7 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
         output.stderr.contains("2 of 2 messages failed again"),
         "{output:#?}"
     );
-    assert_eq!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
-            .await,
-        0
-    );
+    assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 
 #[tokio::test]
@@ -379,6 +370,7 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
 
@@ -403,12 +395,7 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0);
-    assert!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
-            .await
-            < 12
-    );
+    assert!(team.count_rows("wh_outbox").await < 12);
 }
 
 #[tokio::test]
@@ -416,6 +403,7 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
     let requester = slow_replay(&team).await;
+
     runner.running.signal(Signal::SIGKILL);
     runner.running.wait();
 
@@ -442,12 +430,7 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0);
-    assert!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
-            .await
-            < 12
-    );
+    assert!(team.count_rows("wh_outbox").await < 12);
 
     let states = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
     assert_eq!(team.db.scalar::<Vec<String>>(states).await, ["cancelled"]);
@@ -512,7 +495,7 @@ async fn an_interrupted_repair_is_left_to_a_person() {
             "while [ -d '{}' ]; do sleep 0.1; done",
             folder.path().display()
         );
-        let team = Team::of(
+        let team = Team::for_database(
             db,
             &repair::config("", &repair::script(folder.path(), &wait)),
         )
@@ -532,15 +515,18 @@ async fn an_interrupted_repair_is_left_to_a_person() {
             .await;
 
         let _second = team.start_runner().await;
-        let said = requester.wait().expect_status(6).stderr;
-        assert!(said.contains("stopped during the repair"), "{said}");
+        let stderr = requester.wait().expect_status(6).stderr;
+        assert!(stderr.contains("stopped during the repair"), "{stderr}");
 
         let next = if needs_approval {
             "operation apply".to_owned()
         } else {
             format!("saga compensate {id}")
         };
-        assert!(said.contains(&next) && !said.contains("--again"), "{said}");
+        assert!(
+            stderr.contains(&next) && !stderr.contains("--again"),
+            "{stderr}"
+        );
         assert_eq!(repair::keys(folder.path()).len(), 1);
     }
 }

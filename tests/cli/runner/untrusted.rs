@@ -72,12 +72,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
 
     assert_eq!(team.db.checksum_wh_tables().await, before);
     assert!(!std::path::Path::new(written).exists());
-    assert_eq!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
-            .await,
-        0
-    );
+    assert_eq!(team.count_rows("whizbang_operator.operations").await, 0);
 
     // The same request without the extra word is fine.
     assert_eq!(reply(&team, &hold("--ticket=INC-1")).await["exit_code"], 0);
@@ -126,14 +121,11 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
         .await;
 
     let words = json!(["replay", "--reason=r", "--", message]);
-    let request = json!({"words": words, "confirmed": {"shown": [[null, message]], "refused": []}, "overrides": ["all"]});
+    let confirmed = json!({"shown": [[null, message]], "refused": []});
+    let request = json!({"words": words, "confirmed": confirmed, "overrides": ["all"]});
+
     assert_ne!(reply(&team, &request).await["exit_code"], 0);
-    assert_eq!(
-        team.db
-            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
-            .await,
-        0
-    );
+    assert_eq!(team.count_rows("wh_outbox").await, 0);
 }
 
 #[tokio::test]
@@ -206,9 +198,7 @@ async fn a_requester_controls_only_their_own_requests() {
     for statement in [
         "UPDATE whizbang_operator.requests SET command = '{}'",
         "UPDATE whizbang_operator.runners SET environment = 'staging'",
-        "DELETE FROM wh_dead_letters"
-            .replace("wh_", "orders_svc.wh_")
-            .as_str(),
+        "DELETE FROM orders_svc.wh_dead_letters",
     ] {
         assert_eq!(sql(&team.requester, statement).await, denied, "{statement}");
     }

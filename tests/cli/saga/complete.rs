@@ -1,4 +1,4 @@
-//! `saga complete`: by two people, where every effect is proved, once.
+//! `saga complete`: it needs an approver and proof of every effect, and happens once.
 
 use serde_json::{Value, json};
 use sqlx::{Connection, Executor};
@@ -14,13 +14,13 @@ fn run(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
         .env("WHIZBANG_DATABASE_URL", url)
         .config(&by_sql());
     program
-        .args(args.iter().copied())
+        .args(args)
         .args(["--reason", "paid and shipped", "-o", "json"])
         .run()
 }
 
-/// Creates a second person who may approve, and returns their URL.
-async fn second_person(db: &TestDatabase) -> String {
+/// Creates a role that may approve, and returns its URL.
+async fn create_approver(db: &TestDatabase) -> String {
     let (role, url) = db.create_role().await;
     for more in [&[][..], &["--approver"]] {
         let grants = migrate(db, &[&["grants", "--role", &role], more].concat()).expect_status(0);
@@ -29,8 +29,8 @@ async fn second_person(db: &TestDatabase) -> String {
     url
 }
 
-/// Plans the completion; gives its operation.
-async fn planned(db: &TestDatabase, id: &str) -> String {
+/// Plans the completion and returns the id of its operation.
+async fn plan_completion(db: &TestDatabase, id: &str) -> String {
     let output = run(db, &db.operator_url(), &["saga", "complete", id, "--yes"]).expect_status(5);
     assert!(
         output.stderr.contains("whizbang operation approve"),
@@ -45,11 +45,11 @@ async fn planned(db: &TestDatabase, id: &str) -> String {
     .await
 }
 
-async fn approved(db: &TestDatabase, id: &str) -> String {
-    let operation = planned(db, id).await;
+async fn plan_and_approve(db: &TestDatabase, id: &str) -> String {
+    let operation = plan_completion(db, id).await;
     run(
         db,
-        &second_person(db).await,
+        &create_approver(db).await,
         &["operation", "approve", &operation, "--yes"],
     )
     .expect_status(0);
@@ -61,9 +61,9 @@ async fn state(db: &TestDatabase) -> String {
 }
 
 #[tokio::test]
-async fn nobody_completes_a_saga_alone() {
+async fn completing_a_saga_needs_approval() {
     let (db, id) = paid("WAITING").await;
-    let operation = planned(&db, &id).await;
+    let operation = plan_completion(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     run(&db, &db.operator_url(), &apply).expect_status(5);
 
@@ -76,13 +76,16 @@ async fn nobody_completes_a_saga_alone() {
 
     assert_eq!(state(&db).await, "WAITING");
 
-    let other = second_person(&db).await;
-    run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    let approver = create_approver(&db).await;
+    run(
+        &db,
+        &approver,
+        &["operation", "approve", &operation, "--yes"],
+    )
+    .expect_status(0);
     let done = run(&db, &db.operator_url(), &apply).expect_status(0).json();
-    assert_eq!(
-        (&done["data"][0]["result"], state(&db).await.as_str()),
-        (&json!("done"), "COMPLETED")
-    );
+    assert_eq!(done["data"][0]["result"], "done");
+    assert_eq!(state(&db).await.as_str(), "COMPLETED");
 
     run(&db, &db.operator_url(), &apply).expect_status(6);
     assert_eq!(
@@ -109,12 +112,12 @@ async fn nobody_completes_a_saga_alone() {
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let mut screens = Screens::new();
     let (db, id) = paid("WAITING").await;
-    let operation = approved(&db, &id).await;
+    let operation = plan_and_approve(&db, &id).await;
     db.execute("UPDATE checkouts SET version = 9").await;
 
     let apply = ["operation", "apply", &operation, "--yes"];
     let output = run(&db, &db.operator_url(), &apply).expect_status(6);
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 
     // Nothing was started, so the approval is still valid.
     db.execute("UPDATE checkouts SET version = 3").await;
@@ -125,7 +128,7 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
 #[tokio::test]
 async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() {
     let (db, id) = paid("WAITING").await;
-    let operation = approved(&db, &id).await;
+    let operation = plan_and_approve(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     db.execute("UPDATE checkouts SET state = 'PAID'").await;
     assert!(
@@ -164,7 +167,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
         let command = |args: &[&str]| {
             Whizbang::new(&db)
                 .config(&config)
-                .args(args.iter().copied())
+                .args(args)
                 .args(["--reason", "r", "--yes"])
         };
         command(&["saga", "compensate", &id]).run().expect_status(5);
@@ -174,7 +177,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
             .await;
         run(
             &db,
-            &second_person(&db).await,
+            &create_approver(&db).await,
             &["operation", "approve", &operation, "--yes"],
         )
         .expect_status(0);
@@ -220,7 +223,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
         db.execute(change).await;
         let output =
             run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
-        screens.add_text("stderr", &output.stderr);
+        screens.add_stderr(&output);
     }
 
     assert_eq!(
@@ -245,14 +248,12 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     let record: Value = db
         .scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o")
         .await;
-    assert_eq!(
-        (&record["action"], record["glass_broken_at"].is_null()),
-        (&json!("complete"), false)
-    );
+    assert_eq!(record["action"], "complete");
+    assert!(!record["glass_broken_at"].is_null());
 }
 
 #[tokio::test]
-async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
+async fn a_compensation_needs_approval_if_the_policy_requires_it() {
     let (db, id) = paid("PAID").await;
     let set = [
         "policy",
@@ -278,7 +279,8 @@ async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
     )
     .expect_status(5);
 
-    assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
+    assert_eq!(state(&db).await.as_str(), "PAID");
+    assert_eq!(refunds(&db).await, 0);
 
     let operation: String = db
         .scalar(
@@ -287,8 +289,13 @@ async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
         )
         .await;
 
-    let other = second_person(&db).await;
-    run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    let approver = create_approver(&db).await;
+    run(
+        &db,
+        &approver,
+        &["operation", "approve", &operation, "--yes"],
+    )
+    .expect_status(0);
     run(
         &db,
         &db.operator_url(),
@@ -296,10 +303,8 @@ async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
     )
     .expect_status(0);
 
-    assert_eq!(
-        (state(&db).await.as_str(), refunds(&db).await),
-        ("COMPENSATED", 1)
-    );
+    assert_eq!(state(&db).await.as_str(), "COMPENSATED");
+    assert_eq!(refunds(&db).await, 1);
 
     Whizbang::new(&db)
         .args(["audit", "verify"])
@@ -312,26 +317,22 @@ async fn refunds(db: &TestDatabase) -> i64 {
 }
 
 #[tokio::test]
-async fn a_job_that_may_not_repair_alone_does_nothing_that_it_could_not_record() {
+async fn a_job_that_needs_approval_repairs_nothing() {
     let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)")
         .await;
 
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
-    let program = Whizbang::new(&db).config(&config);
-    let output = program
-        .args([
-            "reconcile",
-            "checkout",
-            "--apply",
-            "--reason",
-            "r",
-            "-o",
-            "json",
-        ])
-        .run();
-    let row = output.expect_status(3).json()["data"][0].clone();
-    screens.add_text("message", &row["message"]);
-    assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
+
+    let output = Whizbang::new(&db)
+        .config(&config)
+        .args(["reconcile", "checkout", "--apply"])
+        .args(["--reason", "r", "-o", "json"])
+        .run()
+        .expect_status(3);
+
+    screens.add_field(&output, "/data/0/message");
+    assert_eq!(state(&db).await.as_str(), "PAID");
+    assert_eq!(refunds(&db).await, 0);
 }

@@ -10,6 +10,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
+on_every_era!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
+
 const TICK: &str = "Whizbang.Sagas.SagaCompletionWatchdogTickEvent, Whizbang.Sagas";
 
 async fn create_tables(db: &TestDatabase) {
@@ -49,7 +51,13 @@ async fn saga(db: &TestDatabase, status: Value, age: &str) -> Uuid {
 
 async fn item(db: &TestDatabase, saga: Uuid, state: Value, age: &str) -> Uuid {
     let error = (state == 3).then_some("no price; password=hunter2");
-    let data = json!({"SagaId": saga, "SagaName": "BulkImport", "ItemIdentifier": "line", "State": state, "ErrorMessage": error});
+    let data = json!({
+        "SagaId": saga,
+        "SagaName": "BulkImport",
+        "ItemIdentifier": "line",
+        "State": state,
+        "ErrorMessage": error,
+    });
     document(db, "wh_per_saga_item", data, age).await
 }
 
@@ -81,6 +89,18 @@ fn run(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
 
 fn rows(output: Output) -> Vec<Value> {
     output.json()["data"].as_array().unwrap().clone()
+}
+
+/// The overview reports the stuck sagas. `check` only does on request, and `metrics` never.
+fn assert_monitoring_of_four_stuck_sagas(db: &TestDatabase) {
+    let needs = &rows(run(db, "", &["overview"]))[0]["needs"];
+    assert_eq!(needs[0]["text"], "4 library sagas are stuck", "{needs}");
+    assert!(!run(db, "", &["check"]).stdout.contains("library-sagas"));
+
+    let metrics = Whizbang::new(db).args(["metrics"]).run().expect_status(0);
+    assert!(!metrics.stdout.contains("library-sagas"));
+
+    run(db, "", &["check", "library-sagas"]).expect_status(1);
 }
 
 async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
@@ -127,18 +147,15 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
             .contains("ReDriveAbandonedSagaAsync")
     );
 
-    let listed = rows(run(
-        &db,
-        "",
-        &[
-            "saga",
-            "list",
-            "--standing",
-            "succeeded",
-            "--standing",
-            "failed",
-        ],
-    ));
+    let ended = [
+        "saga",
+        "list",
+        "--standing",
+        "succeeded",
+        "--standing",
+        "failed",
+    ];
+    let listed = rows(run(&db, "", &ended));
     assert_eq!(listed.len(), 3);
     assert_eq!(
         rows(run(&db, "", &["saga", "list", "--state", "99"])).len(),
@@ -151,39 +168,21 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
         Vec::<Value>::new(),
         "a waiting tick blocks nothing"
     );
-    assert!(
-        Whizbang::new(&db)
-            .args(["stream", "blocked", &waiting])
-            .run()
-            .stdout
-            .contains("watchdog")
-    );
+    let explained = Whizbang::new(&db)
+        .args(["stream", "blocked", &waiting])
+        .run();
+    assert!(explained.stdout.contains("watchdog"));
 
-    let needs = &rows(run(&db, "", &["overview"]))[0]["needs"];
-    assert_eq!(needs[0]["text"], "4 library sagas are stuck", "{needs}");
-    assert!(!run(&db, "", &["check"]).stdout.contains("library-sagas"));
-    assert!(
-        !Whizbang::new(&db)
-            .args(["metrics"])
-            .run()
-            .expect_status(0)
-            .stdout
-            .contains("library-sagas")
-    );
+    assert_monitoring_of_four_stuck_sagas(&db);
 
-    run(&db, "", &["check", "library-sagas"]).expect_status(1);
-    assert!(
-        run(&db, "", &["find", &slow.to_string()])
-            .stdout
-            .contains("--saga BulkImport")
-    );
+    let found = run(&db, "", &["find", &slow.to_string()]);
+    assert!(found.stdout.contains("--saga BulkImport"));
 
     run(&db, "", &["reconcile", "BulkImport"]).expect_status(78);
 }
-on_every_era!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
 
 #[tokio::test]
-async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
+async fn show_counts_the_items_and_names_what_blocks_them() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
     let id = saga(&db, json!(1), "4h").await;
@@ -284,10 +283,8 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
     );
 
     let stuck = rows(run(&db, extended, &["saga", "stuck"]));
-    assert_eq!(
-        (stuck.len(), &stuck[0]["tests"]),
-        (1, &json!(["age", "progress"]))
-    );
+    assert_eq!(stuck.len(), 1);
+    assert_eq!(stuck[0]["tests"], json!(["age", "progress"]));
     assert!(
         !replay(extended, &wanted)
             .expect_status(0)
@@ -309,8 +306,10 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
 async fn the_registry_names_further_tables_and_a_configured_query_wins() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(
-        r#"CREATE TABLE "It's a saga" (id uuid PRIMARY KEY, data jsonb NOT NULL, created_at timestamptz, updated_at timestamptz);
-           INSERT INTO wh_perspective_registry (clr_type_name, table_name, schema_json, schema_hash, service_name)
+        r#"CREATE TABLE "It's a saga" (id uuid PRIMARY KEY, data jsonb NOT NULL,
+             created_at timestamptz, updated_at timestamptz);
+           INSERT INTO wh_perspective_registry
+             (clr_type_name, table_name, schema_json, schema_hash, service_name)
            VALUES ('Shop.Import', 'It''s a saga', '{}', '', 'Shop')"#,
     )
     .await;

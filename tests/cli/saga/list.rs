@@ -1,6 +1,6 @@
-//! `saga list`: what is read, in which order, and what is said of what cannot be read.
+//! `saga list`: what it reads, in which order, and how it reports what it cannot read.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{CONFIG, checkout, checkout_id, database, rows, saga, saga_with};
 use crate::support::command::Whizbang;
@@ -57,14 +57,17 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
     let mut after = None::<String>;
     while paged.len() < 4 {
         let mut args = vec!["list", "--limit", "1", "-o", "json"];
-        args.extend(after.iter().flat_map(|cursor| ["--after", cursor.as_str()]));
+        if let Some(cursor) = &after {
+            args.extend(["--after", cursor]);
+        }
         let page = saga(&db, &args).expect_status(0).json();
         assert_eq!(page["summary"]["matched"], 4);
         paged.push(page["data"][0]["saga_id"].as_str().unwrap().to_owned());
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
 
-    assert_eq!((paged.as_slice(), after), (expected.as_slice(), None));
+    assert_eq!(paged.as_slice(), expected.as_slice());
+    assert_eq!(after, None);
 
     let page = saga(&db, &["list", "--limit", "1", "-o", "json"])
         .expect_status(0)
@@ -76,12 +79,15 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
 #[tokio::test]
 async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     let db = database().await;
-    let id = checkout(1, "COMPENSATION_FAILED")
+    checkout(1, "COMPENSATION_FAILED")
         .with("amount", "12345678901234567890.10")
-        .with("currency", "EUR");
-    id.with("version", "7").insert(&db).await;
+        .with("currency", "EUR")
+        .with("version", "7")
+        .insert(&db)
+        .await;
     db.execute(
-        r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R1", "Done": true, "Total": 0.30}')"#,
+        r#"INSERT INTO orders_svc.wh_per_returns (data)
+           VALUES ('{"ReturnId": "R1", "Done": true, "Total": 0.30}')"#,
     )
     .await;
 
@@ -90,27 +96,19 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
 
     let row = &listed[0];
     assert_eq!(row["standing"], "compensation-failed");
-    assert_eq!(
-        (&row["amount"], &row["currency"]),
-        (&json!("12345678901234567890.10"), &json!("EUR"))
-    );
-    assert_eq!(
-        (&row["version"], &row["deadline"]),
-        (&json!("7"), &Value::Null)
-    );
+    assert_eq!(row["amount"], "12345678901234567890.10");
+    assert_eq!(row["currency"], "EUR");
+    assert_eq!(row["version"], "7");
+    assert_eq!(row["deadline"], Value::Null);
 
     let listed = rows(&saga(&db, &["list", "--saga", "return", "-o", "json"]).expect_status(0));
     let row = &listed[0];
 
     // No success state is configured, so the outcome is unknown.
-    assert_eq!(
-        (&row["standing"], &row["amount"]),
-        (&json!("ended"), &json!("0.30"))
-    );
-    assert_eq!(
-        (&row["state"], &row["started_at"]),
-        (&Value::Null, &Value::Null)
-    );
+    assert_eq!(row["standing"], "ended");
+    assert_eq!(row["amount"], "0.30");
+    assert_eq!(row["state"], Value::Null);
+    assert_eq!(row["started_at"], Value::Null);
 }
 
 #[tokio::test]
@@ -156,16 +154,17 @@ async fn a_value_that_cannot_be_read_is_reported_and_hides_no_saga() {
     let db = database().await;
     let config = r#"
 [saga.odd]
-query = "SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestamp AS started_at, 'a lot' AS amount"
+query = """SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestamp AS started_at, \
+           'a lot' AS amount"""
 "#;
+
     let output = saga_with(&db, config, &["list", "-o", "json"]).expect_status(0);
+
     let listed = rows(&output);
-    assert_eq!(
-        (&listed[0]["saga_id"], &listed[0]["standing"]),
-        (&json!("1"), &json!("unknown"))
-    );
-    screens.add_text("odd", &listed[0]["odd"]);
-    screens.add_text("stderr", &output.stderr);
+    assert_eq!(listed[0]["saga_id"], "1");
+    assert_eq!(listed[0]["standing"], "unknown");
+    screens.add_field(&output, "/data/0/odd");
+    screens.add_stderr(&output);
 }
 
 #[tokio::test]
@@ -194,15 +193,17 @@ async fn a_failing_query_does_not_hide_the_other_sagas() {
 async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
     let db = database().await;
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
+
     let config = "[saga.a]\nquery = \"SELECT nextval('numbers') AS saga_id\"";
     let refused = saga_with(&db, config, &["list"]).expect_status(9);
     assert!(refused.stderr.contains("read-only"), "{}", refused.stderr);
+
     let config = "[saga.a]\ntimeout = '50ms'\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(20)\"";
     saga_with(&db, config, &["list"]).expect_status(10);
 }
 
 #[tokio::test]
-async fn a_configured_query_may_read_tables_that_are_named_like_our_shapes() {
+async fn a_configured_query_may_read_tables_named_like_our_own_subqueries() {
     let db = database().await;
     db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id")
         .await;
@@ -250,6 +251,7 @@ async fn a_saga_section_applies_only_to_its_profiles() {
 
         output.stdout.lines().map(str::to_owned).collect::<Vec<_>>()
     };
+
     assert_eq!(listed("a"), [checkout_id(1)]);
     assert_eq!(listed("b"), [checkout_id(1), "1".to_owned()]);
 }

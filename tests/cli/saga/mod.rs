@@ -1,5 +1,4 @@
-//! Sagas: a plain table and a projection (jsonb) of the service, and what the configuration makes
-//! of them.
+//! `saga`. The tests configure one kind of saga in a plain table and one in a jsonb projection.
 
 use serde_json::Value;
 
@@ -18,7 +17,8 @@ mod report;
 mod show;
 mod stuck;
 
-/// A checkout in a plain table of the service, a return in a projection.
+/// A checkout in a plain table of the service, and a return in a projection. Tests edit this text
+/// with `replace`, so its line breaks matter.
 pub const CONFIG: &str = r#"
 [saga.checkout]
 query = """
@@ -41,7 +41,8 @@ sql = "SELECT count(*) > 0 AS durable, count(*) < 2 AS unique, count(*) AS captu
 
 [saga.return]
 query = """
-SELECT data->>'ReturnId' AS saga_id, data->>'State' AS state, (data->>'StartedAt')::timestamptz AS started_at,
+SELECT data->>'ReturnId' AS saga_id, data->>'State' AS state, \
+       (data->>'StartedAt')::timestamptz AS started_at,
        (data->>'Done')::boolean AS terminal, data->'Total' AS amount, data->>'Currency' AS currency
   FROM wh_per_returns;
 """
@@ -93,7 +94,7 @@ pub fn checkout_id(n: u32) -> String {
 
 impl Checkout {
     pub fn with(mut self, column: &'static str, value: &str) -> Self {
-        self.columns.retain(|(known, _)| *known != column);
+        self.columns.retain(|(name, _)| *name != column);
         self.columns.push((column, value.to_owned()));
         self
     }
@@ -106,7 +107,7 @@ impl Checkout {
 
     /// Leaves a column NULL.
     pub fn without(mut self, column: &'static str) -> Self {
-        self.columns.retain(|(known, _)| *known != column);
+        self.columns.retain(|(name, _)| *name != column);
         self
     }
 

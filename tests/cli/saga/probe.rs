@@ -1,22 +1,23 @@
-//! `saga probe`: what participants say, and all that makes an answer unknown.
+//! `saga probe`: the answers of participants, and what makes an answer unknown.
 
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{CONFIG, checkout, database, rows, saga, saga_with};
+use crate::support::command::Output;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
 /// Probes with a shell script that takes the id. Only a hanging script should time out, even on a
 /// busy machine.
-fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
+fn probe_with_script(db: &TestDatabase, script: &str, id: &str) -> (Output, Duration) {
     let limit = if script.contains("sleep") { "1s" } else { "1m" };
     let config = format!(
         "{CONFIG}[saga.checkout.probes.script]\ncommand = {}\ntimeout = '{limit}'\n",
         json!(["sh", "-c", script, "probe", "{saga_id}"])
     );
-    let begun = Instant::now();
+    let started = Instant::now();
 
     let output = saga_with(
         db,
@@ -24,36 +25,34 @@ fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
         &["probe", id, "--probe", "script", "-o", "json"],
     )
     .expect_status(0);
-    (rows(&output).remove(0), begun.elapsed())
+    (output, started.elapsed())
 }
 
 #[tokio::test]
 async fn a_statement_answers_with_one_row() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
-    let ask = || rows(&saga(&db, &["probe", &id, "-o", "json"]).expect_status(0)).remove(0);
-    assert_eq!(ask()["answer"], "not-durable");
+    let probe = || rows(&saga(&db, &["probe", &id, "-o", "json"]).expect_status(0)).remove(0);
+    assert_eq!(probe()["answer"], "not-durable");
 
     db.execute(&format!(
         "INSERT INTO orders_svc.captures VALUES ('{id}', 5)"
     ))
     .await;
 
-    let answer = ask();
-    assert_eq!(
-        (&answer["answer"], &answer["details"]["captures"]),
-        (&json!("durable"), &json!("1"))
-    );
+    let answer = probe();
+    assert_eq!(answer["answer"], "durable");
+    assert_eq!(answer["details"]["captures"], "1");
 
     // A double capture is not a durable effect, and does not justify completion.
     db.execute(&format!(
         "INSERT INTO orders_svc.captures VALUES ('{id}', 5)"
     ))
     .await;
-    assert_eq!(ask()["answer"], "repeated");
+    assert_eq!(probe()["answer"], "repeated");
 
     db.execute("DROP TABLE orders_svc.captures").await;
-    let answer = ask();
+    let answer = probe();
     assert_eq!(answer["answer"], "unknown");
     assert!(
         answer["why"].as_str().unwrap().contains("captures"),
@@ -90,7 +89,11 @@ async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
                 "{answer}"
             );
         } else {
-            screens.add_text(sql, &answer["why"]);
+            screens.add_part(
+                &output,
+                &format!("why ({sql})"),
+                answer["why"].as_str().unwrap(),
+            );
         }
     }
 }
@@ -111,9 +114,11 @@ async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown()
         ("echo '{\"durable\": true}'; sleep 30", "unknown"),
         ("(sleep 30; true) & echo '{\"durable\": true}'", "unknown"),
     ] {
-        let (row, took) = by_script(&db, script, &id);
+        let (output, took) = probe_with_script(&db, script, &id);
+
+        let row = rows(&output).remove(0);
         assert_eq!(row["answer"], answer, "{script}: {row}");
-        screens.add_text(script, &row["why"]);
+        screens.add_part(&output, &format!("why ({script})"), &row["why"]);
         assert!(took < Duration::from_secs(20), "{script}: {took:?}");
         if script.contains("$1") {
             assert_eq!(row["details"]["id"], json!(id));
@@ -122,9 +127,10 @@ async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown()
 }
 
 #[tokio::test]
-async fn a_probe_that_is_not_configured_is_a_mistake() {
+async fn a_probe_that_is_not_configured_is_an_error() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
+
     saga(&db, &["probe", &id, "--probe", "gone"]).expect_status(2);
     saga(&db, &["probe", "nonsense"]).expect_status(6);
     saga(&db, &["probe", &id, "--saga", "return"]).expect_status(78);

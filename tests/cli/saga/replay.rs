@@ -1,4 +1,4 @@
-//! Replay and closed sagas: their messages stay where they are unless somebody says otherwise.
+//! `replay` skips the messages of closed sagas, unless they are included explicitly.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -19,7 +19,7 @@ fn replay(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
     plan(db, config, &[args, &["--yes"]].concat())
 }
 
-/// As [`replay`], and not approved.
+/// Like [`replay`], but without `--yes`.
 fn plan(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
     let fixed = [
         "replay",
@@ -75,7 +75,7 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
         assert_eq!(db.checksum_wh_tables().await, before);
     }
 
-    // One on its way, and a stream that is no saga's.
+    // A running saga, and a stream that belongs to no saga.
     replay(&db, CONFIG, &[&letters[4]]).expect_status(0);
     replay(&db, CONFIG, &[&letter(&db, 99).await]).expect_status(0);
     replay(&db, CONFIG, &[&letters[2], INCLUDE]).expect_status(0);
@@ -88,13 +88,30 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     let counts = ["matched", "done", "skipped"].map(|key| summary[key].clone());
     assert_eq!(counts, [json!(4), json!(1), json!(3)], "{}", output.stdout);
 
-    let back: bool = db
+    let is_requeued: bool = db
         .scalar(&format!(
             "SELECT recovery_status IN (1, 3) FROM wh_dead_letters WHERE dead_letter_id = '{open}'"
         ))
         .await;
 
-    assert!(back);
+    assert!(is_requeued);
+}
+
+/// Configurations whose sagas cannot be read, each with its exit code and a part of its error.
+fn unreadable_configurations() -> [(String, i32, &'static str); 4] {
+    let missing_table = CONFIG.replace("FROM checkouts", "FROM gone");
+    // The server refuses a query that would change something, even within our own transaction.
+    let writing = CONFIG.replace("SELECT id AS", "SELECT nextval('numbers') AS n, id AS");
+    let slow = CONFIG
+        .replacen("sla =", "timeout = \"50ms\"\nsla =", 1)
+        .replace("FROM checkouts", "FROM pg_sleep(1), checkouts");
+
+    [
+        (format!("{CONFIG}\ntable = 5"), 78, "saga"),
+        (missing_table, 78, "[saga.checkout]"),
+        (writing, 78, "[saga.checkout]"),
+        (slow, 10, "`timeout`"),
+    ]
 }
 
 // If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an
@@ -123,30 +140,11 @@ async fn unreadable_sagas_stop_the_replay() {
         .unwrap()
         .to_owned();
 
-    // A query that would change something is refused by the server, within our own transaction too.
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
-    let slow = CONFIG.replacen("sla =", "timeout = \"50ms\"\nsla =", 1);
-    let configurations = [
-        (format!("{CONFIG}\ntable = 5"), 78, "saga"),
-        (
-            CONFIG.replace("FROM checkouts", "FROM gone"),
-            78,
-            "[saga.checkout]",
-        ),
-        (
-            CONFIG.replace("SELECT id AS", "SELECT nextval('numbers') AS n, id AS"),
-            78,
-            "[saga.checkout]",
-        ),
-        (
-            slow.replace("FROM checkouts", "FROM pg_sleep(1), checkouts"),
-            10,
-            "`timeout`",
-        ),
-    ];
+    let configurations = unreadable_configurations();
 
     let before = db.checksum_wh_tables().await;
-    for (config, status, told) in &configurations {
+    for (config, status, expected) in &configurations {
         let apply = ["operation", "apply", &planned, "--reason", "r", "--yes"];
         for output in [
             replay(&db, config, &[&dead]),
@@ -155,10 +153,10 @@ async fn unreadable_sagas_stop_the_replay() {
             Whizbang::new(&db).config(config).args(apply).run(),
         ] {
             let output = output.expect_status(*status);
-            assert!(output.stderr.contains(told), "{}", output.stderr);
+            assert!(output.stderr.contains(expected), "{}", output.stderr);
         }
 
-        assert_eq!(db.checksum_wh_tables().await, before, "{told}");
+        assert_eq!(db.checksum_wh_tables().await, before, "{expected}");
     }
 
     // The failures are recorded. Only the earlier plan is still open.
@@ -195,7 +193,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
         .insert(DeadLetter::inbox().stream(stream))
         .await
         .to_string();
-    let ask = |more: &[&str]| {
+    let retry_by_service = |more: &[&str]| {
         let fixed = [
             "dlq",
             "retry-by-service",
@@ -210,29 +208,30 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
         Whizbang::new(&db)
             .config(CONFIG)
             .args(fixed)
-            .args(more.iter().copied())
+            .args(more)
             .run()
     };
 
     let before = db.checksum_wh_tables().await;
-    assert_eq!(code(&ask(&[]).expect_status(6)), "saga-closed");
+    assert_eq!(code(&retry_by_service(&[]).expect_status(6)), "saga-closed");
     assert_eq!(db.checksum_wh_tables().await, before);
 
-    ask(&[INCLUDE]).expect_status(0);
+    retry_by_service(&[INCLUDE]).expect_status(0);
 }
 
 #[tokio::test]
 async fn a_metadata_path_also_identifies_the_saga() {
     let db = database().await;
     db.execute(
-        r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R-1", "Done": true}'), ('{"ReturnId": "R-2", "Done": false}')"#,
+        r#"INSERT INTO orders_svc.wh_per_returns (data)
+           VALUES ('{"ReturnId": "R-1", "Done": true}'), ('{"ReturnId": "R-2", "Done": false}')"#,
     )
     .await;
 
     let config = format!("{CONFIG}messages = \"metadata.returnId\"\n");
-    let of = |id: &str| DeadLetter::outbox().metadata(json!({"returnId": id}));
-    let closed = db.insert(of("R-1")).await.to_string();
-    let open = db.insert(of("R-2")).await.to_string();
+    let letter_of_return = |id: &str| DeadLetter::outbox().metadata(json!({"returnId": id}));
+    let closed = db.insert(letter_of_return("R-1")).await.to_string();
+    let open = db.insert(letter_of_return("R-2")).await.to_string();
     assert_eq!(
         code(&replay(&db, &config, &[&closed]).expect_status(6)),
         "saga-closed"

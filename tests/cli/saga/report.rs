@@ -1,11 +1,11 @@
-//! `saga report`: what leadership asks for.
+//! `saga report`: success rates, durations and money at risk.
 
 use serde_json::{Value, json};
 
 use super::{checkout, database, rows, saga};
 
 #[tokio::test]
-async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
+async fn a_report_shows_success_durations_late_sagas_and_money_at_risk() {
     let db = database().await;
     for n in 1..=10 {
         checkout(n, "COMPLETED")
@@ -63,7 +63,12 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
         (
             "at_risk",
             json!([
-                {"currency": "EUR", "amount": "1000000000000000000000.30", "sagas": 2, "unknown": 0},
+                {
+                    "currency": "EUR",
+                    "amount": "1000000000000000000000.30",
+                    "sagas": 2,
+                    "unknown": 0,
+                },
                 {"currency": "USD", "amount": "7", "sagas": 1, "unknown": 1},
             ]),
         ),
@@ -107,10 +112,8 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     let all = report(&["--by", "day"]);
     let periods = all["periods"].as_array().unwrap();
     assert_eq!(periods.len(), 3, "{periods:#?}");
-    assert_eq!(
-        (&periods[0]["running"], &periods[0]["at_risk"]),
-        (&json!(1), &json!(["5 EUR"]))
-    );
+    assert_eq!(periods[0]["running"], 1);
+    assert_eq!(periods[0]["at_risk"], json!(["5 EUR"]));
     assert!(
         periods[0]["from"]
             .as_str()
@@ -120,10 +123,8 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     );
 
     let since = report(&["--since", "1d"]);
-    assert_eq!(
-        (&since["succeeded"], &since["running"]),
-        (&json!(1), &json!(1))
-    );
+    assert_eq!(since["succeeded"], 1);
+    assert_eq!(since["running"], 1);
     assert_eq!(since["at_risk"][0]["amount"], "5");
 
     let table = saga(&db, &["report", "--saga", "checkout", "--by", "week"]).expect_status(0);

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{CONFIG, checkout, checkout_id, create_tables, database, rows, saga, saga_with};
 use crate::on_every_era;
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
@@ -20,12 +20,9 @@ fn timeline(row: &Value) -> Vec<(String, String)> {
         .collect()
 }
 
-async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
-    let mut screens = Screens::new();
-    create_tables(&db).await;
-    let id = checkout(1, "PAID").times("-3h", "-90m").insert(&db).await;
-    let stream = id.parse().unwrap();
-
+/// Inserts a checkout with one finished step and one whose outcome is unknown.
+async fn checkout_with_steps(db: &TestDatabase) -> String {
+    let id = checkout(1, "PAID").times("-3h", "-90m").insert(db).await;
     db.execute(&format!(
         "INSERT INTO orders_svc.checkout_steps \
          VALUES ('{id}', 'RESERVED', true, '{}'), ('{id}', 'PAID', NULL, '{}')",
@@ -33,6 +30,14 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
         time("-100m")
     ))
     .await;
+    id
+}
+
+async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
+    let mut screens = Screens::new();
+    create_tables(&db).await;
+    let id = checkout_with_steps(&db).await;
+    let stream = id.parse().unwrap();
 
     db.insert(Row::stored_event(stream, 1).at("-179m")).await;
     let waiting = db
@@ -56,10 +61,13 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
         .await;
 
     db.insert(DeadLetter::outbox()).await;
-    let shown = rows(&saga(&db, &["show", &id, "-o", "json"]).expect_status(0)).remove(0);
-    let whats: Vec<String> = timeline(&shown).into_iter().map(|(what, _)| what).collect();
+
+    let output = saga(&db, &["show", &id, "-o", "json"]).expect_status(0);
+
+    let shown = rows(&output).remove(0);
+    let kinds: Vec<String> = timeline(&shown).into_iter().map(|(what, _)| what).collect();
     assert_eq!(
-        whats,
+        kinds,
         [
             "began",
             "event",
@@ -73,10 +81,8 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     );
 
     let entries = shown["timeline"].as_array().unwrap();
-    assert_eq!(
-        (&entries[5]["message_id"], &entries[6]["dead_letter_id"]),
-        (&json!(waiting), &json!(dead))
-    );
+    assert_eq!(entries[5]["message_id"], json!(waiting));
+    assert_eq!(entries[6]["dead_letter_id"], json!(dead));
     assert!(
         entries[5]["detail"].as_str().unwrap().contains("boom"),
         "{entries:#?}"
@@ -88,7 +94,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
             .contains("dead-letter-pending"),
         "{entries:#?}"
     );
-    screens.add_text("completion", &shown["completion"]);
+    screens.add_field(&output, "/data/0/completion");
     assert_eq!(
         shown["steps"][1],
         json!({"step": "PAID", "done": null, "state": null, "at": entries[3]["at"]})
@@ -96,7 +102,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
 
     let stuck = shown["stuck"].to_string();
     assert!(stuck.contains("30m"), "{stuck}");
-    screens.add_text("stuck", stuck);
+    screens.add_field(&output, "/data/0/stuck");
 
     let table = saga(&db, &["show", &id]).expect_status(0);
     assert!(
@@ -134,23 +140,25 @@ async fn findings_are_on_the_timeline() {
     ])
     .expect_status(0);
 
-    let findings = |id: &str| {
-        let shown = rows(&run(&["saga", "show", id, "-o", "json"]).expect_status(0)).remove(0);
-        let of_finding = timeline(&shown)
+    let show = |id: &str| run(&["saga", "show", id, "-o", "json"]).expect_status(0);
+    let findings = |output: &Output| -> Vec<String> {
+        timeline(&rows(output)[0])
             .into_iter()
-            .filter(|(what, _)| what == "finding");
-        of_finding.map(|(_, detail)| detail).collect::<Vec<_>>()
+            .filter(|(what, _)| what == "finding")
+            .map(|(_, detail)| detail)
+            .collect()
     };
-    let [opened, resolved] = &findings(&ids[0])[..] else {
-        panic!("{:?}", findings(&ids[0]))
+
+    let output = show(&ids[0]);
+    let [opened, resolved] = &findings(&output)[..] else {
+        panic!("{:?}", findings(&output))
     };
-    screens.add_text("opened", opened);
-    screens.add_text("resolved", resolved);
-    assert!(findings(&ids[1]).is_empty());
+    screens.add_part(&output, "findings", format!("{opened}\n{resolved}"));
+    assert!(findings(&show(&ids[1])).is_empty());
 }
 
 #[tokio::test]
-async fn reserved_without_paid_is_shown_as_what_it_is() {
+async fn completion_names_the_missing_steps() {
     let mut screens = Screens::new();
     let db = database().await;
     let id = checkout(1, "RESERVED").insert(&db).await;
@@ -159,25 +167,26 @@ async fn reserved_without_paid_is_shown_as_what_it_is() {
     ))
     .await;
 
-    let shown =
-        rows(&saga(&db, &["show", &id.to_uppercase(), "-o", "json"]).expect_status(0)).remove(0);
-    screens.add_text("completion", &shown["completion"]);
+    let output = saga(&db, &["show", &id.to_uppercase(), "-o", "json"]).expect_status(0);
+
+    screens.add_field(&output, "/data/0/completion");
 }
 
 #[tokio::test]
 async fn messages_are_found_by_their_metadata() {
     let db = database().await;
     db.execute(
-        r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R-1", "State": "SENT"}')"#,
+        r#"INSERT INTO orders_svc.wh_per_returns (data)
+           VALUES ('{"ReturnId": "R-1", "State": "SENT"}')"#,
     )
     .await;
 
-    let mine = |id: &str| json!({"saga": {"id": id}});
+    let metadata = |id: &str| json!({"saga": {"id": id}});
     let row = |id: &str| {
         WorkTable::Outbox
             .row()
             .stream(uuid::Uuid::now_v7())
-            .metadata(mine(id))
+            .metadata(metadata(id))
     };
     let found = db.insert(row("R-1")).await;
     db.insert(row("R-2")).await;
@@ -191,7 +200,7 @@ async fn messages_are_found_by_their_metadata() {
 }
 
 #[tokio::test]
-async fn what_is_not_known_of_a_saga_is_reported() {
+async fn unknown_sagas_and_unreadable_steps_are_reported() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
     saga(&db, &["show", "nonsense"]).expect_status(6);
@@ -203,10 +212,8 @@ async fn what_is_not_known_of_a_saga_is_reported() {
     let config = CONFIG.replace("FROM checkout_steps", "FROM gone");
     let output = saga_with(&db, &config, &["show", &id, "-o", "json"]).expect_status(3);
     let shown = rows(&output).remove(0);
-    assert_eq!(
-        (&shown["steps"], &shown["completion"]),
-        (&Value::Null, &Value::Null)
-    );
+    assert_eq!(shown["steps"], Value::Null);
+    assert_eq!(shown["completion"], Value::Null);
     assert!(
         output.stderr.contains("steps") && output.stderr.contains("gone"),
         "{}",

@@ -1,8 +1,9 @@
-//! `saga stuck`: three tests, and what they cannot tell.
+//! `saga stuck`: its three tests, and what they cannot determine.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{checkout, checkout_id, database, rows, saga, saga_with};
+use crate::support::database::TestDatabase;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 
@@ -22,43 +23,35 @@ fn tests(rows: &[Value]) -> Vec<(String, String)> {
         .collect()
 }
 
+async fn insert_checkouts(db: &TestDatabase) {
+    let checkouts = [
+        // Past its deadline and still running.
+        checkout(1, "PAID").with("deadline", &time("-5m")),
+        // Waits for an event that nobody will send.
+        checkout(2, "WAITING").times("-25m", "-15m"),
+        checkout(3, "ON_HOLD"),
+        checkout(4, "COMPENSATION_FAILED").times("-2h", "-90m"),
+        // Slow, but it moves.
+        checkout(5, "PAID").times("-3h", "-1m"),
+        // Its row changes, but not its progress.
+        checkout(6, "PAID")
+            .times("-20m", "-1m")
+            .with("progress", &time("-12m")),
+        checkout(7, "COMPLETED").times("-9h", "-8h"),
+    ];
+    for checkout in checkouts {
+        checkout.insert(db).await;
+    }
+}
+
 #[tokio::test]
-async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_moves_is_not() {
+async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_but_a_slow_saga_is_not() {
     let mut screens = Screens::new();
     let db = database().await;
-
-    // Past its deadline and still running.
-    checkout(1, "PAID")
-        .with("deadline", &time("-5m"))
-        .insert(&db)
-        .await;
-
-    // Waits for an event that nobody will send.
-    checkout(2, "WAITING")
-        .times("-25m", "-15m")
-        .insert(&db)
-        .await;
-    checkout(3, "ON_HOLD").insert(&db).await;
-    checkout(4, "COMPENSATION_FAILED")
-        .times("-2h", "-90m")
-        .insert(&db)
-        .await;
-
-    // Slow, but it moves.
-    checkout(5, "PAID").times("-3h", "-1m").insert(&db).await;
-
-    // Its row changes, but not its progress.
-    checkout(6, "PAID")
-        .times("-20m", "-1m")
-        .with("progress", &time("-12m"))
-        .insert(&db)
-        .await;
-    checkout(7, "COMPLETED")
-        .times("-9h", "-8h")
-        .insert(&db)
-        .await;
+    insert_checkouts(&db).await;
 
     let output = saga(&db, &["stuck", "--saga", "checkout", "-o", "json"]).expect_status(0);
+
     let expected = [
         (checkout_id(4), "age progress state"),
         (checkout_id(1), "age"),
@@ -68,10 +61,7 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     ];
 
     let mut found = tests(&rows(&output));
-    // These two began to be stuck at about the same time.
-    found[1..3].sort();
     let mut expected: Vec<_> = expected.map(|(id, tests)| (id, tests.to_owned())).to_vec();
-    let mut found: Vec<_> = found;
     expected.sort();
     assert_eq!(found[0].0, checkout_id(4), "longest first");
 
@@ -79,18 +69,12 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     assert_eq!(found, expected);
 
     let summary = &output.json()["summary"];
-    assert_eq!(
-        (&summary["looked_at"], &summary["stuck"], &summary["slow"]),
-        (&json!(7), &json!(5), &json!(1))
-    );
-    assert_eq!(
-        (
-            &summary["by_age"],
-            &summary["by_progress"],
-            &summary["by_state"]
-        ),
-        (&json!(2), &json!(3), &json!(2))
-    );
+    assert_eq!(summary["looked_at"], 7);
+    assert_eq!(summary["stuck"], 5);
+    assert_eq!(summary["slow"], 1);
+    assert_eq!(summary["by_age"], 2);
+    assert_eq!(summary["by_progress"], 3);
+    assert_eq!(summary["by_state"], 2);
 
     let by_state = saga(&db, &["stuck", "--test", "state", "-o", "ids"]).expect_status(0);
     assert_eq!(
@@ -99,15 +83,12 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     );
 
     let table = saga(&db, &["stuck", "--saga", "checkout"]).expect_status(0);
-    screens.add_text(
-        "row",
-        table
-            .stdout
-            .lines()
-            .find(|line| line.contains("COMPENSATION_FAILED"))
-            .unwrap(),
-    );
-    screens.add_text("stderr", &table.stderr);
+    let row = table
+        .stdout
+        .lines()
+        .find(|line| line.contains("COMPENSATION_FAILED"));
+    screens.add_part(&table, "row of the failed compensation", row.unwrap());
+    screens.add_stderr(&table);
 }
 
 #[tokio::test]
@@ -120,7 +101,9 @@ query = "SELECT 1 AS saga_id, false AS terminal UNION ALL SELECT 2, NULL"
 sla = "5m"
 no_progress = "1m"
 "#;
+
     let output = saga_with(&db, config, &["stuck", "-o", "json"]).expect_status(0);
+
     assert_eq!(rows(&output), [Value::Null; 0]);
 
     let summary = &output.json()["summary"];
@@ -134,5 +117,5 @@ no_progress = "1m"
         assert_eq!(summary[key], count, "{key}");
     }
 
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 }

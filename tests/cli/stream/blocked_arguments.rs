@@ -1,4 +1,4 @@
-//! What is asked about, and how the answer reads.
+//! The arguments of `stream blocked`: ids of any kind, `--where`, `--wide` and `--schema`.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -14,7 +14,7 @@ use crate::support::screens::Screens;
 
 on_every_era!(
     any_id_leads_to_its_stream,
-    an_id_that_leads_nowhere_is_not_called_free,
+    an_unknown_id_is_not_reported_as_unblocked,
     a_table_in_which_the_stream_is_not_blocked_takes_two_lines,
     commands_name_the_schema_that_was_given,
     the_where_flag_leads_from_an_order_to_its_stream,
@@ -54,7 +54,7 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
         .expect_status(2);
 }
 
-async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
+async fn an_unknown_id_is_not_reported_as_unblocked(db: TestDatabase) {
     let mut screens = Screens::new();
     let typo = Uuid::now_v7().to_string();
     for verb in ["blocked", "show"] {
@@ -101,11 +101,11 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
     );
     screens.add(&shown);
 
-    let whole = Whizbang::new(&db)
+    let wide = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string(), "--wide"])
         .run()
         .expect_status(0);
-    screens.add(&whole);
+    screens.add(&wide);
 
     let json = run(&db, &["stream", "blocked", &stream.to_string()]);
     let remedies = json["data"][1]["remedies"].as_array().unwrap();
@@ -168,7 +168,7 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
         db.insert(Row::outbox().stream(stream).at("-9m").parked())
             .await;
 
-        // Neither the head nor its time: the order is in a follower.
+        // The order is in a follower, not in the head.
         db.insert(
             Row::outbox()
                 .stream(stream)
@@ -234,10 +234,8 @@ async fn streams_are_explained_without_dead_letters() {
         .await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["message_id"], &remedy(&lane, "promote")["command"]),
-        (&json!(head), &Value::Null)
-    );
+    assert_eq!(lane["message_id"], json!(head));
+    assert_eq!(remedy(&lane, "promote")["command"], Value::Null);
     assert_eq!(
         run(&db, &["stream", "blocked"])["data"]
             .as_array()

@@ -16,8 +16,8 @@ use crate::support::worker::Worker;
 on_every_era!(
     a_stalled_projection_is_listed,
     a_command_names_the_table_where_the_id_is_in_two,
-    under_a_filter_nothing_is_said_of_the_other_streams,
-    what_live_instances_work_on_is_listed_on_request,
+    a_filtered_list_says_nothing_about_other_streams,
+    streams_with_a_live_lease_are_listed_on_request,
 );
 on_every_era!(always: blocked_streams_come_longest_waiting_first);
 
@@ -45,10 +45,8 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     let data = report["data"].as_array().unwrap();
     let found: Vec<_> = data.iter().map(|row| row["stream_id"].clone()).collect();
     assert_eq!(found, expected.map(|id| json!(id)));
-    assert_eq!(
-        (&data[0]["stalled"], &data[1]["stalled"]),
-        (&json!(true), &json!(false))
-    );
+    assert_eq!(data[0]["stalled"], true);
+    assert_eq!(data[1]["stalled"], false);
     assert_eq!(data[0]["followers"], 1);
 
     let by_index = if db.era() >= Era::D {
@@ -103,11 +101,10 @@ async fn a_stalled_projection_is_listed(db: TestDatabase) {
     .await;
 
     let report = run(&db, &["stream", "blocked"]);
+
     let row = &report["data"][0];
-    assert_eq!(
-        (&row["stream_id"], &row["cause"]),
-        (&json!(stream), &json!("never-event-missing"))
-    );
+    assert_eq!(row["stream_id"], json!(stream));
+    assert_eq!(row["cause"], "never-event-missing");
     assert_eq!(row["stalled"], true);
 }
 
@@ -139,25 +136,25 @@ async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
     assert!(!command(&next).contains("--table"), "{next}");
 }
 
-async fn under_a_filter_nothing_is_said_of_the_other_streams(db: TestDatabase) {
+async fn a_filtered_list_says_nothing_about_other_streams(db: TestDatabase) {
     let mut screens = Screens::new();
-    let said = |args: &[&str]| {
-        let output = Whizbang::new(&db)
+    let blocked = |args: &[&str]| {
+        Whizbang::new(&db)
             .args(["stream", "blocked"])
-            .args(args.iter().copied())
-            .run();
-        output.expect_status(0).stderr
+            .args(args)
+            .run()
+            .expect_status(0)
     };
-    screens.add_text("no filter", said(&[]));
+    screens.add(&blocked(&[]));
 
     db.insert(Row::outbox().stream(Uuid::now_v7()).at("-9m").parked())
         .await;
     for filter in [["--table", "inbox"], ["--where", "t=nobody"]] {
-        screens.add_text(&filter.join(" "), said(&filter));
+        screens.add(&blocked(&filter));
     }
 }
 
-async fn what_live_instances_work_on_is_listed_on_request(db: TestDatabase) {
+async fn streams_with_a_live_lease_are_listed_on_request(db: TestDatabase) {
     let worker = Worker::start(&db).await;
     let row = Row::perspective_event;
     items(

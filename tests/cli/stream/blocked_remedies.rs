@@ -1,8 +1,8 @@
 //! `stream blocked ID`: what it prints for the next command, and what it says of one row.
 
-use serde_json::Value;
 use uuid::Uuid;
 
+use super::remedy;
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
@@ -14,14 +14,14 @@ use crate::support::worker::Worker;
 on_every_era!(
     ids_are_those_of_rows_that_block_or_stall,
     a_row_out_of_tries_is_not_promised_another_run,
-    only_the_tables_that_were_asked_for_are_said_to_have_no_row,
+    only_the_requested_tables_are_reported_as_empty,
     flags_of_the_list_are_refused_with_an_id,
 );
 
 fn blocked(db: &TestDatabase, id: Uuid, more: &[&str]) -> Output {
     Whizbang::new(db)
         .args(["stream", "blocked", &id.to_string()])
-        .args(more.iter().copied())
+        .args(more)
         .run()
 }
 
@@ -62,25 +62,16 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
         .scheduled_in("4m");
     let head = db.insert(head).await;
     let follower = db.insert(Row::outbox().stream(stream).at("-8m")).await;
-    let shown = blocked(&db, stream, &["-o", "json"])
-        .expect_status(0)
-        .json();
-    let lane = &shown["data"][0];
-    let remedy = |name: &str| -> Value {
-        lane["remedies"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .find(|remedy| remedy["remedy"] == name)
-            .unwrap()
-            .clone()
-    };
-    let wait = remedy("wait");
-    assert_eq!(wait["claimable"], 1, "{wait}");
-    screens.add_text("effect", &wait["effect"]);
 
-    // The command that is printed is one that is not refused.
-    let command = remedy("retry")["command"]
+    let output = blocked(&db, stream, &["-o", "json"]).expect_status(0);
+
+    let lane = &output.json()["data"][0];
+    let wait = remedy(lane, "wait");
+    assert_eq!(wait["claimable"], 1, "{wait}");
+    screens.add_part(&output, "effect of wait", wait["effect"].as_str().unwrap());
+
+    // The suggested command is accepted.
+    let command = remedy(lane, "retry")["command"]
         .as_str()
         .unwrap()
         .replace("'..'", "test");
@@ -101,11 +92,13 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     assert_eq!(claimed, [head, follower]);
 }
 
-async fn only_the_tables_that_were_asked_for_are_said_to_have_no_row(db: TestDatabase) {
+async fn only_the_requested_tables_are_reported_as_empty(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).parked()).await;
+
     let shown = blocked(&db, stream, &["--table", "inbox"]).expect_status(0);
+
     screens.add(&shown);
 }
 

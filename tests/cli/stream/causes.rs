@@ -3,7 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{claim_all, items, lane, set};
+use super::{claim_all, items, lane, lane_in, run_explain, set};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
@@ -38,10 +38,8 @@ async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
         .await;
 
         let lane = lane(&db, stream, WorkTable::Outbox);
-        assert_eq!(
-            (&lane["cause"], &lane["state"]),
-            (&json!(cause), &json!("waiting"))
-        );
+        assert_eq!(lane["cause"], json!(cause));
+        assert_eq!(lane["state"], "waiting");
     }
 }
 
@@ -78,10 +76,8 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     .await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["cause"], &lane["columns"]["partition_number"]),
-        (&json!("unknown"), &json!(-5))
-    );
+    assert_eq!(lane["cause"], "unknown");
+    assert_eq!(lane["columns"]["partition_number"], -5);
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
 }
 
@@ -102,12 +98,13 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(lane["cause"], "parked");
-    assert!(lane["operation_id"].is_string());
-    screens.add_text("why", &lane["why"]);
+    let output = run_explain(&db, stream);
+    let parked = lane_in(&output, WorkTable::Outbox);
+    assert_eq!(parked["cause"], "parked");
+    assert!(parked["operation_id"].is_string());
+    screens.add_field(&output, "/data/0/why");
 
-    for (change, named) in [
+    for (change, is_named) in [
         (["park", "--until", "+2h"], true),
         (["retry", "--at", "+1h"], false),
     ] {
@@ -119,10 +116,10 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
             .run()
             .expect_status(0);
 
-        let lane = self::lane(&db, stream, WorkTable::Outbox);
+        let lane = lane(&db, stream, WorkTable::Outbox);
         assert_eq!(
             lane["why"].as_str().unwrap().contains("bea "),
-            named,
+            is_named,
             "{lane}"
         );
     }
@@ -154,13 +151,12 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
     ];
     Whizbang::new(&db).args(park).run().expect_status(0);
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["cause"], &lane["at_most_once"]),
-        (&json!("parked"), &json!(schedule))
-    );
-    screens.add_text("why", &lane["why"]);
-    screens.add_text("verdict", &lane["verdict"]);
+    let output = run_explain(&db, stream);
+    let lane = lane_in(&output, WorkTable::Outbox);
+    assert_eq!(lane["cause"], "parked");
+    assert_eq!(lane["at_most_once"], json!(schedule));
+    screens.add_field(&output, "/data/0/why");
+    screens.add_field(&output, "/data/0/verdict");
 
     let shown = Whizbang::new(&db)
         .args(["message", "show", &head])

@@ -1,5 +1,5 @@
-//! One truth: the list, the explanation of each stream, the overview and the preview of a park
-//! agree, whatever the rows are.
+//! The list, the explanation of each stream, the overview and the preview of a park agree, whatever
+//! the rows are.
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
@@ -18,7 +18,7 @@ use crate::support::row::{Row, time};
 
 on_every_era!(the_list_the_explanation_the_overview_and_a_park_agree);
 
-/// Lanes of a run, and most rows of each.
+/// The number of lanes in a run, and the maximum number of rows in each.
 const LANES: usize = 24;
 const ROWS: usize = 4;
 
@@ -92,17 +92,21 @@ impl StreamCondition {
 #[derive(Clone, Debug)]
 struct Lane {
     table: Index,
-    around: StreamCondition,
+    condition: StreamCondition,
+    /// Each row's trouble, and whether it has the same time as the row before it.
     rows: Vec<(Trouble, bool)>,
 }
 
 fn lanes() -> impl Strategy<Value = Vec<Lane>> {
-    let around = prop_oneof![4 => Just(StreamCondition::Nothing), 2 => select(StreamCondition::ALL.to_vec())];
+    let condition = prop_oneof![
+        4 => Just(StreamCondition::Nothing),
+        2 => select(StreamCondition::ALL.to_vec()),
+    ];
     let trouble = prop_oneof![1 => Just(Trouble::None), 2 => select(Trouble::ALL.to_vec())];
     let rows = prop::collection::vec((trouble, prop::bool::weighted(0.2)), 1..=ROWS);
-    let lane = (any::<Index>(), around, rows).prop_map(|(table, around, rows)| Lane {
+    let lane = (any::<Index>(), condition, rows).prop_map(|(table, condition, rows)| Lane {
         table,
-        around,
+        condition,
         rows,
     });
 
@@ -121,7 +125,7 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
 
     // One in eight is without stream, where the table allows that.
     let alone = number.is_multiple_of(8) && table != WorkTable::Perspective;
-    match lane.around {
+    match lane.condition {
         StreamCondition::OwnerLive => {
             db.insert(Row::active_stream(stream, Some(instances.live)))
                 .await;
@@ -145,8 +149,8 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
 
     let mut rows = Vec::new();
     let mut at = time(&format!("-{}m", 200 - number));
-    for (version, (trouble, twin)) in (1..).zip(&lane.rows) {
-        if !twin {
+    for (version, (trouble, has_same_time)) in (1..).zip(&lane.rows) {
+        if !has_same_time {
             at = time(&format!(
                 "-{}s",
                 (200 - number) * 60 - usize::try_from(version).unwrap()
@@ -213,13 +217,13 @@ fn troubled(era: Era, table: WorkTable, row: Row, trouble: Trouble, instances: &
 
 /// The head and cause that the list should show, given this lane from `stream blocked ID`. `None`
 /// if it should not be listed.
-fn listed(lane: &Value) -> Option<(String, String)> {
+fn expected_head(lane: &Value) -> Option<(String, String)> {
     let head = |row: &Value| {
         let text = |key: &str| row[key].as_str().unwrap().to_owned();
         (text("message_id"), text("cause"))
     };
     let idle = |(_, cause): &(String, String)| cause != "live-lease";
-    let stands = |cause: &str| lane["state"] == "stalled" || cause.starts_with("cursor-");
+    let is_stuck = |cause: &str| lane["state"] == "stalled" || cause.starts_with("cursor-");
 
     if lane["state"] == "blocked" {
         // A row that a live instance is processing is fine, but a blocker behind it counts.
@@ -230,17 +234,15 @@ fn listed(lane: &Value) -> Option<(String, String)> {
         return [lane.clone()].iter().chain(&further).map(head).find(idle);
     }
 
-    Some(head(lane)).filter(|(_, cause)| stands(cause))
+    let (id, cause) = head(lane);
+    is_stuck(&cause).then_some((id, cause))
 }
 
-async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase) {
-    db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
-        .await;
+async fn insert_instances(db: &TestDatabase) -> Instances {
     let live = db
         .insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
         .await;
     let gone = db.insert(Row::gone_instance()).await;
-    let instances = Instances { live, gone };
 
     // In era D an inbox row without stream waits for the second instance, which owns some stream.
     let second = Row::live_instance()
@@ -250,6 +252,13 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
     let owned = Row::active_stream(Uuid::now_v7(), Some(second)).column("lease_expiry", time("1h"));
     db.insert(owned).await;
 
+    Instances { live, gone }
+}
+
+async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase) {
+    db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
+        .await;
+    let instances = insert_instances(&db).await;
     let lanes = lanes()
         .new_tree(&mut TestRunner::new(Config::default()))
         .unwrap()
@@ -264,55 +273,76 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         &db,
         &["stream", "blocked", "--limit", "500", "--count-followers"],
     );
+
     let rows = list["data"].as_array().unwrap();
+    assert_explanations_agree(&db, rows, &subjects);
+    assert_totals_agree(&db, &list);
+    assert_park_previews_agree(&db, rows);
+}
+
+fn assert_explanations_agree(db: &TestDatabase, rows: &[Value], subjects: &[(Uuid, &Lane)]) {
     let mut explained = 0;
     for (id, lane) in subjects {
-        // A lane whose rows are all done is nothing at all.
-        let report = Whizbang::new(&db)
+        // A lane whose rows are all done is not reported.
+        let report = Whizbang::new(db)
             .args(["stream", "blocked", &id.to_string(), "-o", "json"])
             .run()
             .json();
 
-        for said in report["data"].as_array().unwrap() {
+        for explanation in report["data"].as_array().unwrap() {
             let row = rows.iter().find(|row| {
                 ["table", "perspective_name", "stream_id"]
                     .iter()
-                    .all(|key| row[*key] == said[*key])
-                    && (!said["stream_id"].is_null() || row["message_id"] == said["message_id"])
+                    .all(|key| row[*key] == explanation[*key])
+                    && (!explanation["stream_id"].is_null()
+                        || row["message_id"] == explanation["message_id"])
             });
 
             let found = row.map(|row| {
                 let text = |key: &str| row[key].as_str().unwrap().to_owned();
                 (text("message_id"), text("cause"))
             });
-            assert_eq!(found, listed(said), "{lane:?}\n{said:#}");
+            assert_eq!(
+                found,
+                expected_head(explanation),
+                "{lane:?}\n{explanation:#}"
+            );
 
             explained += usize::from(row.is_some());
-            let Some(row) = row.filter(|row| row["message_id"] == said["message_id"]) else {
+            let Some(row) = row.filter(|row| row["message_id"] == explanation["message_id"]) else {
                 continue;
             };
             assert_eq!(
-                (&row["stalled"], &row["followers"]),
-                (&said["stalled"], &said["followers"]),
-                "{lane:?}\n{said:#}"
+                row["stalled"], explanation["stalled"],
+                "{lane:?}\n{explanation:#}"
+            );
+            assert_eq!(
+                row["followers"], explanation["followers"],
+                "{lane:?}\n{explanation:#}"
             );
         }
     }
 
     assert_eq!(explained, rows.len(), "every row listed is explained");
+}
 
-    // The totals match the rows.
+/// The totals match the rows of the list, with `--stalled`, on every page and in the overview.
+fn assert_totals_agree(db: &TestDatabase, list: &Value) {
+    let rows = list["data"].as_array().unwrap();
     let stalled = rows.iter().filter(|row| row["stalled"] == true).count();
     let blocked = rows
         .iter()
         .filter(|row| !row["followers"].is_null())
         .count();
     let numbers = json!({
-        "stalled": stalled, "by_themselves": rows.len() - stalled, "blocked": blocked, "not_searched": [],
+        "stalled": stalled,
+        "by_themselves": rows.len() - stalled,
+        "blocked": blocked,
+        "not_searched": [],
     });
     assert_eq!(list["summary"], numbers);
 
-    let only = run(&db, &["stream", "blocked", "--limit", "500", "--stalled"]);
+    let only = run(db, &["stream", "blocked", "--limit", "500", "--stalled"]);
     let ids = |rows: &Value| -> Vec<Value> {
         rows.as_array()
             .unwrap()
@@ -326,13 +356,14 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         .filter(|row| row["stalled"] == true)
         .map(|row| row["message_id"].clone())
         .collect();
-    assert_eq!((ids(&only["data"]), &only["summary"]), (expected, &numbers));
+    assert_eq!(ids(&only["data"]), expected);
+    assert_eq!(only["summary"], numbers);
 
     // The pages add up to the whole list.
     let mut paged = Vec::new();
     let mut after = Vec::new();
     loop {
-        let page = Whizbang::new(&db)
+        let page = Whizbang::new(db)
             .args(["stream", "blocked", "--limit", "7", "-o", "json"])
             .args(&after);
         let page = page.run().expect_status(0).json();
@@ -347,34 +378,34 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
 
     assert_eq!(paged, ids(&list["data"]));
 
-    let overview = run(&db, &["overview"]);
+    let overview = run(db, &["overview"]);
     assert_eq!(overview["summary"], numbers);
 
     let record = &overview["data"][0];
-    assert_eq!(
-        (&record["blocked_streams"], &record["stalled_streams"]),
-        (&json!(blocked), &json!(stalled))
-    );
+    assert_eq!(record["blocked_streams"], json!(blocked));
+    assert_eq!(record["stalled_streams"], json!(stalled));
 
-    let worst: Vec<Value> = rows.iter().take(5).map(shown).collect();
+    let worst: Vec<Value> = rows.iter().take(5).map(overview_fields).collect();
     assert_eq!(
         record["worst_streams"]
             .as_array()
             .unwrap()
             .iter()
-            .map(shown)
+            .map(overview_fields)
             .collect::<Vec<_>>(),
         worst
     );
+}
 
-    // A park preview reports the same followers, for the lanes that it would freeze.
+/// A park preview reports the same followers, for the lanes that it would freeze.
+fn assert_park_previews_agree(db: &TestDatabase, rows: &[Value]) {
     for row in rows.iter().filter(|row| !row["followers"].is_null()) {
         let id = row["message_id"].as_str().unwrap();
-        let plan = Whizbang::new(&db)
+        let plan = Whizbang::new(db)
             .args(["park", id, "--dry-run", "--reason", "test", "-o", "json"])
             .run();
         let warnings = plan.json()["data"][0]["warnings"].clone();
-        let told = warnings
+        let reported = warnings
             .as_array()
             .into_iter()
             .flatten()
@@ -386,7 +417,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         // Finished rows and rows scheduled with their group cannot be parked.
         if row["cause"] != "finished-but-scheduled" && row["cause"] != "coalescing" {
             assert_eq!(
-                told.unwrap_or(0),
+                reported.unwrap_or(0),
                 row["followers"].as_u64().unwrap(),
                 "{row}\n{warnings}"
             );
@@ -394,8 +425,8 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
     }
 }
 
-/// What the overview has of a listed stream.
-fn shown(row: &Value) -> Value {
+/// The fields that the overview shows of a listed stream.
+fn overview_fields(row: &Value) -> Value {
     json!(
         [
             "stream_id",

@@ -1,9 +1,9 @@
 //! Causes of delay outside a stream are reported, with a remedy, by every relevant command.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use uuid::Uuid;
 
-use super::lane;
+use super::{json_output, lane};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -27,15 +27,19 @@ async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
 
     // It is on its way, whatever waits for it meanwhile.
-    assert_eq!(told(&db, grouped, "coalesce worker"), [false; 4]);
-    screens.add_text("next", next_step(&db, grouped));
+    assert_eq!(mentioned_by(&db, grouped, "coalesce worker"), [false; 4]);
+    add_next_step(&mut screens, &db, grouped);
 
     for since in ["now() - interval '20 minutes'", "NULL"] {
         db.execute(&format!(
             "UPDATE wh_outbox SET scheduled_for = {since} WHERE coalesce_group IS NOT NULL"
         ))
         .await;
-        assert_eq!(told(&db, grouped, "coalesce worker"), [true; 4], "{since}");
+        assert_eq!(
+            mentioned_by(&db, grouped, "coalesce worker"),
+            [true; 4],
+            "{since}"
+        );
     }
 }
 
@@ -50,33 +54,31 @@ async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
             .await;
     }
 
-    let cure = format!("promote {hog} --table inbox");
-    assert_eq!(told(&db, hog, &cure), [db.era() >= Era::D; 4]);
+    let remedy = format!("promote {hog} --table inbox");
+    assert_eq!(mentioned_by(&db, hog, &remedy), [db.era() >= Era::D; 4]);
 }
 
-/// What `message show` says will happen to the message.
-fn next_step(db: &TestDatabase, message: Uuid) -> Value {
-    super::run(db, &["message", "show", &message.to_string()])["data"][0]["next"].clone()
+/// Adds what `message show` says will happen to the message.
+fn add_next_step(screens: &mut Screens, db: &TestDatabase, message: Uuid) {
+    let output = json_output(db, &["message", "show", &message.to_string()]);
+    screens.add_field(&output, "/data/0/next");
 }
 
 /// Whether `words` appears in the overview, the stream list, `message show` and `doctor`.
-fn told(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
+fn mentioned_by(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
     let message = message.to_string();
-    let looks: [&[&str]; 4] = [
+    let commands: [&[&str]; 4] = [
         &["overview"],
         &["stream", "blocked", "--stalled"],
         &["message", "show", &message],
         &["doctor"],
     ];
 
-    looks.map(|look| {
-        let output = Whizbang::new(db)
-            .args(look.iter().copied())
-            .run()
-            .expect_status(0);
-        let said = format!("{} {}", output.stdout, output.stderr);
+    commands.map(|command| {
+        let output = Whizbang::new(db).args(command).run().expect_status(0);
+        let text = format!("{} {}", output.stdout, output.stderr);
 
-        said.split_whitespace()
+        text.split_whitespace()
             .collect::<Vec<_>>()
             .join(" ")
             .contains(words)
@@ -103,25 +105,16 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
         .column("sequence_hold_until", time("1h"));
     db.insert(held).await;
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
-    assert_eq!(told(&db, event, "commit stamper"), [true; 4]);
+    assert_eq!(mentioned_by(&db, event, "commit stamper"), [true; 4]);
 
     let explained = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (
-            &explained["cause"],
-            &explained["state"],
-            &explained["followers"]
-        ),
-        (
-            &json!("awaits-commit-sequence"),
-            &json!("blocked"),
-            &json!(1)
-        )
-    );
+    assert_eq!(explained["cause"], "awaits-commit-sequence");
+    assert_eq!(explained["state"], "blocked");
+    assert_eq!(explained["followers"], 1);
 
     db.execute("UPDATE wh_event_store SET commit_sequence = 1")
         .await;
-    assert_eq!(told(&db, event, "commit stamper"), [false; 4]);
+    assert_eq!(mentioned_by(&db, event, "commit stamper"), [false; 4]);
 }
 
 #[tokio::test]
@@ -142,13 +135,11 @@ async fn partitions_without_a_live_owner_are_named() {
 
     let stream = Uuid::now_v7();
     let message = db.insert(Row::outbox().stream(stream).at("-9m")).await;
-    assert_eq!(told(&db, message, "partition 0"), [true; 4]);
+    assert_eq!(mentioned_by(&db, message, "partition 0"), [true; 4]);
 
     let explained = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&explained["cause"], &explained["stalled"]),
-        (&json!("partition-without-owner"), &json!(true))
-    );
+    assert_eq!(explained["cause"], "partition-without-owner");
+    assert_eq!(explained["stalled"], true);
 
     let hand_over = |deadline: &str| {
         format!(
@@ -169,10 +160,10 @@ async fn partitions_without_a_live_owner_are_named() {
             is_overdue
         );
         assert_eq!(
-            told(&db, message, "is late handing over"),
+            mentioned_by(&db, message, "is late handing over"),
             [is_overdue, is_overdue, false, is_overdue]
         );
-        screens.add_text(deadline, next_step(&db, message));
+        add_next_step(&mut screens, &db, message);
     }
 
     db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0")
@@ -181,5 +172,5 @@ async fn partitions_without_a_live_owner_are_named() {
     // Without the setting the map decides nothing.
     db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'")
         .await;
-    assert_eq!(told(&db, message, "partition 0"), [false; 4]);
+    assert_eq!(mentioned_by(&db, message, "partition 0"), [false; 4]);
 }

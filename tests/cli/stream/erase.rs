@@ -44,7 +44,7 @@ async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
     stream
 }
 
-async fn copies_of(db: &TestDatabase, secret: &str) -> i64 {
+async fn count_copies(db: &TestDatabase, secret: &str) -> i64 {
     db.scalar(&format!(
         "SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d::text LIKE '%{secret}%')
          + (SELECT count(*) FROM whizbang_operator.items AS i WHERE i::text LIKE '%{secret}%')"
@@ -52,7 +52,7 @@ async fn copies_of(db: &TestDatabase, secret: &str) -> i64 {
     .await
 }
 
-fn doctor(db: &TestDatabase) -> Value {
+fn purged_streams_status(db: &TestDatabase) -> Value {
     let report = Whizbang::new(db)
         .args(["doctor", "-o", "json"])
         .run()
@@ -82,7 +82,7 @@ fn plan(db: &TestDatabase, stream: Uuid) -> String {
     operation(Whizbang::new(db).args(words).run())
 }
 
-fn verify(db: &TestDatabase) {
+fn assert_audit_log_is_intact(db: &TestDatabase) {
     Whizbang::new(db)
         .args(["audit", "verify"])
         .run()
@@ -97,26 +97,21 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
         &["dlq", "purge", "--older-than", "90d", "--chunk", "3"],
     )
     .expect_status(0);
-    assert_eq!(doctor(&db), "ok");
+    assert_eq!(purged_streams_status(&db), "ok");
 
     purge_stream(&db, purged).await;
-    assert_eq!(doctor(&db), "warning");
+    assert_eq!(purged_streams_status(&db), "warning");
 
     change(&db, &["stream", "erase", "--all", "--dry-run"]).expect_status(0);
-    assert_eq!(copies_of(&db, "Lovelace").await, 4);
+    assert_eq!(count_copies(&db, "Lovelace").await, 4);
 
     let erased = done(&db, &["stream", "erase", "--all"]);
     assert_eq!(erased["after"], json!({"dead_letters": 1, "saved_rows": 3}));
-    assert_eq!(
-        (
-            copies_of(&db, "Lovelace").await,
-            copies_of(&db, "Babbage").await
-        ),
-        (0, 4)
-    );
-    assert_eq!(doctor(&db), "ok");
+    assert_eq!(count_copies(&db, "Lovelace").await, 0);
+    assert_eq!(count_copies(&db, "Babbage").await, 4);
+    assert_eq!(purged_streams_status(&db), "ok");
 
-    verify(&db);
+    assert_audit_log_is_intact(&db);
 
     let again = change(&db, &["stream", "erase", &purged.to_string()]).expect_status(6);
     assert_eq!(again.json()["data"][0]["code"], "erased");
@@ -124,6 +119,7 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
 
 async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
     let stream = stream_with(&db, "Lovelace").await;
+
     let refused = change(&db, &["stream", "erase", &stream.to_string()]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "not-purged");
 
@@ -137,16 +133,18 @@ async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
         .await
         .unwrap_err();
     assert_eq!(error.as_database_error().unwrap().code().unwrap(), "42501");
-    assert_eq!(copies_of(&db, "Lovelace").await, 4);
+    assert_eq!(count_copies(&db, "Lovelace").await, 4);
 }
 
 async fn an_erasure_can_be_planned(db: TestDatabase) {
     let stream = stream_with(&db, "Lovelace").await;
     purge_stream(&db, stream).await;
     let planned = plan(&db, stream);
+
     change(&db, &["operation", "apply", &planned]).expect_status(0);
-    assert_eq!(copies_of(&db, "Lovelace").await, 0);
-    verify(&db);
+
+    assert_eq!(count_copies(&db, "Lovelace").await, 0);
+    assert_audit_log_is_intact(&db);
     change(&db, &["undo", &planned]).expect_status(6);
 }
 
@@ -177,5 +175,5 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
 
     done(&db, &["stream", "erase", "--all"]);
 
-    assert_eq!(copies_of(&db, "AggregateId").await, 0);
+    assert_eq!(count_copies(&db, "AggregateId").await, 0);
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{claim_all, explain, follow, lane, remedy, set};
+use super::{claim_all, explain, follow, lane, lane_in, remedy, run_explain, set};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -17,24 +17,26 @@ on_every_era!(
     an_inbox_runs_past_a_parked_row,
     each_cause_of_an_inbox_row_is_reported_in_words
 );
-on_eras!([era_d D, era_e E, era_e_plus EPlus] what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure);
+on_eras!([era_d D, era_e E, era_e_plus EPlus]
+    a_message_that_starves_the_inbox_is_named_with_its_remedy
+);
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the
 /// others.
-async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: TestDatabase) {
+async fn a_message_that_starves_the_inbox_is_named_with_its_remedy(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();
-    let run = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
-    let looks: [&[&str]; 4] = [
+    let run = |args: &[&str]| Whizbang::new(&db).args(args).run();
+    let commands: [&[&str]; 4] = [
         &["overview"],
         &["stream", "blocked", "--stalled"],
         &["message", "show", &other],
         &["doctor"],
     ];
 
-    let told = |hog: &str| {
-        looks.map(|look| {
-            let output = run(look);
+    let suggested_by = |hog: &str| {
+        commands.map(|command| {
+            let output = run(command);
             let words = format!("{} {}", output.stdout, output.stderr);
             words
                 .split_whitespace()
@@ -49,9 +51,9 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
         .column("priority", 50);
     let hog = db.insert(hog).await.to_string();
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
-    assert_eq!(told(&hog), [true; 4]);
+    assert_eq!(suggested_by(&hog), [true; 4]);
 
-    let cure = [
+    let promote = [
         "promote",
         &hog,
         "--table",
@@ -62,8 +64,8 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
         "r",
         "--yes",
     ];
-    run(&cure).expect_status(0);
-    assert_eq!(told(&hog), [false; 4]);
+    run(&promote).expect_status(0);
+    assert_eq!(suggested_by(&hog), [false; 4]);
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
 }
 
@@ -75,16 +77,15 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
         .insert(Row::inbox().stream(stream).at("-9m").parked())
         .await;
     let later = db.insert(Row::inbox().stream(stream).at("-8m")).await;
-    let lane = lane(&db, stream, WorkTable::Inbox);
-    assert_eq!(
-        (&lane["cause"], &lane["message_id"]),
-        (&json!("parked"), &json!(parked))
-    );
-    assert_eq!(
-        (&lane["blockers"], &lane["followers"]),
-        (&Value::Null, &Value::Null)
-    );
-    screens.add_text("verdict", &lane["verdict"]);
+
+    let output = run_explain(&db, stream);
+
+    let lane = lane_in(&output, WorkTable::Inbox);
+    assert_eq!(lane["cause"], "parked");
+    assert_eq!(lane["message_id"], json!(parked));
+    assert_eq!(lane["blockers"], Value::Null);
+    assert_eq!(lane["followers"], Value::Null);
+    screens.add_field(&output, "/data/0/verdict");
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([later]));
     assert_eq!(remedy(&lane, "retry")["claimable"], 1);
 
@@ -103,11 +104,10 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
     let id = db
         .insert(Row::inbox().stream(stream).at("-9m").without_state())
         .await;
+
     let lane = lane(&db, stream, WorkTable::Inbox);
-    assert_eq!(
-        (&lane["cause"], &lane["message_id"]),
-        (&json!("never-state-missing"), &json!(id))
-    );
+    assert_eq!(lane["cause"], "never-state-missing");
+    assert_eq!(lane["message_id"], json!(id));
     assert!(
         remedy(&lane, "promote")["command"].is_null(),
         "the function would destroy it"
@@ -133,10 +133,8 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
         .await;
 
     let lanes = explain(&db, id);
-    assert_eq!(
-        (&lanes[0]["cause"], &lanes[0]["stalled"]),
-        (&json!("never-no-stream"), &json!(true))
-    );
+    assert_eq!(lanes[0]["cause"], "never-no-stream");
+    assert_eq!(lanes[0]["stalled"], true);
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
 }
 
@@ -148,17 +146,16 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let row = || Row::inbox().at("-9m");
     let idle = db.insert(row()).await;
 
-    let told = |id: Uuid| {
-        let lane = explain(&db, id).remove(0);
-        let text = |key: &str| lane[key].as_str().unwrap().to_owned();
-        (
-            text("cause"),
-            format!("{}; {}", text("verdict"), text("why")),
-        )
+    let mut expect_cause = |id: Uuid, cause: &str| {
+        let output = run_explain(&db, id);
+        let lane = &output.json()["data"][0];
+        let text = |key: &str| lane[key].as_str().unwrap();
+        let explanation = format!("{}; {}", text("verdict"), text("why"));
+
+        assert_eq!(text("cause"), cause, "{explanation}");
+        screens.add_part(&output, &format!("verdict and why ({cause})"), explanation);
     };
-    let (cause, words) = told(idle);
-    assert_eq!(cause, "unclaimed-no-instance");
-    screens.add_text(&cause, words);
+    expect_cause(idle, "unclaimed-no-instance");
 
     let live = db.insert(alive(Row::live_instance())).await;
     let owner = db.insert(alive(Row::live_instance().id(Uuid::max()))).await;
@@ -192,9 +189,6 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
         (row().stream(Uuid::from_u128(1)), "unclaimed"),
         (Row::inbox().stream(Uuid::from_u128(2)), "not-blocked"),
     ] {
-        let id = db.insert(row).await;
-        let (cause, words) = told(id);
-        assert_eq!(cause, expected, "{words}");
-        screens.add_text(expected, words);
+        expect_cause(db.insert(row).await, expected);
     }
 }

@@ -2,8 +2,10 @@
 
 use serde_json::{Value, json};
 
+use super::lane_in;
 use crate::on_era_e;
 use crate::support::command::{Output, Whizbang};
+use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::inbox_chain::Link;
@@ -20,7 +22,7 @@ on_era_e!(
     stored_events_that_died_together_are_requeued_directly,
 );
 
-async fn received(db: &TestDatabase) -> [Message; 3] {
+async fn receive_events(db: &TestDatabase) -> [Message; 3] {
     let events = Message::events();
     for event in &events {
         db.insert(event.inbox_row()).await;
@@ -47,12 +49,12 @@ fn promote(db: &TestDatabase, event: &Message, flags: &[&str]) -> Output {
     .expect_status(0)
 }
 
+fn report_output(db: &TestDatabase, words: &[&str]) -> Output {
+    Whizbang::new(db).args(words).args(["-o", "json"]).run()
+}
+
 fn report(db: &TestDatabase, words: &[&str]) -> Value {
-    Whizbang::new(db)
-        .args(words)
-        .args(["-o", "json"])
-        .run()
-        .json()
+    report_output(db, words).json()
 }
 
 /// The numbers of the stored events, in the order of their versions.
@@ -68,32 +70,25 @@ async fn stored_order(db: &TestDatabase, events: &[Message]) -> Vec<i32> {
 
 async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatabase) {
     let mut screens = Screens::new();
-    let [first, second, _] = received(&db).await;
+    let [first, second, _] = receive_events(&db).await;
     db.insert(Message::new(MessageKind::Command, first.stream, 4).inbox_row())
         .await;
 
-    screens
-        .add(&change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0));
+    let parked = change(&db, &["park", &first.id.to_string(), "--accept-deletion"]);
+    screens.add(&parked.expect_status(0));
 
     let (runs, links) = Worker::start(&db).await.claim_received(db.era()).await;
-    assert_eq!(
-        (runs.len(), links[0].1, links[1].1),
-        (1, Link::Waits, Link::Waits),
-        "only the command runs"
-    );
+    assert_eq!(runs.len(), 1, "only the command runs");
+    assert_eq!(links[0].1, Link::Waits, "only the command runs");
+    assert_eq!(links[1].1, Link::Waits, "only the command runs");
 
-    let lanes = report(&db, &["stream", "blocked", &second.id.to_string()]);
-    let lane = lanes["data"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .find(|lane| lane["table"] == "inbox")
-        .unwrap();
+    let explained = report_output(&db, &["stream", "blocked", &second.id.to_string()]);
+    let lane = lane_in(&explained, WorkTable::Inbox);
     assert_eq!(
         json!([lane["state"], lane["message_id"], lane["followers"]]),
         json!(["blocked", first.id, 2])
     );
-    screens.add_text("verdict", &lane["verdict"]);
+    screens.add_part(&explained, "verdict", lane["verdict"].as_str().unwrap());
 
     let listed = &report(&db, &["stream", "blocked"])["data"][0];
     assert_eq!(
@@ -118,14 +113,13 @@ async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatab
         json!(states),
         json!(["parked", "blocked", "blocked", "live-lease"])
     );
-    screens.add_text(
-        "next",
-        &report(&db, &["message", "show", &second.id.to_string()])["data"][0]["next"],
-    );
+
+    let shown = report_output(&db, &["message", "show", &second.id.to_string()]);
+    screens.add_field(&shown, "/data/0/next");
 }
 
 async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) {
-    let events = received(&db).await;
+    let events = receive_events(&db).await;
     let first = events[0].id.to_string();
     promote(&db, &events[0], &[]);
 
@@ -155,12 +149,12 @@ async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) 
 
 async fn a_stream_that_is_promoted_whole_returns_in_order(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let events = received(&db).await;
+    let events = receive_events(&db).await;
 
-    for way_back in [&["undo"][..], &["replay", "--all"]] {
+    for requeue in [&["undo"][..], &["replay", "--all"]] {
         promote(&db, &events[0], &["--with-followers"]);
         assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_inbox").await, 0);
-        change(&db, way_back).expect_status(0);
+        change(&db, requeue).expect_status(0);
     }
 
     worker.claim_received(db.era()).await;
@@ -168,7 +162,7 @@ async fn a_stream_that_is_promoted_whole_returns_in_order(db: TestDatabase) {
 }
 
 async fn followers_that_wait_with_a_lease_are_promoted_with_their_head(db: TestDatabase) {
-    let [first, ..] = received(&db).await;
+    let [first, ..] = receive_events(&db).await;
     change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
     let mut worker = Worker::start(&db).await;
     worker.claim_received(db.era()).await;
@@ -180,7 +174,7 @@ async fn followers_that_wait_with_a_lease_are_promoted_with_their_head(db: TestD
 
 async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
-    for event in received(&db).await {
+    for event in receive_events(&db).await {
         db.insert(event.stored_event()).await;
     }
 
@@ -201,7 +195,7 @@ async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase
 }
 
 async fn a_stored_event_blocks_nothing(db: TestDatabase) {
-    let [first, ..] = received(&db).await;
+    let [first, ..] = receive_events(&db).await;
     db.insert(first.stored_event()).await;
     change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
 

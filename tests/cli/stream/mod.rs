@@ -19,24 +19,32 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::support::command::Whizbang;
+use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-fn run(db: &TestDatabase, args: &[&str]) -> Value {
+fn json_output(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(args)
         .args(["-o", "json"])
         .run()
         .expect_status(0)
-        .json()
+}
+
+fn run(db: &TestDatabase, args: &[&str]) -> Value {
+    json_output(db, args).json()
+}
+
+/// Runs `stream blocked ID`.
+fn run_explain(db: &TestDatabase, id: Uuid) -> Output {
+    json_output(db, &["stream", "blocked", &id.to_string()])
 }
 
 /// The lanes of `stream blocked ID`.
 fn explain(db: &TestDatabase, id: Uuid) -> Vec<Value> {
-    run(db, &["stream", "blocked", &id.to_string()])["data"]
+    run_explain(db, id).json()["data"]
         .as_array()
         .unwrap()
         .clone()
@@ -44,11 +52,17 @@ fn explain(db: &TestDatabase, id: Uuid) -> Vec<Value> {
 
 /// The lane of one table.
 fn lane(db: &TestDatabase, id: Uuid, table: WorkTable) -> Value {
+    lane_in(&run_explain(db, id), table)
+}
+
+/// The lane of one table in the output of `stream blocked ID`.
+fn lane_in(output: &Output, table: WorkTable) -> Value {
     let name = table
         .name()
         .trim_start_matches("wh_")
         .trim_end_matches("_events");
-    let lanes = explain(db, id);
+    let report = output.json();
+    let lanes = report["data"].as_array().unwrap();
 
     lanes
         .iter()
@@ -74,7 +88,7 @@ fn follow(db: &TestDatabase, lane: &Value, name: &str) {
         .unwrap()
         .replace("'..'", "test");
 
-    // Where the schema tells no generation the command has a place for it.
+    // If the schema has no generation, the command has a placeholder for it.
     assert_eq!(
         words.contains("--generation"),
         name == "promote",
@@ -88,7 +102,7 @@ fn follow(db: &TestDatabase, lane: &Value, name: &str) {
         .expect_status(0);
 }
 
-/// All that one worker gets from the table, claim after claim, until there is no more.
+/// Claims and completes rows until there are no more, and returns their ids.
 async fn claim_all(worker: &mut Worker, table: WorkTable) -> BTreeSet<Uuid> {
     let mut claimed = BTreeSet::new();
     loop {

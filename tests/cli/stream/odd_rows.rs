@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{lane, run};
+use super::{json_output, lane, run};
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -34,7 +34,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
         for place in ["metadata", "scope", "body"] {
             let stream = Uuid::now_v7();
             let value = format!("{}-{place}", table.name());
-            let written = |row: Row| {
+            let with_document = |row: Row| {
                 let document = json!({"order": {"no": value}});
                 match place {
                     "metadata" => row.metadata(document),
@@ -49,10 +49,10 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
             let row = match table {
                 // A projection has no documents of its own; its event has.
                 WorkTable::Perspective => {
-                    let event = db.insert(written(Row::stored_event(stream, 1))).await;
+                    let event = db.insert(with_document(Row::stored_event(stream, 1))).await;
                     Row::perspective_event().event(event)
                 }
-                _ => written(table.row()),
+                _ => with_document(table.row()),
             };
 
             let id = db
@@ -100,23 +100,26 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
     ))
     .await;
 
-    let show = |condition: &str| {
-        let show =
-            Whizbang::new(&db).args(["stream", "show", "--limit", "1", "--where", condition]);
-        let stderr = show.run().expect_status(0).stderr;
+    let mut add_screen = || {
+        let output = Whizbang::new(&db)
+            .args(["stream", "show", "--limit", "1", "--where", "tenant=zeta"])
+            .run()
+            .expect_status(0);
 
         // The cursor of the next page differs between runs.
-        stderr
+        let lines: Vec<&str> = output
+            .stderr
             .lines()
             .filter(|line| !line.contains("--after"))
-            .collect::<Vec<_>>()
-            .join("\n")
+            .collect();
+        screens.add_part(&output, "stderr without the cursor", lines.join("\n"));
     };
-    screens.add_text("1001 matches", show("tenant=zeta"));
 
+    // 1001 rows match, and then 1000.
+    add_screen();
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
         .await;
-    screens.add_text("1000 matches", show("tenant=zeta"));
+    add_screen();
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
@@ -139,19 +142,8 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     ))
     .await;
 
-    let report = |args: &[&str]| {
-        let output = Whizbang::new(&db)
-            .args(args)
-            .args(["-o", "json"])
-            .run()
-            .expect_status(0);
-
-        (
-            output.json()["data"].as_array().unwrap().clone(),
-            output.stderr,
-        )
-    };
-    let (blocked, stderr) = report(&["stream", "blocked"]);
+    let output = json_output(&db, &["stream", "blocked"]);
+    let blocked = output.json()["data"].as_array().unwrap().clone();
     let heads: Vec<_> = blocked
         .iter()
         .map(|row| (&row["message_id"], &row["stream_id"]))
@@ -161,9 +153,14 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         [(&json!(odd), &json!(stream)), (&json!(good), &json!(other))]
     );
     assert_eq!(blocked[0]["cause"], Value::Null, "nothing is claimed of it");
-    assert!(stderr.contains(&odd.to_string()), "{stderr}");
+    assert!(
+        output.stderr.contains(&odd.to_string()),
+        "{}",
+        output.stderr
+    );
 
-    let (rows, stderr) = report(&["stream", "show", &stream.to_string()]);
+    let output = json_output(&db, &["stream", "show", &stream.to_string()]);
+    let rows = output.json()["data"].as_array().unwrap().clone();
     let shown = |id: &Value| rows.iter().find(|row| &row["message_id"] == id).unwrap();
     assert!(
         shown(&json!(odd))["error"]
@@ -182,19 +179,18 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         dead["error"].as_str().unwrap().contains("failure_reason"),
         "{dead}"
     );
-    screens.add_text("stream show", stderr);
+    screens.add_stderr(&output);
 
-    let (message, _) = report(&["message", "show", &odd.to_string()]);
-    let next = message[0]["next"].to_string();
-    assert!(next.contains(&odd.to_string()), "{message:?}");
-    screens.add_text("next", next);
+    let output = json_output(&db, &["message", "show", &odd.to_string()]);
+    let next = output.json()["data"][0]["next"].to_string();
+    assert!(next.contains(&odd.to_string()), "{}", output.stdout);
+    screens.add_field(&output, "/data/0/next");
 
-    let one = Whizbang::new(&db)
+    let explained = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string()])
         .run()
         .expect_status(0);
-
-    screens.add(&one);
+    screens.add(&explained);
 }
 
 async fn paging_continues_after_any_name(db: TestDatabase) {
@@ -217,13 +213,9 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
         let mut after = None::<String>;
         loop {
             let mut words = [command, &["--limit", "1"]].concat();
-            words.extend(
-                after
-                    .as_deref()
-                    .map(|cursor| ["--after", cursor])
-                    .iter()
-                    .flatten(),
-            );
+            if let Some(cursor) = &after {
+                words.extend(["--after", cursor]);
+            }
 
             let page = run(&db, &words);
             let name = page["data"][0]["perspective_name"]
@@ -260,10 +252,8 @@ async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDa
     );
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["at_most_once"], &lane["later_occurrences"]),
-        (&json!(schedule), &json!(1))
-    );
+    assert_eq!(lane["at_most_once"], json!(schedule));
+    assert_eq!(lane["later_occurrences"], 1);
 
     let dead = db.insert(DeadLetter::outbox().metadata(metadata)).await;
     let shown = run(&db, &["dlq", "show", &dead.to_string()]);

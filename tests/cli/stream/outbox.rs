@@ -1,10 +1,10 @@
-//! The outbox: what is said to be blocked cannot be claimed, and what a remedy promises is claimed
-//! once its own command ran.
+//! The outbox: a row that is reported as blocked cannot be claimed, and a remedy frees the rows
+//! that it promises.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{claim_all, explain, follow, lane, remedy, run, set};
+use super::{claim_all, explain, follow, lane, lane_in, remedy, run, run_explain, set};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -17,7 +17,7 @@ use crate::{on_eras, on_every_era};
 on_every_era!(
     a_parked_outbox_row_blocks_its_followers,
     a_retrying_outbox_row_blocks_until_its_time,
-    further_blockers_go_on_blocking,
+    further_blockers_keep_blocking,
     a_mere_lease_does_not_block_an_outbox,
     rows_with_equal_times_do_not_block_each_other,
     an_at_most_once_occurrence_names_its_schedule,
@@ -37,23 +37,19 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let fourth = db.insert(row("-6m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["state"], &lane["cause"], &lane["stalled"]),
-        (&json!("blocked"), &json!("parked"), &json!(true))
-    );
+    assert_eq!(lane["state"], "blocked");
+    assert_eq!(lane["cause"], "parked");
+    assert_eq!(lane["stalled"], true);
     assert_eq!(
         lane["message_id"],
         json!(head),
         "the head is the earliest row that blocks, not the earliest row"
     );
-    assert_eq!(
-        (&lane["followers"], &lane["followers_exact"]),
-        (&json!(2), &json!(true))
-    );
-    assert_eq!(
-        (&lane["waiting"], &lane["blockers"], &lane["error"]),
-        (&json!(4), &json!(1), &json!("boom"))
-    );
+    assert_eq!(lane["followers"], 2);
+    assert_eq!(lane["followers_exact"], true);
+    assert_eq!(lane["waiting"], 4);
+    assert_eq!(lane["blockers"], 1);
+    assert_eq!(lane["error"], "boom");
     assert_eq!(remedy(&lane, "wait")["claimable"], 0);
     assert_eq!(remedy(&lane, "retry")["claimable"], 3);
     assert_eq!(remedy(&lane, "promote")["claimable"], 2);
@@ -81,10 +77,8 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     let follower = db.insert(row("-7m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["cause"], &lane["stalled"]),
-        (&json!("retry-scheduled"), &json!(false))
-    );
+    assert_eq!(lane["cause"], "retry-scheduled");
+    assert_eq!(lane["stalled"], false);
     assert_eq!(lane["next_at"], lane["scheduled_for"]);
     assert!(
         lane["why"].as_str().unwrap().contains(" 5m"),
@@ -106,7 +100,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     );
 }
 
-async fn further_blockers_go_on_blocking(db: TestDatabase) {
+async fn further_blockers_keep_blocking(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -117,19 +111,21 @@ async fn further_blockers_go_on_blocking(db: TestDatabase) {
     let second = db.insert(row("-7m").parked()).await;
     db.insert(row("-6m")).await;
 
-    let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["blockers"], &lane["followers"]),
-        (&json!(2), &json!(3))
-    );
+    let output = run_explain(&db, stream);
+
+    let lane = lane_in(&output, WorkTable::Outbox);
+    assert_eq!(lane["blockers"], 2);
+    assert_eq!(lane["followers"], 3);
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
 
     let promote = remedy(&lane, "promote");
-    assert_eq!(
-        (&promote["claimable"], &promote["still_blocked_by"]),
-        (&json!(1), &json!(1))
+    assert_eq!(promote["claimable"], 1);
+    assert_eq!(promote["still_blocked_by"], 1);
+    screens.add_part(
+        &output,
+        "effect of promote",
+        promote["effect"].as_str().unwrap(),
     );
-    screens.add_text("effect", &promote["effect"]);
 
     follow(&db, &lane, "promote");
     assert_eq!(
@@ -161,10 +157,8 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
         .await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["state"], &lane["followers"]),
-        (&json!("waiting"), &Value::Null)
-    );
+    assert_eq!(lane["state"], "waiting");
+    assert_eq!(lane["followers"], Value::Null);
 
     let show = run(&db, &["stream", "show", &stream.to_string()]);
     assert_eq!(show["data"][0]["state"], "live-lease");
@@ -183,6 +177,7 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
         .await;
 
     let twin = db.insert(Row::outbox().stream(stream).at(&at)).await;
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["followers"], 0);
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([twin]));
@@ -204,14 +199,10 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     let later = db.insert(occurrence("-8m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!(
-        (&lane["cause"], &lane["stalled"]),
-        (&json!("at-most-once"), &json!(true))
-    );
-    assert_eq!(
-        (&lane["at_most_once"], &lane["schedule_key"]),
-        (&json!(schedule), &json!("nightly-invoice"))
-    );
+    assert_eq!(lane["cause"], "at-most-once");
+    assert_eq!(lane["stalled"], true);
+    assert_eq!(lane["at_most_once"], json!(schedule));
+    assert_eq!(lane["schedule_key"], "nightly-invoice");
     assert!(lane["next_fire_at"].is_string() && lane["fired_at"].is_string());
     assert_eq!(lane["later_occurrences"], 1);
 
@@ -231,30 +222,23 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
     let row = |at: &str| Row::outbox().column("stream_id", Value::Null).at(at);
     let parked = db.insert(row("-9m").parked()).await;
     let free = db.insert(row("-8m")).await;
+
     let lanes = explain(&db, free);
     assert_eq!(lanes.len(), 1);
-    assert_eq!(
-        (&lanes[0]["message_id"], &lanes[0]["stream_id"]),
-        (&json!(free), &Value::Null)
-    );
+    assert_eq!(lanes[0]["message_id"], json!(free));
+    assert_eq!(lanes[0]["stream_id"], Value::Null);
     assert_ne!(lanes[0]["state"], "blocked");
 
     let lane = &explain(&db, parked)[0];
-    assert_eq!(
-        (&lane["state"], &lane["cause"]),
-        (&json!("stalled"), &json!("parked"))
-    );
+    assert_eq!(lane["state"], "stalled");
+    assert_eq!(lane["cause"], "parked");
     assert_eq!(lane["followers"], Value::Null);
 
     let listed = run(&db, &["stream", "blocked"]);
-    assert_eq!(
-        (&listed["data"][0]["message_id"], &listed["data"][1]),
-        (&json!(parked), &Value::Null)
-    );
-    assert_eq!(
-        (&listed["summary"]["stalled"], &listed["summary"]["blocked"]),
-        (&json!(1), &json!(0))
-    );
+    assert_eq!(listed["data"][0]["message_id"], json!(parked));
+    assert_eq!(listed["data"][1], Value::Null);
+    assert_eq!(listed["summary"]["stalled"], 1);
+    assert_eq!(listed["summary"]["blocked"], 0);
 }
 
 /// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from
@@ -272,10 +256,8 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     let grouped = db.insert(row).await;
     let explained = explain(&db, stream).remove(0);
     let state = if blocks { "blocked" } else { "moving" };
-    assert_eq!(
-        (&explained["cause"], &explained["state"]),
-        (&json!("coalescing"), &json!(state))
-    );
+    assert_eq!(explained["cause"], "coalescing");
+    assert_eq!(explained["state"], json!(state));
 
     let later = db.insert(Row::outbox().stream(stream).at("-8m")).await;
     assert_eq!(
@@ -304,7 +286,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
         .args(["--dry-run", "-o", "json"])
         .run()
         .expect_status(0);
-    screens.add_text("message", &plan.json()["data"][0]["message"]);
+    screens.add_field(&plan, "/data/0/message");
 
     if blocks {
         assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
@@ -341,29 +323,19 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
     .await;
 
     let output = Whizbang::new(&db)
-        .args([
-            "stream",
-            "blocked",
-            &stream.to_string(),
-            "--scan-limit",
-            "1ms",
-            "-o",
-            "json",
-        ])
+        .args(["stream", "blocked", &stream.to_string()])
+        .args(["--scan-limit", "1ms", "-o", "json"])
         .run()
         .expect_status(0);
+
     let report = output.json();
     let lane = &report["data"][0];
-    assert_eq!(
-        (&lane["message_id"], &lane["cause"]),
-        (&json!(head), &json!("parked"))
-    );
-    assert_eq!(
-        (&lane["followers"], &lane["followers_exact"]),
-        (&json!(1), &json!(false))
-    );
+    assert_eq!(lane["message_id"], json!(head));
+    assert_eq!(lane["cause"], "parked");
+    assert_eq!(lane["followers"], 1);
+    assert_eq!(lane["followers_exact"], false);
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
-    screens.add_text("verdict", &lane["verdict"]);
+    screens.add_field(&output, "/data/0/verdict");
     assert_eq!(remedy(lane, "promote")["claimable"], Value::Null);
     assert!(
         !report["summary"]["not_searched"]
@@ -371,5 +343,5 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
             .unwrap()
             .is_empty()
     );
-    screens.add_text("stderr", &output.stderr);
+    screens.add_stderr(&output);
 }

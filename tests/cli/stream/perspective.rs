@@ -28,12 +28,11 @@ async fn a_projection_leased_by_a_vanished_instance_blocks(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let row = Row::perspective_event;
     let ids = items(&db, stream, vec![row().leased_by(gone, "4h"), row(), row()]).await;
+
     let lane = lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "dead-lease-instance-gone");
-    assert_eq!(
-        (&lane["message_id"], &lane["followers"]),
-        (&json!(ids[0]), &json!(2))
-    );
+    assert_eq!(lane["message_id"], json!(ids[0]));
+    assert_eq!(lane["followers"], 2);
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
         set([])
@@ -53,15 +52,12 @@ async fn a_live_lease_blocks_a_projection(db: TestDatabase) {
     let row = Row::perspective_event;
     let holder = worker.instance();
     let ids = items(&db, stream, vec![row().leased_by(holder, "4m"), row()]).await;
+
     let lane = lane(&db, stream, WorkTable::Perspective);
-    assert_eq!(
-        (&lane["state"], &lane["cause"]),
-        (&json!("blocked"), &json!("live-lease"))
-    );
-    assert_eq!(
-        (&lane["instance_id"], &lane["message_id"]),
-        (&json!(holder), &json!(ids[0]))
-    );
+    assert_eq!(lane["state"], "blocked");
+    assert_eq!(lane["cause"], "live-lease");
+    assert_eq!(lane["instance_id"], json!(holder));
+    assert_eq!(lane["message_id"], json!(ids[0]));
     assert!(remedy(&lane, "release")["command"].is_null());
     assert!(
         remedy(&lane, "promote")["command"]
@@ -81,6 +77,7 @@ async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
     let row = Row::perspective_event;
     let rows = vec![row().scheduled_in("4m"), row(), row().perspective("Totals")];
     let ids = items(&db, stream, rows).await;
+
     let lanes = explain(&db, stream);
     let states: Vec<_> = lanes
         .iter()
@@ -111,15 +108,12 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
     let stream = Uuid::now_v7();
     let row = Row::perspective_event;
     let ids = items(&db, stream, vec![row().processed("-1m").parked(), row()]).await;
+
     let lane = lane(&db, stream, WorkTable::Perspective);
-    assert_eq!(
-        (&lane["cause"], &lane["message_id"]),
-        (&json!("finished-but-scheduled"), &json!(ids[0]))
-    );
-    assert_eq!(
-        (&lane["waiting"], &lane["followers"]),
-        (&json!(1), &json!(1))
-    );
+    assert_eq!(lane["cause"], "finished-but-scheduled");
+    assert_eq!(lane["message_id"], json!(ids[0]));
+    assert_eq!(lane["waiting"], 1);
+    assert_eq!(lane["followers"], 1);
     assert_eq!(
         lane["remedies"].as_array().unwrap().len(),
         1,
@@ -139,10 +133,8 @@ async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     items(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
 
     let lane = lane(&db, stream, WorkTable::Perspective);
-    assert_eq!(
-        (&lane["cause"], &lane["stalled"]),
-        (&json!("unclaimed-owned-by-another"), &json!(true))
-    );
+    assert_eq!(lane["cause"], "unclaimed-owned-by-another");
+    assert_eq!(lane["stalled"], true);
     assert_eq!(lane["owner_instance_id"], json!(gone));
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
@@ -226,6 +218,7 @@ async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
         .at("-9m")
         .column("partition_number", Value::Null);
     items(&db, stream, vec![row]).await;
+
     assert_eq!(
         lane(&db, stream, WorkTable::Perspective)["cause"],
         "never-no-partition"

@@ -79,21 +79,13 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
     let mut paged = Vec::new();
     let mut after = None::<String>;
     loop {
-        let mut args = vec![
-            "stream".to_owned(),
-            "show".to_owned(),
-            stream.to_string(),
-            "--limit".to_owned(),
-            "2".to_owned(),
-        ];
+        let stream = stream.to_string();
+        let mut args = vec!["stream", "show", &stream, "--limit", "2"];
+        if let Some(cursor) = &after {
+            args.extend(["--after", cursor]);
+        }
 
-        args.extend(
-            after
-                .iter()
-                .flat_map(|cursor| ["--after".to_owned(), cursor.clone()]),
-        );
-
-        let page = run(&db, &args.iter().map(String::as_str).collect::<Vec<_>>());
+        let page = run(&db, &args);
         paged.extend(rows(&page));
         match page["page"]["next"].as_str() {
             Some(cursor) => after = Some(cursor.to_owned()),

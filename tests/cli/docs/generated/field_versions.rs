@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use whizbang::testing::kinds;
-use whizbang::testing::{Column, Outline};
+use whizbang::testing::{Column, Outline, kinds};
 
 /// Field names by kind and version.
 type Record = BTreeMap<String, BTreeMap<u32, BTreeSet<String>>>;
@@ -98,7 +97,7 @@ fn no_field_is_removed_without_a_new_version() {
 }
 
 #[test]
-fn a_field_that_goes_is_noticed_until_the_version_is_raised() {
+fn a_removed_field_is_noticed_until_the_version_is_raised() {
     let record = now();
     let without = |version: u32| {
         let mut changed = record.clone();

@@ -1,20 +1,16 @@
-//! `invariant check` and `invariant list`: what is configured, what is built in, and how little a
-//! bad query breaks.
+//! What each built-in invariant finds.
 
-use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::line;
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
-use crate::support::screens::Screens;
 
 on_every_era!(
-    shipped_without_paid_is_illegal_in_every_state,
-    a_bad_query_breaks_only_itself,
     a_healthy_service_violates_nothing,
     a_recovered_projection_that_left_no_trace_is_found,
     a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found,
@@ -22,32 +18,18 @@ on_every_era!(
     a_perspective_event_without_its_event_is_found,
     several_unrecovered_incarnations_are_found,
     a_row_past_the_cap_without_an_error_is_found,
-    a_stream_that_an_at_most_once_row_blocks_for_ever_is_found,
+    a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found,
     an_inbox_row_that_is_about_to_be_deleted_is_found,
 );
-on_every_era!(always: a_park_that_is_past_its_end_is_found, built_in_invariants_know_their_eras);
-
-/// The program with a configuration of these invariants.
-fn whizbang(db: &TestDatabase, invariants: &str) -> Whizbang {
-    Whizbang::new(db).config(invariants)
-}
+on_every_era!(
+    always:
+    a_park_that_is_past_its_end_is_found,
+    built_in_invariants_know_their_eras,
+);
 
 fn check(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["invariant", "check", "--no-record", "-o", "json"];
-    Whizbang::new(db)
-        .args(fixed)
-        .args(args.iter().copied())
-        .run()
-}
-
-/// The line of one invariant.
-fn line(report: &Value, name: &str) -> Value {
-    let lines = report["data"].as_array().unwrap();
-    lines
-        .iter()
-        .find(|line| line["invariant"] == name)
-        .unwrap_or_else(|| panic!("{name}: {report}"))
-        .clone()
+    Whizbang::new(db).args(fixed).args(args).run()
 }
 
 /// The keys that violate a built-in invariant. The exit code must be 1 if there are any, otherwise
@@ -57,154 +39,9 @@ fn keys(db: &TestDatabase, name: &str) -> Vec<String> {
     let line = line(&output.json(), name);
     let keys: Vec<String> = serde_json::from_value(line["keys"].clone()).unwrap();
     let verdict = if keys.is_empty() { "holds" } else { "violated" };
-    assert_eq!(
-        (line["verdict"].as_str(), output.status),
-        (Some(verdict), i32::from(!keys.is_empty())),
-        "{line}"
-    );
+    assert_eq!(line["verdict"].as_str(), Some(verdict), "{line}");
+    assert_eq!(output.status, i32::from(!keys.is_empty()), "{line}");
     keys
-}
-
-const SHIPPED_WITHOUT_PAID: &str = r#"
-[[invariant]]
-name = "shipped-without-paid"
-query = "SELECT saga_id, state, shipped_at FROM checkout WHERE shipped_at IS NOT NULL AND captured_at IS NULL"
-severity = "critical"
-repair = "human"
-saga = "checkout"
-"#;
-
-async fn checkout(db: &TestDatabase) {
-    db.execute(&format!(
-        "CREATE TABLE {SCHEMA}.checkout (saga_id text PRIMARY KEY, state text, amount numeric, \
-         captured_at timestamptz, shipped_at timestamptz)"
-    ))
-    .await;
-}
-
-async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
-    checkout(&db).await;
-    for state in [
-        "RUNNING",
-        "WAITING",
-        "COMPLETED",
-        "FAILED",
-        "COMPENSATING",
-        "COMPENSATION_FAILED",
-    ] {
-        for (paid, shipped) in [(false, false), (true, false), (true, true), (false, true)] {
-            db.execute(&format!(
-                "TRUNCATE {SCHEMA}.checkout;
-                   INSERT INTO {SCHEMA}.checkout VALUES ('o-1', '{state}', 12.50,
-                 CASE WHEN {paid} THEN now() END, CASE WHEN {shipped} THEN now() END)"
-            ))
-            .await;
-
-            let args = [
-                "invariant",
-                "check",
-                "shipped-without-paid",
-                "--no-record",
-                "-o",
-                "json",
-            ];
-            let output = whizbang(&db, SHIPPED_WITHOUT_PAID).args(args).run();
-            let illegal = shipped && !paid;
-            assert_eq!(
-                output.status,
-                i32::from(illegal),
-                "{state} {paid} {shipped}: {output:#?}"
-            );
-
-            let keys = if illegal { json!(["o-1"]) } else { json!([]) };
-            assert_eq!(line(&output.json(), "shipped-without-paid")["keys"], keys);
-        }
-    }
-}
-
-async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
-    checkout(&db).await;
-    let bad = [
-        ("no-sql", "SELEC 1"),
-        ("no-table", "SELECT key FROM nowhere"),
-        ("no-key", "SELECT 1 AS id"),
-        ("null-key", "SELECT NULL AS key"),
-        ("writes", "DELETE FROM checkout RETURNING saga_id"),
-        (
-            "writes-inside",
-            "WITH gone AS (DELETE FROM checkout RETURNING saga_id) SELECT saga_id FROM gone",
-        ),
-        ("two", "SELECT 1 AS key; SELECT 2 AS key"),
-        ("divides", "SELECT 1 / 0 AS key"),
-        ("sleeps", "SELECT pg_sleep(60)::text AS key"),
-        ("escapes", "SELECT 1 AS key) AS q; COMMIT; SELECT (1"),
-        (
-            "ends-its-session",
-            "SELECT pg_terminate_backend(pg_backend_pid())::text AS key",
-        ),
-    ];
-
-    let sections = bad.iter().map(|(name, query)| {
-        format!("[[invariant]]\nname = '{name}'\nquery = '{query}'\ntimeout = '300ms'\n")
-    });
-    let config: String = sections.chain([SHIPPED_WITHOUT_PAID.to_owned()]).collect();
-    db.execute(&format!(
-        "INSERT INTO {SCHEMA}.checkout VALUES ('o-1', 'RUNNING', 1, now(), now())"
-    ))
-    .await;
-
-    let args = ["invariant", "check", "-o", "json"];
-    let output = whizbang(&db, &config).args(args).run();
-    assert_eq!(output.status, 3, "{output:#?}");
-
-    let report = output.json();
-    for (name, _) in bad {
-        let line = line(&report, name);
-        assert_eq!(line["verdict"], "unknown", "{line}");
-        assert!(
-            line["error"].as_str().is_some_and(|error| error.len() > 10),
-            "{line}"
-        );
-        assert_eq!(line["violations"], Value::Null);
-    }
-
-    assert_eq!(line(&report, "shipped-without-paid")["verdict"], "holds");
-    assert_eq!(report["summary"]["unknown"], bad.len());
-    assert_eq!(
-        db.scalar::<i64>(&format!("SELECT count(*) FROM {SCHEMA}.checkout"))
-            .await,
-        1
-    );
-
-    let list = whizbang(&db, &config)
-        .args(["invariant", "list", "-o", "json"])
-        .run()
-        .expect_status(0)
-        .json();
-    assert_eq!(line(&list, "sleeps")["verdict"], "unknown");
-    assert_eq!(line(&list, "shipped-without-paid")["verdict"], "holds");
-
-    // A violation outranks an unknown result.
-    db.execute(&format!("UPDATE {SCHEMA}.checkout SET captured_at = NULL"))
-        .await;
-    whizbang(&db, &config).args(args).run().expect_status(1);
-}
-
-#[tokio::test]
-async fn long_query_output_is_truncated() {
-    let db = TestDatabase::new(Era::C).await;
-    let long =
-        "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
-    let output = whizbang(&db, long)
-        .args(["invariant", "check", "long"])
-        .run()
-        .expect_status(1);
-    assert!(output.stdout.len() < 10_000);
-
-    let kept: i32 = db
-        .scalar("SELECT length(details::text) FROM whizbang_operator.findings")
-        .await;
-    assert!(kept < 10_000, "{kept}");
 }
 
 async fn a_healthy_service_violates_nothing(db: TestDatabase) {
@@ -253,6 +90,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
     db.insert(Row::outbox().leased_by(Uuid::now_v7(), "-1m"))
         .await;
     let output = check(&db, &[]);
+
     assert_eq!(output.status, 0, "{output:#?}");
     assert_eq!(output.json()["summary"]["violated"], 0);
     assert_eq!(output.json()["summary"]["unknown"], 0);
@@ -439,6 +277,7 @@ async fn an_inbox_row_without_a_state_row_is_found() {
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
     assert!(keys(&db, "inbox-without-state").is_empty());
+
     let bare = db.insert(Row::inbox().without_state()).await;
     assert_eq!(keys(&db, "inbox-without-state"), [bare.to_string()]);
 }
@@ -514,7 +353,7 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         assert!(keys(&db, name).is_empty(), "its time has not come");
 
         // An hour passes.
-        let mine = |table: &str, key: &str| {
+        let move_back = |table: &str, key: &str| {
             format!(
                 "UPDATE {table} SET scheduled_for = scheduled_for - interval '2h' \
                  WHERE {key} = '{row}'"
@@ -526,7 +365,7 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         } else {
             table.name()
         };
-        db.execute(&mine(state, table.key())).await;
+        db.execute(&move_back(state, table.key())).await;
 
         db.execute(&format!(
             "ALTER TABLE whizbang_operator.items DISABLE TRIGGER USER;
@@ -583,7 +422,7 @@ async fn a_row_past_the_cap_without_an_error_is_found(db: TestDatabase) {
     assert_eq!(keys(&db, name), expected);
 }
 
-async fn a_stream_that_an_at_most_once_row_blocks_for_ever_is_found(db: TestDatabase) {
+async fn a_stream_that_an_at_most_once_row_blocks_indefinitely_is_found(db: TestDatabase) {
     let name = "stream-blocked-for-ever";
     let schedule = db.insert(Row::schedule(1)).await;
     db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
@@ -664,7 +503,7 @@ async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
 
 async fn built_in_invariants_know_their_eras(db: TestDatabase) {
     let report = check(&db, &[]).expect_status(0).json();
-    let not: Vec<&str> = report["data"]
+    let not_applicable: Vec<&str> = report["data"]
         .as_array()
         .unwrap()
         .iter()
@@ -676,7 +515,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
         Era::D | Era::E | Era::EPlus => &["dead-letter-in-two-places"],
         _ => &["inbox-without-state", "dead-letter-in-two-places"],
     };
-    assert_eq!(not, expected);
+    assert_eq!(not_applicable, expected);
     assert_eq!(report["data"].as_array().unwrap().len(), 10);
 }
 
@@ -685,60 +524,7 @@ async fn an_era_without_dead_letters_is_checked_for_the_rest() {
     let db = TestDatabase::new(Era::A).await;
     let output = check(&db, &[]).expect_status(0);
     assert_eq!(output.json()["summary"]["not_applicable"], 4);
+
     let row = db.insert(Row::outbox().attempts(11)).await;
     assert_eq!(keys(&db, "past-cap-without-error"), [row.to_string()]);
-}
-
-#[tokio::test]
-async fn an_unknown_name_lists_the_valid_ones() {
-    let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
-    let output = whizbang(&db, SHIPPED_WITHOUT_PAID)
-        .args(["invariant", "check", "shiped"])
-        .run()
-        .expect_status(2);
-    screens.add(&output);
-}
-
-#[tokio::test]
-async fn an_invariant_of_other_profiles_does_not_hold_here() {
-    let db = TestDatabase::new(Era::C).await;
-    let config = format!(
-        "[profile.here]\nurl = '{url}'\n[profile.there]\nurl = '{url}'\n
-         [[invariant]]\nname = 'here'\nquery = 'SELECT 1 AS key WHERE false'\nprofiles = ['here']\n
-         [[invariant]]\nname = 'there'\nquery = 'SELECT 1 AS key'\nprofiles = ['there']\n
-         [[invariant]]\nname = 'everywhere'\nquery = 'SELECT 1 AS key WHERE false'",
-        url = db.operator_url()
-    );
-
-    let names = |args: &[&str]| {
-        let program = Whizbang::new(&db).config(&config);
-        let program = if args.is_empty() {
-            program
-        } else {
-            program.without_env("WHIZBANG_DATABASE_URL")
-        };
-        let output = program
-            .args(["invariant", "list", "-o", "ids"])
-            .args(args.iter().copied())
-            .run()
-            .expect_status(0);
-        let names: Vec<String> = output.stdout.lines().map(str::to_owned).collect();
-
-        names[..names.len() - 10].join(" ")
-    };
-    assert_eq!(names(&["--profile", "here"]), "here everywhere");
-    assert_eq!(names(&["--profile", "there"]), "there everywhere");
-    assert_eq!(names(&[]), "everywhere", "a URL is no profile");
-}
-
-#[tokio::test]
-async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
-    let mut screens = Screens::new();
-    let db = TestDatabase::new(Era::C).await;
-    let output = whizbang(&db, "[[invariant]]\nname = 'x'")
-        .args(["invariant", "check"])
-        .run()
-        .expect_status(78);
-    screens.add(&output);
 }

@@ -1,0 +1,109 @@
+//! The guided tour of `demo`.
+
+use std::time::Duration;
+
+use nix::sys::signal::Signal;
+
+use super::Demo;
+
+#[test]
+fn every_step_of_the_tour_succeeds() {
+    let demo = Demo::new();
+    let tour = demo.run(&["demo"]).expect_status(0);
+
+    for step in [
+        "overview",
+        "stream blocked",
+        "promote",
+        "replay",
+        "audit list",
+    ] {
+        assert!(
+            tour.stdout
+                .contains(&format!("$ whizbang --profile demo {step}")),
+            "{step} in {}",
+            tour.stdout
+        );
+    }
+
+    // It stays up, for the reader's own commands, and holds what the tour did.
+    assert_eq!(demo.state(), "running");
+
+    let operations = |action: &str| {
+        demo.run_on_profile(&["audit", "list", "--action", action, "-o", "ids"])
+            .expect_status(0)
+    };
+    assert_eq!(operations("promote").stdout.lines().count(), 1);
+
+    // It ends with the replayed messages, which the worker has processed.
+    let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
+    assert!(end.contains("Processed"), "{end}");
+
+    let replays = operations("replay");
+    let last = replays.stdout.lines().next().unwrap();
+    let show = ["operation", "show", last, "--outcomes", "-o", "json"];
+    let report = demo.run_on_profile(&show).expect_status(0).json();
+    let outcomes = report["data"].as_array().unwrap();
+    assert!(
+        !outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"),
+        "{report}"
+    );
+
+    let retried = end
+        .lines()
+        .find_map(|line| line.strip_prefix("Retried"))
+        .unwrap();
+    assert_ne!(retried.trim(), "0", "{end}");
+    assert!(tour.stderr.contains("canary: 0 of 2"), "{}", tour.stderr);
+}
+
+#[test]
+fn the_tour_waits_for_its_reader_on_a_terminal() {
+    let demo = Demo::new();
+    // The server would keep the terminal open.
+    demo.run(&["demo", "start"]).expect_status(0);
+
+    let program = demo.command(&["demo"]);
+    let mut tour = program.spawn_on_terminal();
+    tour.expect("q to quit");
+    tour.send("\r");
+    tour.expect("stream blocked");
+    tour.expect("q to quit");
+    tour.send("q");
+
+    let ended = tour.finish().expect_status(0);
+    assert!(
+        ended.stdout.contains("demo stop") && !ended.stdout.contains("promote --dry-run"),
+        "{}",
+        ended.stdout
+    );
+}
+
+#[test]
+fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
+    let demo = Demo::new();
+    let program = demo.command(&["demo"]);
+
+    // A shell makes its background jobs ignore Ctrl-C, and the test suite may be one.
+    let mut tour = program.through(["env", "--default-signal=INT"]).spawn();
+    while tour.is_running() && !demo.0.path().join("config.toml").is_file() {
+        std::thread::sleep(Duration::from_millis(2));
+    }
+
+    std::thread::sleep(Duration::from_millis(30));
+
+    // The process id may be reused once the tour has exited.
+    if !tour.is_running() {
+        panic!("the tour has ended before: {:?}", tour.wait());
+    }
+
+    tour.signal(Signal::SIGINT);
+    let output = tour.wait();
+
+    // Ended by the signal itself where it came before the first step.
+    assert!([130, -2].contains(&output.status), "{output:?}");
+    assert_eq!(demo.state(), "running");
+
+    demo.run(&["--profile", "demo", "audit", "verify"])
+        .expect_status(0);
+}

@@ -1,0 +1,65 @@
+//! `message report`: a summary for a ticket.
+
+use serde_json::json;
+
+use crate::on_every_era;
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+
+on_every_era!(a_report_has_all_that_a_ticket_needs_and_no_secret);
+
+async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
+    let body = json!({"p": {"orderNumber": "SO-7", "password": "hunter2"}});
+    let id = db
+        .insert(
+            Row::outbox()
+                .attempts(12)
+                .failed("Shop.CardException: declined")
+                .body(body),
+        )
+        .await;
+
+    let promoted = Whizbang::new(&db)
+        .args([
+            "promote",
+            &id.to_string(),
+            "--generation",
+            "build-7",
+            "--reason",
+            "it fails",
+            "--yes",
+        ])
+        .run()
+        .expect_status(0);
+
+    let printed = promoted
+        .stderr
+        .lines()
+        .find_map(|line| line.split_once("whizbang message report "));
+    let words = ["message", "report"]
+        .into_iter()
+        .chain(printed.expect(&promoted.stderr).1.split(' '));
+    let report = Whizbang::new(&db).args(words).run().expect_status(0).stdout;
+
+    for expected in [
+        &id.to_string(),
+        "build-7",
+        "Shop.CardException: declined",
+        "SO-7",
+        "it fails",
+    ] {
+        assert!(report.contains(expected), "{expected}: {report}");
+    }
+
+    assert!(!report.contains("hunter2"), "{report}");
+
+    let json = Whizbang::new(&db)
+        .args(["message", "report", &id.to_string(), "-o", "json"])
+        .run();
+    assert!(
+        json.expect_status(2)
+            .stderr
+            .contains("message show ID --payload -o json")
+    );
+}

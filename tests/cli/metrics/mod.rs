@@ -1,0 +1,304 @@
+//! `metrics`: the Prometheus text format, and the file for a textfile collector.
+
+mod exposition;
+
+use std::collections::BTreeSet;
+use std::os::unix::fs::PermissionsExt;
+
+use uuid::Uuid;
+
+use self::exposition::{Metrics, parse};
+use crate::on_every_era;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::{SCHEMA, TestDatabase};
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::services::{BILLING, add_billing_service};
+
+on_every_era!(metrics_count_the_same_as_the_overview);
+
+#[track_caller]
+fn metrics(db: &TestDatabase, args: &[&str]) -> Metrics {
+    let output = Whizbang::new(db)
+        .args(["metrics"])
+        .args(args)
+        .run()
+        .expect_status(0);
+    assert_eq!(output.stderr, "");
+    parse(&output.stdout)
+}
+
+/// A message type that needs every escape of a label value.
+const ODD_TYPE: &str = "a\"b\\c\nd";
+
+/// The name, labels and value of a sample.
+type Sample = (&'static str, &'static [(&'static str, &'static str)], f64);
+
+const EXPECTED_SAMPLES: &[Sample] = &[
+    ("whizbang_open_findings", &[("severity", "warning")], 1.0),
+    ("whizbang_open_findings", &[("severity", "critical")], 0.0),
+    (
+        "whizbang_work_rows",
+        &[("table", "outbox"), ("state", "waiting")],
+        1.0,
+    ),
+    (
+        "whizbang_work_rows",
+        &[("table", "outbox"), ("state", "parked")],
+        1.0,
+    ),
+    (
+        "whizbang_work_rows",
+        &[("table", "perspective"), ("state", "leased")],
+        0.0,
+    ),
+    ("whizbang_failed_work_rows", &[("table", "outbox")], 1.0),
+    ("whizbang_poison_candidates", &[("table", "outbox")], 1.0),
+    ("whizbang_blocked_streams", &[("table", "outbox")], 1.0),
+    ("whizbang_stalled_streams", &[("table", "outbox")], 1.0),
+    (
+        "whizbang_oldest_waiting_row_age_seconds",
+        &[("table", "perspective")],
+        0.0,
+    ),
+    ("whizbang_dead_letters", &[("status", "pending")], 5.0),
+    ("whizbang_dead_letters", &[("status", "given-up")], 1.0),
+    ("whizbang_dead_letters", &[("status", "held")], 0.0),
+    (
+        "whizbang_unrecovered_dead_letters_by_reason",
+        &[("reason", "max-attempts-exceeded")],
+        2.0,
+    ),
+    (
+        "whizbang_unrecovered_dead_letters_by_reason",
+        &[("reason", "other")],
+        2.0,
+    ),
+    (
+        "whizbang_unrecovered_dead_letters_by_type",
+        &[("type", ODD_TYPE)],
+        1.0,
+    ),
+    (
+        "whizbang_unrecovered_dead_letters_by_type",
+        &[("type", "other")],
+        1.0,
+    ),
+    ("whizbang_instances", &[("state", "live")], 1.0),
+    ("whizbang_instances", &[("state", "gone")], 1.0),
+    ("whizbang_open_operations", &[], 0.0),
+    (
+        "whizbang_operations_total",
+        &[("action", "park"), ("state", "settled")],
+        1.0,
+    ),
+    (
+        "whizbang_operation_items_total",
+        &[("action", "park"), ("result", "done")],
+        1.0,
+    ),
+];
+
+async fn metrics_count_the_same_as_the_overview(db: TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    db.insert(Row::gone_instance()).await;
+    let stream = Uuid::now_v7();
+    let id = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .failed("boom")
+                .attempts(12)
+                .at("-2h"),
+        )
+        .await
+        .to_string();
+
+    db.insert(Row::outbox().stream(stream).at("-1h")).await;
+    db.insert(Row::inbox().at("-1m")).await;
+    for (reason, name) in [
+        (5, "Orders.Placed"),
+        (5, "Orders.Placed"),
+        (8, ODD_TYPE),
+        (42, "x"),
+        (43, "other"),
+    ] {
+        db.insert(DeadLetter::outbox().reason(reason).message_type(name))
+            .await;
+    }
+
+    db.insert(DeadLetter::outbox().status(4)).await;
+    let park = Whizbang::new(&db).args(["park", &id, "--reason", "r", "--yes"]);
+    park.run().expect_status(0);
+    assert_eq!(
+        metrics(&db, &[]).value("whizbang_open_findings", &[("severity", "warning")]),
+        None
+    );
+
+    db.insert(Row::inbox().attempts(11)).await;
+    let check = Whizbang::new(&db).args(["invariant", "check", "past-cap-without-error"]);
+    check.run().expect_status(1);
+
+    let all = metrics(&db, &[]);
+    for &(name, labels, value) in EXPECTED_SAMPLES {
+        assert_eq!(all.value(name, labels), Some(value), "{name} {labels:?}");
+    }
+
+    let age = all
+        .value(
+            "whizbang_oldest_waiting_row_age_seconds",
+            &[("table", "outbox")],
+        )
+        .unwrap();
+    assert!((3600.0..3700.0).contains(&age), "{age}");
+
+    let collected = all
+        .value("whizbang_collected_timestamp_seconds", &[])
+        .unwrap();
+    let now: f64 = db.scalar("SELECT extract(epoch FROM now())::float8").await;
+    assert!((now - collected).abs() < 60.0, "{collected}");
+    assert!(
+        all.value("whizbang_blocked_streams", &[("table", "inbox")])
+            .is_none(),
+        "nothing blocks there"
+    );
+}
+
+#[tokio::test]
+async fn the_number_of_type_labels_is_limited() {
+    let db = TestDatabase::new(Era::C).await;
+    for (name, count) in [("A", 3), ("B", 2), ("C", 1), ("D", 1)] {
+        for _ in 0..count {
+            db.insert(DeadLetter::outbox().message_type(name)).await;
+        }
+    }
+
+    let name = "whizbang_unrecovered_dead_letters_by_type";
+    for (types, labels, other) in [("2", &["A", "B", "other"][..], 2.0), ("0", &["other"], 7.0)] {
+        let all = metrics(&db, &["--types", types]);
+        assert_eq!(
+            all.values(name, "type"),
+            labels.iter().map(|label| (*label).to_owned()).collect()
+        );
+        assert_eq!(all.value(name, &[("type", "other")]), Some(other));
+    }
+}
+
+#[tokio::test]
+async fn missing_tables_have_no_samples() {
+    let db = TestDatabase::new(Era::A).await;
+    db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
+        .await;
+
+    let all = metrics(&db, &[]);
+    for name in [
+        "whizbang_dead_letters",
+        "whizbang_unrecovered_dead_letters_by_type",
+        "whizbang_open_operations",
+    ] {
+        assert!(all.values(name, "service").is_empty(), "{name}");
+    }
+
+    assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
+}
+
+#[tokio::test]
+async fn several_services_share_a_metric_family() {
+    let db = TestDatabase::new(Era::C).await;
+    add_billing_service(&db).await;
+
+    let all = metrics(&db, &["--all-schemas"]);
+
+    assert_eq!(
+        all.values("whizbang_work_rows", "service"),
+        [BILLING.to_owned(), SCHEMA.to_owned()].into()
+    );
+}
+
+#[tokio::test]
+async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
+    let db = TestDatabase::new(Era::C).await;
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("whizbang.prom");
+    let write = || Whizbang::new(&db).args(["metrics", "--textfile", path.to_str().unwrap()]);
+
+    let output = write().run().expect_status(0);
+    assert_eq!(output.stdout, "");
+
+    let first = std::fs::read_to_string(&path).unwrap();
+    parse(&first);
+    assert_eq!(
+        std::fs::metadata(&path).unwrap().permissions().mode() & 0o777,
+        0o644
+    );
+
+    write().args(["--schema", "nowhere"]).run().expect_status(7);
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), first);
+
+    db.insert(Row::outbox()).await;
+    write().run().expect_status(0);
+    assert_ne!(
+        std::fs::read_to_string(&path).unwrap(),
+        first,
+        "it is replaced"
+    );
+    assert_eq!(
+        std::fs::read_dir(folder.path()).unwrap().count(),
+        1,
+        "nothing else is left"
+    );
+
+    let nowhere = Whizbang::new(&db)
+        .args(["metrics", "--textfile", "/nowhere/x.prom"])
+        .run();
+    assert_eq!(nowhere.status, 74);
+
+    let format = Whizbang::new(&db)
+        .args(["metrics", "-o", "json"])
+        .run()
+        .expect_status(2);
+    assert_eq!(format.stdout, "");
+}
+
+/// A mistyped metric name means an alert that never fires.
+#[test]
+fn rules_and_dashboard_name_only_existing_metrics() {
+    let known: BTreeSet<&str> = whizbang::testing::metrics::names().collect();
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
+    for file in [
+        "prometheus-rules.yml",
+        "prometheus-rules.test.yml",
+        "grafana-dashboard.json",
+    ] {
+        let text = std::fs::read_to_string(folder.join(file)).unwrap();
+        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+        let named: BTreeSet<&str> = words.filter(|word| word.starts_with("whizbang_")).collect();
+        assert!(named.len() > 5, "{file} names {named:?}");
+        assert_eq!(
+            named.difference(&known).collect::<Vec<_>>(),
+            Vec::<&&str>::new(),
+            "{file}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn services_of_the_same_name_are_told_apart_by_their_database() {
+    let one = TestDatabase::new(Era::C).await;
+    let other = TestDatabase::new(Era::C).await;
+    let samples = |db: &TestDatabase| -> BTreeSet<String> {
+        let text = Whizbang::new(db)
+            .args(["metrics"])
+            .run()
+            .expect_status(0)
+            .stdout;
+        let samples = text.lines().filter(|line| !line.starts_with('#'));
+
+        samples
+            .map(|line| line.rsplit_once(' ').unwrap().0.to_owned())
+            .collect()
+    };
+
+    assert_eq!(samples(&one).intersection(&samples(&other)).count(), 0);
+}

@@ -1,0 +1,80 @@
+//! The runner changes only what the requester saw and confirmed.
+
+use super::Team;
+use crate::support::row::Row;
+
+#[tokio::test]
+async fn only_what_the_preview_showed_as_ready_is_changed() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let ids = team.dead_letters(3).await;
+    team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
+
+    let mut terminal = team.change(&["replay", "--all"]).spawn_on_terminal();
+    terminal.expect("[y/N]");
+
+    // Both would be replayed if the runner selected again.
+    team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
+    team.dead_letters(1).await;
+    terminal.send_line("y");
+
+    let output = terminal.finish().expect_status(3);
+    assert!(output.stdout.contains("2 replayed"), "{}", output.stdout);
+
+    let replayed = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
+    assert_eq!(team.db.scalar::<Vec<String>>(replayed).await, ids[1..]);
+}
+
+#[tokio::test]
+async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let ids = team.dead_letters(4).await;
+    team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
+
+    let mut terminal = team
+        .change(&["replay", "--all", "--chunk", "1"])
+        .spawn_on_terminal();
+    terminal.expect("[y/N]");
+    team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
+    terminal.send_line("y");
+    terminal.finish().expect_status(3);
+
+    let replayed = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
+    assert_eq!(team.db.scalar::<Vec<String>>(replayed).await, ids[1..]);
+}
+
+#[tokio::test]
+async fn declining_the_prompt_submits_nothing() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let id = team.dead_letters(1).await.remove(0);
+
+    let mut terminal = team.change(&["dlq", "hold", &id]).spawn_on_terminal();
+    terminal.expect("[y/N]");
+    terminal.send_line("n");
+    terminal.finish().expect_status(5);
+    team.change(&["dlq", "hold", &id]).run().expect_status(5);
+
+    assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
+}
+
+#[tokio::test]
+async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let id = team.db.insert(Row::outbox().failed("timeout")).await;
+
+    let mut terminal = team
+        .change(&["park", "--error-contains", "timeout"])
+        .spawn_on_terminal();
+    terminal.expect("[y/N]");
+    team.db.insert(Row::inbox().id(id).failed("timeout")).await;
+    terminal.send_line("y");
+    terminal.finish().expect_status(0);
+
+    let parked =
+        |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
+    assert_eq!(team.db.scalar::<i64>(&parked("wh_outbox")).await, 1);
+    assert_eq!(team.db.scalar::<i64>(&parked("wh_inbox")).await, 0);
+}

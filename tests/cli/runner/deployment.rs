@@ -1,0 +1,88 @@
+//! Deploying and monitoring a runner.
+
+use serde_json::Value;
+
+use super::Team;
+use crate::support::command::Whizbang;
+use crate::support::screens::Screens;
+
+#[tokio::test]
+async fn monitoring_shows_the_runner_once_one_has_registered() {
+    let team = Team::new().await;
+    let run = |args: &[&str]| team.command(&team.requester, args).run();
+    let results = || {
+        run(&["check", "-o", "json"]).json()["data"]
+            .as_array()
+            .unwrap()
+            .clone()
+    };
+
+    let runner_check = || {
+        results()
+            .into_iter()
+            .find(|row: &Value| row["check"] == "runner")
+    };
+
+    assert_eq!(runner_check(), None);
+    assert!(!run(&["metrics"]).stdout.contains("runner"));
+
+    let runner = team.start_runner().await;
+    assert_eq!(runner_check().unwrap()["state"], "ok");
+    assert!(run(&["doctor"]).stdout.contains("1 runner is alive"));
+
+    drop(runner);
+    team.db
+        .execute(
+            "UPDATE whizbang_operator.runners
+               SET seen_at = now() - interval '5 minutes', expected_until = now();
+             INSERT INTO whizbang_operator.requests (request_id, operation_id, service,
+               database_role, submitted_at, expires_at)
+             VALUES (gen_random_uuid(), gen_random_uuid(), 'orders_svc', 'ada',
+               now() - interval '1 minute', now() + interval '1 hour')",
+        )
+        .await;
+
+    let mut screens = Screens::new();
+    screens.add(&run(&["check", "runner"]));
+    assert!(
+        run(&["doctor"])
+            .stdout
+            .contains("no runner is alive (last seen 5m")
+    );
+
+    let metrics = run(&["metrics"]).stdout;
+    let waiting = metrics
+        .lines()
+        .find(|line| line.contains("requests-waiting"));
+    assert!(
+        waiting.is_some_and(|line| line.ends_with(" 1")),
+        "{metrics}"
+    );
+}
+
+#[tokio::test]
+async fn the_example_manifest_starts_a_production_runner() {
+    let team = Team::new().await;
+    let manifest = include_str!("../../../packaging/kubernetes/runner.yaml");
+    let between = |start: &str, end: &str| {
+        let (_, rest) = manifest.split_once(start).unwrap();
+        let (text, _) = rest.split_once(end).unwrap();
+        text
+    };
+    let config = between("config.toml: |", "---");
+    let args = between("args: [", "]");
+
+    let runner = Whizbang::without_database()
+        .config(config)
+        .env("RUNNER_URL", &team.runner.url);
+    let _runner = team.start(runner.args(args.split(", "))).await;
+
+    let id = team.dead_letters(1).await.remove(0);
+    team.request(&["dlq", "hold", &id]).expect_status(0);
+    assert_eq!(
+        team.db
+            .scalar::<String>("SELECT environment FROM whizbang_operator.operations")
+            .await,
+        "production"
+    );
+}

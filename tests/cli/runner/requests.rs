@@ -1,0 +1,329 @@
+//! A requested change has the same effect and the same audit record as a direct one.
+
+use uuid::Uuid;
+
+use super::{Role, Team, role};
+use crate::on_newer_eras;
+use crate::saga;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_newer_eras!(a_requested_replay_has_the_result_of_a_direct_one);
+
+#[tokio::test]
+async fn a_requester_has_no_write_privilege_on_any_table() {
+    let team = Team::for_database(
+        saga::database().await,
+        &saga::repair::by_sql().replace("refunds", "captures"),
+    )
+    .await;
+
+    let writable = |role: &Role| {
+        format!(
+            "SELECT count(*) FROM pg_class AS c
+             WHERE c.relkind IN ('r', 'p', 'v') AND c.relnamespace <> 'pg_catalog'::regnamespace
+               AND (has_table_privilege('{0}', c.oid, 'DELETE, TRUNCATE')
+                    OR has_any_column_privilege('{0}', c.oid, 'INSERT, UPDATE'))",
+            role.name
+        )
+    };
+    assert_eq!(team.db.scalar::<i64>(&writable(&team.requester)).await, 0);
+    assert!(team.db.scalar::<i64>(&writable(&team.runner)).await > 10);
+}
+
+async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
+    let team = Team::for_database(db, "").await;
+    let _runner = team.start_runner().await;
+    let unknown = Uuid::now_v7().to_string();
+    let mut outputs = Vec::new();
+    for is_direct in [true, false] {
+        let id = team.dead_letters(1).await.remove(0);
+        let args = ["replay", &id, &unknown, "--reason", "INC-1", "--yes"];
+        let program = if is_direct {
+            Whizbang::new(&team.db).args(args)
+        } else {
+            team.command(&team.requester, &args)
+        };
+        let output = program.run();
+        let ids = regex_lite::Regex::new("[0-9a-f]{8}-[0-9a-f-]{27}").unwrap();
+
+        outputs.push((
+            output.status,
+            ids.replace_all(&format!("{}\n{}", output.stdout, output.stderr), "ID")
+                .into_owned(),
+        ));
+    }
+
+    assert_eq!(outputs[0], outputs[1]);
+    assert!(outputs[1].1.contains("1 replayed"), "{}", outputs[1].1);
+    assert_eq!(team.count_rows("wh_outbox").await, 2);
+}
+
+#[tokio::test]
+async fn the_audit_log_names_the_requesters_role_and_the_runner() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let id = team.dead_letters(1).await.remove(0);
+
+    let held = team
+        .request(&["dlq", "hold", &id, "--actor", "the-cto", "-o", "json"])
+        .expect_status(0)
+        .json();
+    let operation = held["summary"]["operation_id"].as_str().unwrap();
+
+    let shown = team
+        .command(&team.requester, &["audit", "show", operation, "-o", "json"])
+        .run()
+        .json();
+    let recorded = &shown["data"][0];
+    assert_eq!(recorded["actor"], "the-cto");
+    assert_eq!(recorded["database_role"], team.requester.name);
+    assert_eq!(recorded["selection"]["runner"], team.runner.name);
+    assert_eq!(recorded["reason"], "INC-1");
+
+    let listed = team
+        .command(&team.requester, &["audit", "list"])
+        .run()
+        .stdout;
+    assert!(
+        listed.contains(&format!("as {}", team.requester.name)),
+        "{listed}"
+    );
+
+    team.assert_audit_log_is_intact();
+}
+
+#[tokio::test]
+async fn every_kind_of_change_can_be_requested_and_undone() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let stream = Uuid::now_v7();
+    let row = team
+        .db
+        .insert(Row::outbox().stream(stream).failed("timeout"))
+        .await
+        .to_string();
+    let letter = team.dead_letters(1).await.remove(0);
+    let stream = stream.to_string();
+    let changes: [&[&str]; 9] = [
+        &["park", &row],
+        &["park", "--error-contains", "timeout", "--expect", "1"],
+        &["stream", "park", &stream],
+        &["promote", &row],
+        &["dlq", "hold", "--all", "--expect", "1"],
+        &["dlq", "give-up", &letter],
+        &["dlq", "note", &letter, "@ada knows why"],
+        &["dlq", "retry-by-service", &letter],
+        &["replay", "--all", "--expect", "1"],
+    ];
+
+    for change in changes {
+        let before = team.db.checksum_wh_tables().await;
+        team.change(change)
+            .args(["--dry-run"])
+            .run()
+            .expect_status(0);
+        assert_eq!(team.db.checksum_wh_tables().await, before, "{change:?}");
+
+        team.request(change).expect_status(0);
+        assert_ne!(team.db.checksum_wh_tables().await, before, "{change:?}");
+
+        let undone = team.request(&["undo"]).expect_status(0);
+        assert!(
+            undone.stderr.contains("1 undone"),
+            "{change:?}: {undone:#?}"
+        );
+    }
+
+    team.assert_audit_log_is_intact();
+}
+
+#[tokio::test]
+async fn id_lists_are_read_on_the_requesters_side() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let ids = team.dead_letters(3).await;
+    let piped = team
+        .change(&["dlq", "hold", "-", "--yes"])
+        .stdin(format!("{}\n{}\n", ids[0], ids[1]));
+    piped.run().expect_status(0);
+    assert_eq!(team.held().await, 2);
+
+    let from_file = team.change(&["dlq", "hold", "@ids.txt", "--yes"]);
+    std::fs::write(from_file.home().join("ids.txt"), &ids[2]).unwrap();
+    from_file.run().expect_status(0);
+    assert_eq!(team.held().await, 3);
+}
+
+#[tokio::test]
+async fn a_local_time_is_in_the_requesters_time_zone() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.db
+        .insert(DeadLetter::alone().at("2026-01-01T10:00:00Z"))
+        .await;
+
+    let hold = |zone: &str| {
+        let args = [
+            "dlq",
+            "hold",
+            "--older-than",
+            "2026-01-01 12:00",
+            "--max-items",
+            "1",
+            "--yes",
+        ];
+
+        team.change(&args).env("TZ", zone).run()
+    };
+
+    hold("<+09>-9");
+    assert_eq!(team.held().await, 0);
+
+    hold("<-05>5").expect_status(0);
+    assert_eq!(team.held().await, 1);
+}
+
+#[tokio::test]
+async fn a_dry_run_checks_each_match_without_a_runner() {
+    let team = Team::new().await;
+    team.dead_letters(3).await;
+    team.db
+        .insert(DeadLetter::alone().column("operator_disposition", 3))
+        .await;
+
+    let output = team.change(&["replay", "--all", "--dry-run"]).run();
+
+    Screens::new().add(&output.expect_status(0));
+}
+
+#[tokio::test]
+async fn the_triage_screen_works_for_a_requester() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.db.insert(Row::live_instance()).await;
+    team.db
+        .insert(DeadLetter::alone().column("recovery_status", 2))
+        .await;
+
+    let mut terminal = team
+        .change(&["watch", "--every", "1s"])
+        .spawn_on_terminal_of(24, 80);
+    terminal.expect_screen("p hold");
+    crate::watch::decide(&mut terminal, "p", "y");
+    terminal.expect_screen("dlq hold: 1 held");
+    assert_eq!(team.held().await, 1);
+
+    crate::watch::decide(&mut terminal, "u", "y");
+    terminal.expect_screen("undo: 1 undone");
+}
+
+#[tokio::test]
+async fn a_request_that_needs_approval_waits_for_another_person() {
+    let team = Team::new().await;
+    team.db
+        .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
+        .await;
+
+    let ada = role(&team.db, "", &["--requester", "--approver"]).await;
+    let omar = role(&team.db, "", &["--requester", "--approver"]).await;
+    let _runner = team.start_runner().await;
+    let id = team.dead_letters(1).await.remove(0);
+    let run = |who: &Role, args: &[&str]| {
+        team.command(who, args)
+            .args(["--reason", "INC-1", "--yes", "-o", "json"])
+            .run()
+    };
+
+    let waiting = run(&ada, &["dlq", "hold", &id]).expect_status(5).json();
+    let operation = waiting["summary"]["operation_id"].as_str().unwrap();
+    run(&ada, &["operation", "apply", operation]).expect_status(5);
+    assert_ne!(run(&ada, &["operation", "approve", operation]).status, 0);
+
+    run(&ada, &["operation", "apply", operation]).expect_status(5);
+    run(&omar, &["operation", "approve", operation]).expect_status(0);
+    assert_eq!(team.held().await, 0);
+
+    // An approver can't make the change alone either.
+    run(&omar, &["operation", "apply", operation]).expect_status(9);
+    run(&ada, &["operation", "apply", operation]).expect_status(0);
+    assert_eq!(team.held().await, 1);
+
+    team.assert_audit_log_is_intact();
+}
+
+#[tokio::test]
+async fn a_plan_is_applied_only_when_its_requester_asks() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.dead_letters(2).await;
+
+    let plan = |program: Whizbang| {
+        let planned = program
+            .args(["dlq", "hold", "--all", "--plan-only", "-o", "json"])
+            .run()
+            .expect_status(0);
+
+        planned.json()["summary"]["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    let direct = plan(Whizbang::new(&team.db).env("WHIZBANG_REASON", "INC-1"));
+    let cancelled = plan(team.change(&[]));
+    let applied = plan(team.change(&[]));
+    team.request(&["operation", "apply", &direct])
+        .expect_status(9);
+    team.request(&["operation", "cancel", &direct])
+        .expect_status(9);
+    team.request(&["operation", "cancel", &cancelled])
+        .expect_status(0);
+    assert_eq!(team.held().await, 0);
+
+    team.request(&["operation", "apply", &applied])
+        .expect_status(0);
+    assert_eq!(team.held().await, 2);
+}
+
+#[tokio::test]
+async fn commands_that_need_direct_access_say_so() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let id = team.dead_letters(1).await.remove(0);
+    let refused: [&[&str]; 6] = [
+        &["dlq", "hold", &id, "--break-glass"],
+        &["replay", "--all", "--reserve"],
+        &["dlq", "import", "-"],
+        &["dlq", "edit", &id, "--body", "-"],
+        &["reconcile", "checkout", "--apply"],
+        &["policy", "set", "any", "--never"],
+    ];
+
+    for args in refused {
+        let output = team.request(args).expect_status(9);
+        assert!(
+            output.stderr.contains("use a role with direct access"),
+            "{args:?}: {}",
+            output.stderr
+        );
+    }
+
+    assert_eq!(team.count_rows("whizbang_operator.requests").await, 0);
+}
+
+#[tokio::test]
+async fn a_requester_can_acknowledge_a_check() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.db.insert(Row::outbox().at("-3h")).await;
+
+    let check = || team.command(&team.requester, &["check", "oldest"]).run();
+    assert_ne!(check().status, 0);
+
+    team.request(&["check", "--ack", "oldest", "--until", "+1h"])
+        .expect_status(0);
+    check().expect_status(0);
+}

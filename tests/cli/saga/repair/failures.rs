@@ -1,0 +1,198 @@
+//! Repairs that fail or are interrupted.
+
+use nix::sys::signal::Signal;
+use serde_json::json;
+
+use super::{
+    SLOW_REPAIR_RUNS, begun, by_sql, code, compensate, config, count, keys, killed_while_it_holds,
+    paid, script, slow_config, state_of_repair,
+};
+use crate::saga::rows;
+use crate::support::command::Whizbang;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+#[tokio::test]
+async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
+    let (db, id) = paid("PAID").await;
+    let folder = tempfile::tempdir().unwrap();
+    let failing = config(
+        "settle = \"1ms\"",
+        &script(folder.path(), "echo 'card expired' >&2; exit 4"),
+    );
+
+    let output = compensate(&db, &failing, &id, &[]).expect_status(1);
+
+    let row = &rows(&output)[0];
+    assert_eq!(row["code"], "compensation-failed");
+    assert_eq!(row["after"]["remains"][0], "payment");
+    assert!(
+        row["message"].as_str().unwrap().contains("card expired"),
+        "{row}"
+    );
+
+    let finding = "SELECT invariant FROM whizbang_operator.findings WHERE state = 'open'";
+    assert_eq!(
+        db.scalar::<String>(finding).await,
+        "checkout:compensation-failed"
+    );
+
+    // Neither waiting nor probing changes the outcome, and nothing is retried automatically.
+    compensate(&db, &failing, &id, &[]).expect_status(1);
+    assert_eq!(state_of_repair(&db).await.as_str(), "compensation-failed");
+    assert_eq!(keys(folder.path()).len(), 1);
+
+    let mut connection = db.connect().await;
+    let refused = sqlx::query("UPDATE whizbang_operator.repairs SET state = 'failed'")
+        .execute(&mut connection)
+        .await;
+    assert!(
+        refused
+            .unwrap_err()
+            .to_string()
+            .contains("failed_compensations_have_a_state_of_their_own")
+    );
+
+    // An operator finishes it by hand, and has that confirmed.
+    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
+        .await;
+    compensate(&db, &failing, &id, &[]).expect_status(0);
+    assert_eq!(state_of_repair(&db).await.as_str(), "done");
+    assert_eq!(keys(folder.path()).len(), 1);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.findings WHERE state = 'open'")
+            .await,
+        0
+    );
+}
+
+#[tokio::test]
+async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
+    let (db, id) = paid("PAID").await;
+    let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
+    let missing = config(
+        "settle = \"1ms\"",
+        "command = [\"/nonexistent/undo\", \"{saga_id}\", \"{repair_key}\"]",
+    );
+
+    assert_eq!(
+        code(&compensate(&db, &missing, &id, &[]).expect_status(6)),
+        "not-possible"
+    );
+    assert_eq!(state_of_repair(&db).await, "refused");
+    assert_eq!(
+        count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
+        1
+    );
+
+    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+}
+
+#[tokio::test]
+async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
+    let (db, id) = paid("PAID").await;
+    let folder = tempfile::tempdir().unwrap();
+    compensate(
+        &db,
+        &config("settle = \"1ms\"", &script(folder.path(), "exit 4")),
+        &id,
+        &[],
+    )
+    .expect_status(1);
+
+    let missing = config(
+        "settle = \"1ms\"",
+        "command = ['/nonexistent/undo', '{saga_id}', '{repair_key}']",
+    );
+    assert_eq!(
+        code(&compensate(&db, &missing, &id, &["--again"]).expect_status(6)),
+        "not-possible"
+    );
+    assert_eq!(state_of_repair(&db).await, "compensation-failed");
+
+    // The same goes for an interrupted retry, which is not repeated automatically.
+    killed_while_it_holds(&db, &id, &["--again"]).await;
+    compensate(&db, &by_sql(), &id, &[]).expect_status(1);
+    assert_eq!(state_of_repair(&db).await.as_str(), "compensation-failed");
+    assert_eq!(count(&db, "refunds").await, 0);
+
+    compensate(&db, &by_sql(), &id, &["--again"]).expect_status(0);
+}
+
+#[tokio::test]
+async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
+    let (db, id) = paid("PAID").await;
+    let program = Whizbang::new(&db).config(&slow_config(1.0));
+    let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
+
+    let running = program.spawn();
+    db.until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
+    running.signal(Signal::SIGKILL);
+    running.wait();
+    db.until(&format!("SELECT NOT {SLOW_REPAIR_RUNS}")).await;
+
+    assert_eq!(state_of_repair(&db).await.as_str(), "started");
+    assert_eq!(count(&db, "refunds").await, 0);
+
+    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    assert_eq!(state_of_repair(&db).await.as_str(), "done");
+    assert_eq!(count(&db, "refunds").await, 1);
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+#[tokio::test]
+async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
+    let (db, id) = paid("PAID").await;
+    let folder = tempfile::tempdir().unwrap();
+    let config = config("settle = \"1h\"", &script(folder.path(), "sleep 30"));
+    let program = Whizbang::new(&db).config(&config);
+    let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
+
+    let running = program.spawn();
+    begun(folder.path()).await;
+    running.signal(Signal::SIGKILL);
+    running.wait();
+    assert_eq!(state_of_repair(&db).await, "started");
+
+    let output = compensate(&db, &config, &id, &[]).expect_status(3);
+    assert_eq!(code(&output), json!("unknown"));
+    assert_eq!(keys(folder.path()).len(), 1);
+
+    // Only the participants can confirm that it took effect after all.
+    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'COMPENSATED'")
+        .await;
+    compensate(&db, &config, &id, &[]).expect_status(0);
+    assert_eq!(state_of_repair(&db).await.as_str(), "done");
+    assert_eq!(keys(folder.path()).len(), 1);
+}
+
+#[tokio::test]
+async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
+    let mut screens = Screens::new();
+    let (db, id) = paid("PAID").await;
+    db.insert(Row::outbox().stream(id.parse().unwrap())).await;
+
+    let program = Whizbang::new(&db).config(&slow_config(20.0));
+    let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
+
+    let running = program.spawn();
+    db.until(&format!("SELECT {SLOW_REPAIR_RUNS}")).await;
+    running.signal(Signal::SIGTERM);
+
+    let output = running.wait().expect_status(130);
+    let error = output
+        .stderr
+        .lines()
+        .skip_while(|line| !line.starts_with("error:"))
+        .collect::<Vec<_>>();
+    assert!(!error.is_empty(), "{}", output.stderr);
+    screens.add_part(&output, "stderr from the error on", error.join("\n"));
+
+    compensate(&db, &by_sql(), &id, &[]).expect_status(0);
+    assert_eq!(count(&db, "refunds").await, 1);
+    assert_eq!(count(&db, "wh_outbox").await, 0);
+}

@@ -1,0 +1,168 @@
+//! `saga compensate`, and the fixtures for all tests of repairs.
+
+mod failures;
+mod held_messages;
+mod once;
+
+use std::path::Path;
+use std::time::Duration;
+
+use nix::sys::signal::Signal;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{CONFIG, checkout, database, rows, saga_with};
+use crate::support::command::{Output, Whizbang};
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+
+/// A compensation in SQL, which refunds the capture and ends the saga.
+pub const REFUND: &str = "WITH refund AS (DELETE FROM captures \
+                          WHERE checkout = $1::uuid), log AS (INSERT INTO refunds \
+                          SELECT $1::uuid, $2) UPDATE checkouts \
+                          SET state = 'COMPENSATED', version = version + 1, updated_at = now() \
+                          WHERE id = $1::uuid";
+
+/// Configuration that completes a checkout.
+pub const COMPLETE: &str = "[saga.checkout.complete]\n\
+                            sql = \"UPDATE checkouts SET state = 'COMPLETED', version = version + \
+                            1 WHERE id = $1::uuid\"\n";
+
+/// The configuration with these keys for the checkout and a compensation.
+pub fn config(keys: &str, compensate: &str) -> String {
+    let config = CONFIG.replace(
+        "messages = \"stream\"",
+        &format!("messages = \"stream\"\n{keys}"),
+    );
+    format!("{config}\n[saga.checkout.compensate]\n{compensate}\ntimeout = \"20s\"\n")
+}
+
+/// A configuration with a compensation in SQL, which is due right after the deadline.
+pub fn by_sql() -> String {
+    let config = config("settle = \"1ms\"", &format!("sql = \"{REFUND}\""));
+    format!("{config}{COMPLETE}")
+}
+
+/// An external compensation script that logs its key and then runs `more`. It is inline because a
+/// newly written file cannot be executed while another thread spawns a process.
+pub fn script(folder: &Path, more: &str) -> String {
+    let script = format!("echo \"$2\" >> '{}'\n{more}", folder.join("keys").display());
+    format!(
+        "command = {}",
+        json!(["sh", "-c", script, "undo", "{saga_id}", "{repair_key}"])
+    )
+}
+
+/// The keys that the script was run with.
+pub fn keys(folder: &Path) -> Vec<String> {
+    let text = std::fs::read_to_string(folder.join("keys")).unwrap_or_default();
+    text.lines().map(str::to_owned).collect()
+}
+
+/// Waits until the script was run.
+pub async fn begun(folder: &Path) {
+    for _ in 0..1_000 {
+        if !keys(folder).is_empty() {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    panic!("the script was never run");
+}
+
+/// A database with a paid checkout, and its id.
+pub async fn paid(state: &str) -> (TestDatabase, String) {
+    let db = database().await;
+    prepare(&db).await;
+    let id = captured(&db, 1, state).await;
+    (db, id)
+}
+
+/// Creates the table that the compensation writes to.
+pub async fn prepare(db: &TestDatabase) {
+    db.execute("CREATE TABLE orders_svc.refunds (checkout uuid, key text)")
+        .await;
+}
+
+/// A checkout with a capture, long past its deadline.
+pub async fn captured(db: &TestDatabase, n: u32, state: &str) -> String {
+    let checkout = checkout(n, state)
+        .times("-3h", "-2h")
+        .with("version", "3")
+        .with("amount", "12.50");
+    let id = checkout.with("currency", "EUR").insert(db).await;
+    db.execute(&format!(
+        "INSERT INTO orders_svc.captures VALUES ('{id}', 12.50)"
+    ))
+    .await;
+    id
+}
+
+fn compensate(db: &TestDatabase, config: &str, id: &str, more: &[&str]) -> Output {
+    let args = [
+        "compensate",
+        id,
+        "--reason",
+        "cancelled",
+        "--yes",
+        "-o",
+        "json",
+    ];
+    saga_with(db, config, &[&args, more].concat())
+}
+
+/// The code of the one item; null for one that is done.
+fn code(output: &Output) -> Value {
+    rows(output)[0]["code"].clone()
+}
+
+async fn count(db: &TestDatabase, what: &str) -> i64 {
+    db.scalar(&format!("SELECT count(*) FROM {what}")).await
+}
+
+async fn state_of_repair(db: &TestDatabase) -> String {
+    db.scalar("SELECT state FROM whizbang_operator.repairs")
+        .await
+}
+
+/// Whether anyone holds an advisory lock.
+pub const LOCKED: &str = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' \
+                          AND granted AND database = (SELECT oid FROM pg_database \
+                          WHERE datname = current_database()))";
+
+/// Whether the slow repair statement is running.
+const SLOW_REPAIR_RUNS: &str = "EXISTS (SELECT FROM pg_stat_activity \
+                                WHERE datname = current_database() \
+                                AND query LIKE '%slowly%' AND pid <> pg_backend_pid())";
+
+fn slow_config(seconds: f32) -> String {
+    let sql = REFUND.replace(
+        "WHERE id = $1::uuid",
+        &format!("FROM (SELECT pg_sleep({seconds})) AS slowly WHERE id = $1::uuid"),
+    );
+    config("settle = \"1ms\"", &format!("sql = \"{sql}\""))
+}
+
+/// Kills a compensation that holds its messages and has not begun its effect. Returns the held
+/// message.
+pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, more: &[&str]) -> Uuid {
+    let row = db
+        .insert(Row::outbox().stream(id.parse().unwrap()).at("-1h"))
+        .await;
+    let slow =
+        "count(*) > 0 AND (SELECT count(pg_sleep(20)) FROM wh_dead_letters) IS NOT NULL AS durable";
+    let config = by_sql().replace("count(*) > 0 AS durable", slow);
+    let program = Whizbang::new(db).config(&config);
+    let program = program
+        .args(["saga", "compensate", id, "--reason", "r", "--yes"])
+        .args(more);
+    let running = program.spawn();
+    db.until("SELECT EXISTS (SELECT FROM wh_dead_letters)")
+        .await;
+    running.signal(Signal::SIGKILL);
+    running.wait();
+    assert_eq!(state_of_repair(db).await.as_str(), "started");
+    assert_eq!(count(db, "wh_outbox").await, 0);
+
+    row
+}
