@@ -19,6 +19,11 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::{Step as Turn, Worker};
 
+on_every_era_and_e!(
+    every_message_is_in_one_place,
+    no_decision_about_a_dead_letter_runs_an_occurrence_twice,
+);
+
 const MESSAGES: usize = 6;
 const STREAMS: usize = 2;
 /// The index of one extra message. It is a scheduled message that must run only once, and has its
@@ -172,7 +177,13 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     let table = prop::sample::select(WorkTable::ALL.to_vec());
     let fate = prop::sample::select(vec![Fate::Done, Fate::Failed, Fate::Failed, Fate::Kept]);
     let worker = (table, fate).prop_map(|(table, fate)| Step::Worker { table, fate });
-    let step = prop_oneof![4 => operator, 3 => selection, 3 => worker, 1 => Just(Step::Recovery), 1 => Just(Step::Deploy)];
+    let step = prop_oneof![
+        4 => operator,
+        3 => selection,
+        3 => worker,
+        1 => Just(Step::Recovery),
+        1 => Just(Step::Deploy),
+    ];
     prop::collection::vec(step, STEPS)
 }
 
@@ -185,6 +196,36 @@ struct Model {
 }
 
 impl Model {
+    /// Inserts the messages, spread over the tables and `streams`, and the occurrence.
+    async fn start(db: &TestDatabase, streams: &[Uuid; STREAMS]) -> Self {
+        let mut messages = Vec::new();
+        for number in 0..MESSAGES {
+            let table = WorkTable::ALL[number % WorkTable::ALL.len()];
+            let stream = streams[number % STREAMS];
+            let version = i32::try_from(number).unwrap() + 1;
+            let event = db.insert(Row::stored_event(stream, version)).await;
+
+            let row = table
+                .row()
+                .id(event)
+                .event(event)
+                .stream(stream)
+                .attempts(8)
+                .failures(8);
+            messages.push(db.insert(row).await);
+        }
+
+        let schedule = db.insert(Row::schedule(1)).await;
+        let occurrence = Row::outbox().occurrence_of(schedule, 1);
+        messages.push(db.insert(occurrence).await);
+
+        Self {
+            messages,
+            done: BTreeSet::new(),
+            runs: 0,
+        }
+    }
+
     async fn check(&self, db: &TestDatabase, steps: &[Step], number: usize) {
         for message in &self.messages {
             let places = places(db, *message).await;
@@ -238,7 +279,7 @@ pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
 
 async fn every_message_is_in_one_place(db: TestDatabase) {
     for seed in seeds(RUNS) {
-        walk(&db, generate(steps(), seed)).await;
+        run_steps(&db, generate(steps(), seed)).await;
     }
 }
 
@@ -271,47 +312,14 @@ async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDataba
             Step::Recovery,
             worker(Fate::Done),
         ];
-        walk(&db, decided.into_iter().chain(again).collect()).await;
+        run_steps(&db, decided.into_iter().chain(again).collect()).await;
     }
 }
-on_every_era_and_e!(
-    every_message_is_in_one_place,
-    no_decision_about_a_dead_letter_runs_an_occurrence_twice
-);
 
-async fn walk(db: &TestDatabase, steps: Vec<Step>) {
+async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
     let mut worker = Worker::start(db).await;
-    let mut model = Model {
-        messages: Vec::new(),
-        done: BTreeSet::new(),
-        runs: 0,
-    };
     let streams: [Uuid; STREAMS] = std::array::from_fn(|_| Uuid::now_v7());
-
-    for number in 0..MESSAGES {
-        let table = WorkTable::ALL[number % WorkTable::ALL.len()];
-        let stream = streams[number % STREAMS];
-        let event = db
-            .insert(Row::stored_event(
-                stream,
-                i32::try_from(number).unwrap() + 1,
-            ))
-            .await;
-
-        let row = table
-            .row()
-            .id(event)
-            .event(event)
-            .stream(stream)
-            .attempts(8)
-            .failures(8);
-
-        model.messages.push(db.insert(row).await);
-    }
-
-    let schedule = db.insert(Row::schedule(1)).await;
-    let occurrence = Row::outbox().occurrence_of(schedule, 1);
-    model.messages.push(db.insert(occurrence).await);
+    let mut model = Model::start(db, &streams).await;
 
     for (number, step) in steps.iter().enumerate() {
         match step {
@@ -329,7 +337,7 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
                 chunk,
                 killed_after,
             } => {
-                select(db, *verb, streams[*stream], *chunk, *killed_after).await;
+                operate_on_stream(db, *verb, streams[*stream], *chunk, *killed_after).await;
             }
             Step::Worker { table, fate } => {
                 let turn = match fate {
@@ -342,11 +350,12 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
                 model.runs += claimed.iter().filter(|id| **id == occurrence).count();
 
                 if turn == Turn::Done {
-                    let gone: BTreeSet<Uuid> = claimed.into_iter().collect();
-                    model.done.extend(gone);
+                    model.done.extend(claimed);
                 }
             }
-            Step::Recovery => drop(worker.recover_due(10).await),
+            Step::Recovery => {
+                worker.recover_due(10).await;
+            }
             // From era E on the sweep forgets which messages came back and wait, and the service
             // runs those twice.
             Step::Deploy if waits_again(db).await => {}
@@ -432,7 +441,7 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
 
 /// Runs a command on a stream and kills it after `killed_after` milliseconds. Each chunk must be
 /// atomic. A stored plan is then resumed.
-async fn select(
+async fn operate_on_stream(
     db: &TestDatabase,
     verb: Verb,
     stream: Uuid,

@@ -33,7 +33,7 @@ const ERRORS: [&str; 5] = [
 ];
 
 /// Draws one value. The tests pass a deterministic runner, so that a failure can be repeated.
-fn any<T>(runner: &mut TestRunner, strategy: impl Strategy<Value = T>) -> T {
+fn draw<T>(runner: &mut TestRunner, strategy: impl Strategy<Value = T>) -> T {
     strategy.new_tree(runner).unwrap().current()
 }
 
@@ -59,58 +59,45 @@ fn sum(report: &Value, column: &str) -> u64 {
         .sum()
 }
 
-/// Picks up to two of `flags` and exactly one of `one`, and splits them into arguments.
-fn some(
+/// Picks up to two of `flags` and exactly one of `required`, and splits them into arguments.
+fn draw_filter(
     runner: &mut TestRunner,
     flags: &[&'static str],
-    one: &[&'static str],
+    required: &[&'static str],
 ) -> Vec<&'static str> {
-    let mut chosen = any(runner, subsequence(flags.to_vec(), 0..=2));
-    chosen.push(any(runner, select(one.to_vec())));
+    let mut chosen = draw(runner, subsequence(flags.to_vec(), 0..=2));
+    chosen.push(draw(runner, select(required.to_vec())));
     chosen
         .iter()
         .flat_map(|flag| flag.split_ascii_whitespace())
         .collect()
 }
 
-async fn dead_letters_are_counted_alike(db: TestDatabase) {
-    let mut runner = TestRunner::deterministic();
-    for _ in 0..ROWS {
-        let table = any(&mut runner, select(WorkTable::ALL.to_vec()));
-        let (error, generation) = any(
-            &mut runner,
-            (select(ERRORS.to_vec()), select(vec!["build-1", "build-2"])),
-        );
-        let (status, disposition, attempts) =
-            any(&mut runner, (0..5, 0..4, select(vec![0, 3, 10])));
-        let letter = table
-            .dead_letter()
-            .error(error)
-            .generation(generation)
-            .attempts(attempts);
-        let letter = letter
-            .status(status)
-            .column("operator_disposition", disposition);
-        let (reason, recoveries) = any(&mut runner, (select(vec![1, 2, 5, 22, 70]), 0..4));
-        let letter = letter
-            .reason(reason)
-            .column("recovery_attempts", recoveries);
-        let letter = letter.at(any(&mut runner, select(vec!["-1h", "-3days"])));
+async fn insert_dead_letter(db: &TestDatabase, runner: &mut TestRunner) {
+    let table = draw(runner, select(WorkTable::ALL.to_vec()));
+    let generations = select(vec!["build-1", "build-2"]);
+    let (error, generation) = draw(runner, (select(ERRORS.to_vec()), generations));
+    let (status, disposition, attempts) = draw(runner, (0..5, 0..4, select(vec![0, 3, 10])));
+    let (reason, recoveries) = draw(runner, (select(vec![1, 2, 5, 22, 70]), 0..4));
+    let age = draw(runner, select(vec!["-1h", "-3days"]));
 
-        db.insert(letter.column("recovered_at", (status == 3).then_some("now")))
-            .await;
-    }
+    let letter = table
+        .dead_letter()
+        .error(error)
+        .generation(generation)
+        .attempts(attempts)
+        .status(status)
+        .column("operator_disposition", disposition)
+        .reason(reason)
+        .column("recovery_attempts", recoveries)
+        .at(age)
+        .column("recovered_at", (status == 3).then_some("now"));
+    db.insert(letter).await;
+}
 
-    let count = |status| {
-        run(
-            &db,
-            &["dlq", "list", "--limit", "1000", "--status", status],
-            &[],
-        )["page"]["count"]
-            .clone()
-    };
-
-    let overview = &run(&db, &["overview"], &[])["data"][0];
+/// The overview's counts of dead letters are those of the lists that it suggests.
+fn assert_overview_agrees(db: &TestDatabase) {
+    let overview = &run(db, &["overview"], &[])["data"][0];
     let need = overview["needs"]
         .as_array()
         .unwrap()
@@ -121,12 +108,43 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         (need.unwrap(), "needs-decision"),
         (&overview["on_hold"][0], "held-by-operator"),
     ] {
+        let list = run(
+            db,
+            &["dlq", "list", "--limit", "1000"],
+            &["--status", status],
+        );
+
         assert!(line["command"].as_str().unwrap().contains(status), "{line}");
         assert_eq!(
             line["text"].as_str().unwrap().split(' ').next().unwrap(),
-            count(status).to_string()
+            list["page"]["count"].to_string()
         );
     }
+}
+
+/// Whether the service will leave this listed dead letter to an operator.
+fn needs_attention(row: &Value) -> bool {
+    match row["next"].as_str().unwrap() {
+        "service" => {
+            let reason = row["failure_reason"].as_str().unwrap().parse().unwrap();
+            let tries = row["recovery_attempts"].as_i64().unwrap();
+            matches!(
+                next_step(reason, tries.try_into().unwrap()),
+                PolicyStep::End { .. }
+            )
+        }
+        "held-until-deploy" | "held-until-campaign" | "interrupted" | "unknown" => true,
+        _ => false,
+    }
+}
+
+async fn dead_letters_are_counted_alike(db: TestDatabase) {
+    let mut runner = TestRunner::deterministic();
+    for _ in 0..ROWS {
+        insert_dead_letter(&db, &mut runner).await;
+    }
+
+    assert_overview_agrees(&db);
 
     let flags = [
         "--table outbox",
@@ -141,7 +159,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         "--verdict retry",
     ];
 
-    let one = [
+    let required = [
         "--attempts >=0",
         "--attempts >3",
         "--never-attempted",
@@ -151,29 +169,12 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
 
     let mut seen = 0;
     for _ in 0..FILTERS {
-        let filter = some(&mut runner, &flags, &one);
+        let filter = draw_filter(&mut runner, &flags, &required);
         let listed = run(&db, &["dlq", "list", "--limit", "1000"], &filter);
         let listed = listed["data"].as_array().unwrap();
-        let left = |row: &&Value| match row["next"].as_str().unwrap() {
-            "service" => {
-                let reason = row["failure_reason"].as_str().unwrap().parse().unwrap();
-                let tries = row["recovery_attempts"].as_i64().unwrap();
-                matches!(
-                    next_step(reason, tries.try_into().unwrap()),
-                    PolicyStep::End { .. }
-                )
-            }
-            next => [
-                "held-until-deploy",
-                "held-until-campaign",
-                "interrupted",
-                "unknown",
-            ]
-            .contains(&next),
-        };
-
         let all = listed.len() as u64;
-        let left = listed.iter().filter(left).count() as u64;
+        let left = listed.iter().filter(|row| needs_attention(row)).count() as u64;
+
         for count in [
             &["dlq", "groups"][..],
             &["dlq", "histogram"],
@@ -221,8 +222,8 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
 async fn work_rows_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {
-        let table = any(&mut runner, select(WorkTable::ALL.to_vec()));
-        let (error, tries) = any(
+        let table = draw(&mut runner, select(WorkTable::ALL.to_vec()));
+        let (error, tries) = draw(
             &mut runner,
             (select(ERRORS.to_vec()), select(vec![0, 3, 12])),
         );
@@ -233,7 +234,7 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
             .attempts(tries)
             .failures(tries);
 
-        db.insert(row.at(any(&mut runner, select(vec!["-1h", "-3days"]))))
+        db.insert(row.at(draw(&mut runner, select(vec!["-1h", "-3days"]))))
             .await;
     }
 
@@ -248,7 +249,7 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
         "--verdict retry",
     ];
 
-    let one = [
+    let required = [
         "--min-attempts 0",
         "--min-attempts 10",
         "--attempts <=3",
@@ -257,7 +258,7 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
 
     let mut seen = 0;
     for _ in 0..FILTERS {
-        let filter = some(&mut runner, &flags, &one);
+        let filter = draw_filter(&mut runner, &flags, &required);
         let listed = run(&db, &["poison", "list", "--limit", "1000"], &filter);
         let all = listed["data"].as_array().unwrap().len() as u64;
         let counted = run(&db, &["poison", "histogram", "--by", "signature"], &filter);

@@ -98,7 +98,7 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
         reports.extend(operator.await.unwrap());
     }
 
-    until_nobody_is_left(&db).await;
+    wait_for_sessions_to_end(&db).await;
 
     for message in messages {
         let places = places(&db, message).await;
@@ -110,7 +110,7 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
         );
     }
 
-    the_record_is_what_happened(&db, &reports).await;
+    assert_audit_log_matches(&db, &reports).await;
 }
 
 /// Lists the changes to a message and its dead letters. A run cannot be repeated, so the failure
@@ -185,7 +185,7 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
                 1..3 => {
                     worker
                         .fail(table, id, "System.TimeoutException: boom")
-                        .await
+                        .await;
                 }
                 _ => {}
             }
@@ -254,20 +254,15 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
 }
 
 /// Waits until the server has noticed that the killed programs are gone.
-async fn until_nobody_is_left(db: &TestDatabase) {
-    let sessions = "SELECT count(*) FROM pg_stat_activity
-                    WHERE datname = current_database() AND application_name = 'whizbang-cli'";
-    for _ in 0..1_000 {
-        if db.scalar::<i64>(sessions).await == 0 {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-
-    panic!("a session of a killed run stays");
+async fn wait_for_sessions_to_end(db: &TestDatabase) {
+    db.until(
+        "SELECT count(*) = 0 FROM pg_stat_activity
+         WHERE datname = current_database() AND application_name = 'whizbang-cli'",
+    )
+    .await;
 }
 
-async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
+async fn assert_audit_log_matches(db: &TestDatabase, reports: &[Report]) {
     Whizbang::new(db)
         .args(["audit", "verify"])
         .run()

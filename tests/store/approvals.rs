@@ -1,4 +1,4 @@
-//! Operations without messages: proposed, approved by a second person, and done.
+//! Operations without messages: proposed, approved and performed.
 
 use std::time::Duration;
 
@@ -6,11 +6,10 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 use whizbang::Env;
 use whizbang::error::{ExitStatus, Result};
-use whizbang::testing::Attribution;
-use whizbang::testing::Decision;
-use whizbang::testing::{Action, Actor, ItemResult, Outcome};
-use whizbang::testing::{AuditedTx, Limits, Request, Scope, Store};
-use whizbang::testing::{SettingsFlags, resolve};
+use whizbang::testing::{
+    Action, Actor, Attribution, AuditedTx, Decision, ItemResult, Limits, Outcome, Request, Scope,
+    SettingsFlags, Store, resolve,
+};
 
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -58,7 +57,7 @@ fn request() -> Request {
     }
 }
 
-fn by() -> Attribution {
+fn attribution() -> Attribution {
     Attribution {
         record: json!({"actor": "ann", "reason": "r"}),
     }
@@ -76,27 +75,31 @@ async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<Outcome>> {
     }])
 }
 
-/// A database that requires a second person, and a store for each of the two.
-async fn two() -> (TestDatabase, Store, Store) {
+/// A database that requires approval, with a store for the requester and one for the approver.
+async fn requester_and_approver() -> (TestDatabase, Store, Store) {
     let db = TestDatabase::new(Era::C).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('note', 0)")
         .await;
 
     let (role, url) = db.create_role().await;
     db.execute(&format!("ALTER ROLE {role} SUPERUSER")).await;
-    let first = store(&db.url());
-    let second = store(&url);
-    (db, first, second)
+    let requester = store(&db.url());
+    let approver = store(&url);
+    (db, requester, approver)
 }
 
 #[tokio::test]
 async fn a_proposed_operation_is_done_once_when_it_is_approved() {
-    let (db, mut first, mut second) = two().await;
+    let (db, mut requester, mut approver) = requester_and_approver().await;
     let request = request();
-    let plan = first.propose(&request).await.unwrap();
-    assert_eq!((plan.members, plan.awaits), (1, true));
+    let plan = requester.propose(&request).await.unwrap();
+    assert_eq!(plan.members, 1);
+    assert!(plan.awaits);
 
-    let refused = first.perform(&request, &by(), done).await.unwrap_err();
+    let refused = requester
+        .perform(&request, &attribution(), done)
+        .await
+        .unwrap_err();
     assert_eq!(
         refused.status(),
         ExitStatus::Declined,
@@ -104,16 +107,20 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
         refused.with_causes()
     );
 
-    second
-        .decide(&request, &by(), &plan.digest, Decision::Approved)
+    approver
+        .decide(&request, &attribution(), &plan.digest, Decision::Approved)
         .await
         .unwrap();
 
-    let tally = first.perform(&request, &by(), done).await.unwrap();
-    assert_eq!((tally.done, tally.pending), (1, 0));
+    let tally = requester
+        .perform(&request, &attribution(), done)
+        .await
+        .unwrap();
+    assert_eq!(tally.done, 1);
+    assert_eq!(tally.pending, 0);
     assert_eq!(
-        first
-            .perform(&request, &by(), done)
+        requester
+            .perform(&request, &attribution(), done)
             .await
             .unwrap_err()
             .status(),
@@ -126,53 +133,73 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
 
 #[tokio::test]
 async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
-    let (db, mut first, mut second) = two().await;
+    let (db, mut requester, mut approver) = requester_and_approver().await;
     let request = request();
-    let plan = first.propose(&request).await.unwrap();
-    let begin =
-        async |store: &mut Store| store.use_approval(&request, &by(), async |_| Ok(())).await;
+    let plan = requester.propose(&request).await.unwrap();
+    let begin = async |store: &mut Store| {
+        store
+            .use_approval(&request, &attribution(), async |_| Ok(()))
+            .await
+    };
     assert_eq!(
-        begin(&mut first).await.unwrap_err().status(),
+        begin(&mut requester).await.unwrap_err().status(),
         ExitStatus::Declined
     );
 
-    second
-        .decide(&request, &by(), &plan.digest, Decision::Approved)
+    approver
+        .decide(&request, &attribution(), &plan.digest, Decision::Approved)
         .await
         .unwrap();
-    begin(&mut first).await.unwrap();
+    begin(&mut requester).await.unwrap();
     assert_eq!(
-        begin(&mut first).await.unwrap_err().status(),
+        begin(&mut requester).await.unwrap_err().status(),
         ExitStatus::Declined
     );
 
     // Doing it again needs a new approval.
-    second
-        .decide(&request, &by(), &plan.digest, Decision::Approved)
+    approver
+        .decide(&request, &attribution(), &plan.digest, Decision::Approved)
         .await
         .unwrap();
-    begin(&mut first).await.unwrap();
+    begin(&mut requester).await.unwrap();
     db.execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'")
         .await;
-    assert_eq!(first.perform(&request, &by(), done).await.unwrap().done, 1);
+    assert_eq!(
+        requester
+            .perform(&request, &attribution(), done)
+            .await
+            .unwrap()
+            .done,
+        1
+    );
 }
 
 #[tokio::test]
 async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
-    let (db, mut first, _) = two().await;
+    let (db, mut requester, _) = requester_and_approver().await;
     for needed in [true, false] {
         let request = request();
-        assert_eq!(first.propose(&request).await.unwrap().awaits, needed);
+        assert_eq!(requester.propose(&request).await.unwrap().awaits, needed);
 
         if needed {
-            first.break_glass(&request, &by()).await.unwrap();
+            requester
+                .break_glass(&request, &attribution())
+                .await
+                .unwrap();
         }
 
-        first
-            .use_approval(&request, &by(), async |_| Ok(()))
+        requester
+            .use_approval(&request, &attribution(), async |_| Ok(()))
             .await
             .unwrap();
-        assert_eq!(first.perform(&request, &by(), done).await.unwrap().done, 1);
+        assert_eq!(
+            requester
+                .perform(&request, &attribution(), done)
+                .await
+                .unwrap()
+                .done,
+            1
+        );
 
         db.execute("DELETE FROM whizbang_operator.policy").await;
     }

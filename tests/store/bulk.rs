@@ -1,5 +1,5 @@
-//! What the chunks of an operation rest on: the digests of their items, and whether others work
-//! meanwhile.
+//! What the chunks of an operation rely on: the digests of their items, and whether other sessions
+//! are active.
 
 use std::time::Duration;
 
@@ -12,33 +12,37 @@ use crate::approvals::store;
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 
-on_every_era!(a_digest_is_of_the_whole_item);
+on_every_era!(a_digest_covers_the_whole_item);
 
-async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
+async fn a_digest_covers_the_whole_item(db: TestDatabase) {
     db.execute(
         r#"INSERT INTO whizbang_operator.operations
-               (operation_id, action, service, state, actor, os_user, host, reason, tool_version, era)
-           VALUES ('00000000-0000-4000-8000-000000000001', 'replay', 's', 'running', 'a', 'a', 'a', 'r', 'v', 'C')"#,
+               (operation_id, action, service, state, actor, os_user, host, reason, tool_version,
+                era)
+           VALUES ('00000000-0000-4000-8000-000000000001', 'replay', 's', 'running', 'a', 'a', 'a',
+                   'r', 'v', 'C')"#,
     )
     .await;
 
     db.execute(
-        r#"INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, dead_letter_id,
-               stream_id, result, code, message, before, after, chunk)
-           SELECT '00000000-0000-4000-8000-000000000001', row_number() OVER (), named, text, id, id, id, result, text, text,
-                  image, image, chunk
+        r#"INSERT INTO whizbang_operator.items
+               (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id,
+                result, code, message, before, after, chunk)
+           SELECT '00000000-0000-4000-8000-000000000001', row_number() OVER (), named, text, id, id,
+                  id, result, text, text, image, image, chunk
            FROM unnest(ARRAY['', E'"quoted" \\ \n\t\x01 ä 💥', 'null']) AS named,
                 unnest(ARRAY[NULL, '', E'tab\t "\\"']) AS text,
                 unnest(ARRAY[NULL, gen_random_uuid()]) AS id,
                 unnest(ARRAY['done', 'pending']) AS result,
-                unnest(ARRAY[NULL, 'null', '{}', '{"b": [1.50, "\u00e4\n"], "a": null}']::jsonb[]) AS image,
+                unnest(ARRAY[NULL, 'null', '{}', '{"b": [1.50, "\u00e4\n"], "a": null}']::jsonb[])
+                  AS image,
                 unnest(ARRAY[NULL, 0, -7]) AS chunk"#,
     )
     .await;
 
     // The digest as migration 2 defines it. Records written then must still verify after later
     // migrations.
-    let alike: i64 = db
+    let matching: i64 = db
         .scalar(
             "SELECT count(*) FROM unnest(ARRAY[NULL, 0, -7]) AS chunk (number)
              WHERE whizbang_operator.items_digest('00000000-0000-4000-8000-000000000001',
@@ -52,7 +56,7 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
         )
         .await;
 
-    assert_eq!(alike, 3);
+    assert_eq!(matching, 3);
 }
 
 /// Uses a private server, because all active sessions on a server are counted.

@@ -17,14 +17,14 @@ use crate::support::row::Row;
 use crate::support::worker::{Step, Worker};
 
 on_every_era_and_e!(
-    every_kind_of_row_goes_in,
+    every_kind_of_row_can_be_inserted,
     a_change_shows_in_the_checksums,
     a_worker_fails_retries_and_gives_up,
     a_vanished_worker_keeps_its_leases,
 );
-on_every_era_and_e!(always: rows_go_in_and_databases_are_apart);
+on_every_era_and_e!(always: rows_are_inserted_and_databases_are_isolated);
 
-async fn rows_go_in_and_databases_are_apart(db: TestDatabase) {
+async fn rows_are_inserted_and_databases_are_isolated(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db
             .insert(table.row().attempts(3).failed("boom").scheduled_in("5m"))
@@ -48,7 +48,7 @@ async fn rows_go_in_and_databases_are_apart(db: TestDatabase) {
     );
 }
 
-async fn every_kind_of_row_goes_in(db: TestDatabase) {
+async fn every_kind_of_row_can_be_inserted(db: TestDatabase) {
     let mut connection = db.connect().await;
     let stream = Uuid::now_v7();
     let instance = Row::live_instance().insert(&mut connection).await;
@@ -147,7 +147,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         assert_eq!(worker.claim(table).await, [bad]);
         assert!(worker.complete(table, bad).await);
 
-        let spent = db.insert(table.row().attempts(11).failures(11)).await;
+        let exhausted = db.insert(table.row().attempts(11).failures(11)).await;
         assert_eq!(
             worker.round(table, |_| Step::Done).await,
             Vec::<Uuid>::new()
@@ -155,7 +155,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
 
         let dead: bool = db
             .scalar(&format!(
-                "SELECT recovered_at IS NULL FROM wh_dead_letters WHERE source_id = '{spent}'"
+                "SELECT recovered_at IS NULL FROM wh_dead_letters WHERE source_id = '{exhausted}'"
             ))
             .await;
         assert!(dead);
@@ -195,7 +195,9 @@ async fn a_dropped_database_is_gone() {
     let name = db.name().to_owned();
     let keeper = TestDatabase::empty().await;
     let _left_open = db.connect().await;
+
     drop(db);
+
     let sql = format!("SELECT EXISTS (SELECT FROM pg_database WHERE datname = '{name}')");
     assert!(!keeper.scalar::<bool>(&sql).await);
 }
@@ -280,7 +282,8 @@ async fn the_proxy_counts_what_follows_authentication() {
         connection.execute("SELECT 1").await.unwrap();
     }
 
-    assert_eq!((proxy.round_trips() - before, proxy.connections()), (3, 1));
+    assert_eq!(proxy.round_trips() - before, 3);
+    assert_eq!(proxy.connections(), 1);
 
     proxy.freeze();
     let frozen =
@@ -299,7 +302,9 @@ async fn the_proxy_cuts_in_the_middle() {
     let proxy = Proxy::new(&db);
     let options = PgConnectOptions::from_str(proxy.url()).unwrap();
     let mut connection = PgConnection::connect_with(&options).await.unwrap();
+
     proxy.cut_after(proxy.round_trips() + 2);
+
     connection.execute("SELECT 1").await.unwrap();
     connection.execute("SELECT 1").await.unwrap();
     assert!(connection.execute("SELECT 1").await.is_err());

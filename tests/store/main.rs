@@ -6,8 +6,8 @@ mod bulk;
 mod catalog;
 mod harness;
 mod plans;
+mod queries;
 mod recipes;
-mod recipes_e_plus;
 mod server;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]

@@ -1,28 +1,38 @@
 //! Checks that the queries used on call get the best plan from each era's own indexes.
 
+use chrono::{DateTime, Utc};
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::types::Json;
 use sqlx::{Arguments, Row as _};
 use uuid::Uuid;
 use whizbang::testing::Query;
 
-use crate::catalog::{probed, query};
 use crate::on_every_era;
+use crate::queries::{probed, query};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 on_every_era!(
     replay_and_undo_chunks_scan_no_whole_table,
-    the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them,
+    the_events_of_projection_items_are_only_read_if_a_filter_needs_them,
     a_page_of_dead_letters_reads_only_its_own_rows_in_full,
 );
 on_every_era!(
     always:
-    the_first_page_of_poison_candidates_comes_by_the_index_on_attempts,
-    a_shape_adds_nothing_to_the_plan_of_a_look_up,
+    the_first_page_of_poison_candidates_uses_the_index_on_attempts,
+    a_shape_adds_nothing_to_the_plan_of_a_lookup,
     failed_rows_are_counted_by_the_index_of_failed_rows,
-    the_heads_of_outbox_streams_come_by_index,
+    the_heads_of_outbox_streams_are_found_by_index,
 );
+
+/// Builds the arguments of a statement.
+macro_rules! arguments {
+    ($($value:expr),+ $(,)?) => {{
+        let mut arguments = PgArguments::default();
+        $(arguments.add($value).unwrap();)+
+        arguments
+    }};
+}
 
 /// Many outbox and inbox rows, of which one in a hundred failed often.
 async fn fill(db: &TestDatabase) {
@@ -74,24 +84,22 @@ async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String
 
 /// The parameters of the first page of blocked streams, where only what indexes find is looked for.
 fn first_page() -> PgArguments {
-    let mut arguments = PgArguments::default();
-    arguments.add(51_i64).unwrap();
-    arguments
-        .add(None::<chrono::DateTime<chrono::Utc>>)
-        .unwrap();
-    arguments.add(None::<String>).unwrap();
-    arguments.add(None::<Uuid>).unwrap();
-    arguments.add(None::<String>).unwrap();
-    arguments.add(None::<Uuid>).unwrap();
-    arguments.add(false).unwrap();
-    arguments.add(None::<Vec<Uuid>>).unwrap();
-    arguments.add(false).unwrap();
-    arguments
+    arguments![
+        51_i64,
+        None::<DateTime<Utc>>,
+        None::<String>,
+        None::<Uuid>,
+        None::<String>,
+        None::<Uuid>,
+        false,
+        None::<Vec<Uuid>>,
+        false,
+    ]
 }
 
-/// Parameters of a filter that only asks for `least` attempts. The SQL of each filter describes
-/// them.
-fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
+/// The parameters of a filter that only sets a minimum of attempts. The SQL of each filter
+/// describes them.
+fn filter(min_attempts: Option<i32>, work_rows: bool) -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(None::<Vec<i32>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
@@ -100,15 +108,11 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     arguments.add(None::<Vec<Uuid>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
-    arguments.add(least).unwrap();
+    arguments.add(min_attempts).unwrap();
     arguments.add(None::<i32>).unwrap();
     arguments.add(false).unwrap();
-    arguments
-        .add(None::<chrono::DateTime<chrono::Utc>>)
-        .unwrap();
-    arguments
-        .add(None::<chrono::DateTime<chrono::Utc>>)
-        .unwrap();
+    arguments.add(None::<DateTime<Utc>>).unwrap();
+    arguments.add(None::<DateTime<Utc>>).unwrap();
     arguments.add(None::<Json<serde_json::Value>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
 
@@ -129,7 +133,7 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     arguments
 }
 
-async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: TestDatabase) {
+async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: TestDatabase) {
     fill(&db).await;
     let inbox_index = if db.era() >= Era::D {
         "idx_inbox_state_stuck_sentinel"
@@ -145,9 +149,7 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
             "poison::LIST_BY_TIME"
         });
         let mut arguments = filter(Some(10), true);
-        arguments
-            .add(None::<chrono::DateTime<chrono::Utc>>)
-            .unwrap();
+        arguments.add(None::<DateTime<Utc>>).unwrap();
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(None::<Vec<String>>).unwrap();
         arguments.add(51_i64).unwrap();
@@ -184,16 +186,19 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
 
     if db.era() >= Era::D {
         // Rows that lack their state were never tried: nobody looks for them.
-        for least in [None, Some(10)] {
-            let plan = plan(&db, query("judged::WHICH_WORK_ROWS"), filter(least, true)).await;
-            assert_eq!(plan.contains("Anti Join"), least.is_none(), "{plan}");
+        for min_attempts in [None, Some(10)] {
+            let plan = plan(
+                &db,
+                query("judged::WHICH_WORK_ROWS"),
+                filter(min_attempts, true),
+            )
+            .await;
+            assert_eq!(plan.contains("Anti Join"), min_attempts.is_none(), "{plan}");
         }
     }
 }
 
-async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them(
-    db: TestDatabase,
-) {
+async fn the_events_of_projection_items_are_only_read_if_a_filter_needs_them(db: TestDatabase) {
     let plan = plan(&db, query("judged::WHICH_WORK_ROWS"), filter(None, true)).await;
     assert!(
         !plan.contains("event_store") && !plan.contains("event_body"),
@@ -201,13 +206,9 @@ async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_th
     );
 }
 
-async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
+async fn a_shape_adds_nothing_to_the_plan_of_a_lookup(db: TestDatabase) {
     fill(&db).await;
-    let ids = || {
-        let mut arguments = PgArguments::default();
-        arguments.add(vec![Uuid::max()]).unwrap();
-        arguments
-    };
+    let ids = || arguments![vec![Uuid::max()]];
 
     for name in [
         "other_ids::MESSAGES",
@@ -242,22 +243,19 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
 }
 
 async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase) {
-    let home = db.era().dead_letter_schema();
+    let schema_name = db.era().dead_letter_schema();
     db.execute(&format!(
-        "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, message_type,
-           envelope,
-                 failure_reason, attempts_when_dlq, generation)
+        "INSERT INTO {schema_name}.wh_dead_letters (dead_letter_id, source_table, source_id,
+           message_type, envelope, failure_reason, attempts_when_dlq, generation)
              SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), 'T', '{{}}', 1, 10, 'g'
                FROM generate_series(1, 20000);
-         ANALYZE {home}.wh_dead_letters"
+         ANALYZE {schema_name}.wh_dead_letters"
     ))
     .await;
 
     for is_newest_first in [true, false] {
         let mut arguments = filter(None, false);
-        arguments
-            .add(None::<chrono::DateTime<chrono::Utc>>)
-            .unwrap();
+        arguments.add(None::<DateTime<Utc>>).unwrap();
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(false).unwrap();
         arguments.add(51_i64).unwrap();
@@ -283,16 +281,16 @@ async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     fill(&db).await;
     let mut arguments = filter(None, true);
     arguments.add("reason").unwrap();
-    arguments
-        .add(Vec::<chrono::DateTime<chrono::Utc>>::new())
-        .unwrap();
+    arguments.add(Vec::<DateTime<Utc>>::new()).unwrap();
     arguments.add(false).unwrap();
     arguments.add(4_000).unwrap();
+
     let plan = plan(&db, query("poison::HISTOGRAM"), arguments).await;
+
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
 }
 
-async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
+async fn the_heads_of_outbox_streams_are_found_by_index(db: TestDatabase) {
     fill(&db).await;
     db.execute(
         "UPDATE wh_outbox SET scheduled_for = now() + interval '1h'
@@ -317,19 +315,24 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
     );
 }
 
-/// A chunk's queries must cost the same however much is stored or already done, even with stale
-/// statistics.
-async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
-    fill(&db).await;
-    let home = db.era().dead_letter_schema();
+/// Fills the tables that a bulk operation reads. Only some of them get fresh statistics.
+async fn fill_for_an_operation(db: &TestDatabase) {
+    fill(db).await;
+
+    let schema_name = db.era().dead_letter_schema();
+    let (bodies, empty) = if db.era() == Era::B {
+        (", event_data, metadata", ", '{}', '{}'")
+    } else {
+        ("", "")
+    };
     db.execute(&format!(
-        "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, stream_id,
-           message_type, envelope,
-                 failure_reason, error_text, attempts_when_dlq, generation)
+        "INSERT INTO {schema_name}.wh_dead_letters (dead_letter_id, source_table, source_id,
+           stream_id, message_type, envelope, failure_reason, error_text,
+           attempts_when_dlq, generation)
              SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), gen_random_uuid(), 'T',
                '{{}}', 1, repeat('x', 1500), 10, 'g'
              FROM generate_series(1, 20000);
-         ANALYZE {home}.wh_dead_letters;
+         ANALYZE {schema_name}.wh_dead_letters;
          INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type,
            version{bodies})
              SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), 'A', 'T', 1{empty}
@@ -346,141 +349,97 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
              SELECT o.operation_id, g, '', gen_random_uuid(), gen_random_uuid(), 'done', '{{}}',
                g / 500
              FROM whizbang_operator.operations AS o, generate_series(1, 20000) AS g",
-        bodies = if db.era() == Era::B {
-            ", event_data, metadata"
-        } else {
-            ""
-        },
-        empty = if db.era() == Era::B {
-            ", '{}', '{}'"
-        } else {
-            ""
-        },
     ))
     .await;
+}
 
-    let operation: Uuid = db
-        .scalar("SELECT operation_id FROM whizbang_operator.operations")
-        .await;
+/// The statements of a replay chunk and an undo chunk, with their arguments.
+async fn chunk_statements(db: &TestDatabase, operation: Uuid) -> Vec<(String, PgArguments)> {
+    let schema_name = db.era().dead_letter_schema();
     let ids: Vec<Uuid> = db
         .scalar(&format!(
             "SELECT array_agg(dead_letter_id) \
-             FROM (SELECT * FROM {home}.wh_dead_letters LIMIT 500) AS d"
+             FROM (SELECT * FROM {schema_name}.wh_dead_letters LIMIT 500) AS d"
         ))
         .await;
-
-    // Use few ids: these tables are so small that a full scan would win for many.
-    let with_ids = || {
-        let mut arguments = PgArguments::default();
-        arguments.add(ids[..50].to_vec()).unwrap();
-        arguments
-    };
-    let of_operation = || {
-        let mut arguments = PgArguments::default();
-        arguments.add(operation).unwrap();
-        arguments
-    };
-    let schema = probed(&db).await;
+    let schema = probed(db).await;
     let sql = |name: &str| query(name).sql_for(&schema, None);
     let sql_on = |name: &str, table: &str| query(name).sql_for(&schema, Some(table));
-    let mut asked = vec![(sql("replay_owners::EVIDENCE"), with_ids())];
 
-    if db.era() != Era::B {
-        // There no index finds the dead letters of a message.
-        let by_index = || {
-            let mut arguments = with_ids();
-            arguments.add(true).unwrap();
-            arguments
-        };
-        asked.push((sql("replay::LOCK"), by_index()));
-        asked.push((sql("dead_letters::CANDIDATES"), by_index()));
-    }
+    // Use few ids: these tables are so small that a full scan would win for many.
+    let few = &ids[..50];
+    let chunk = &ids[..500];
+    let ordinals: Vec<i32> = (10_000..10_500).collect();
+    let notes = vec![Json(serde_json::json!({"notes_since": "reserved"})); 500];
 
-    let mut deaths = with_ids();
-    deaths.add("s").unwrap();
-    deaths.add(4_000).unwrap();
-    asked.push((sql("FORMER_DEATHS"), deaths));
+    let mut statements = vec![
+        (sql("replay_owners::EVIDENCE"), arguments![few]),
+        (sql("FORMER_DEATHS"), arguments![few, "s", 4_000]),
+        (sql("CLAIM"), arguments![operation, 10_000, 500, i32::MAX]),
+        (
+            sql("TAKE_OUT"),
+            arguments![operation, &ordinals, 10_000, 10_499],
+        ),
+        (sql("UNRESERVE"), arguments![operation, &ordinals, i64::MAX]),
+        (sql("TO_RESERVE"), arguments![operation, 10_000, 500_i64]),
+        (
+            sql("RESERVE"),
+            arguments![
+                operation, &ordinals, 10_000, 10_499, chunk, "ann", "reserved"
+            ],
+        ),
+        (
+            sql_on("GIVEN_BACK", "wh_dead_letters"),
+            arguments![chunk, notes],
+        ),
+        (sql_on("rows::REMOVE", "wh_inbox"), arguments![few]),
+    ];
 
-    let mut claim = of_operation();
-    claim.add(10_000).unwrap();
-    claim.add(500).unwrap();
-    claim.add(i32::MAX).unwrap();
-    asked.push((sql("CLAIM"), claim));
-
-    let mut take_out = of_operation();
-    take_out
-        .add((10_000..10_500).collect::<Vec<i32>>())
-        .unwrap();
-    take_out.add(10_000).unwrap();
-    take_out.add(10_499).unwrap();
-    asked.push((sql("TAKE_OUT"), take_out));
-
-    let mut unreserve = of_operation();
-    unreserve
-        .add((10_000..10_500).collect::<Vec<i32>>())
-        .unwrap();
-    unreserve.add(i64::MAX).unwrap();
-    asked.push((sql("UNRESERVE"), unreserve));
-
-    let mut to_reserve = of_operation();
-    to_reserve.add(10_000).unwrap();
-    to_reserve.add(500_i64).unwrap();
-    asked.push((sql("TO_RESERVE"), to_reserve));
-
-    let mut reserve = of_operation();
-    reserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
-    reserve.add(10_000).unwrap();
-    reserve.add(10_499).unwrap();
-    reserve.add(ids[..500].to_vec()).unwrap();
-    reserve.add("ann").unwrap();
-    reserve.add("reserved").unwrap();
-    asked.push((sql("RESERVE"), reserve));
-
-    let mut reserved = PgArguments::default();
-    reserved.add(ids[..500].to_vec()).unwrap();
-    reserved
-        .add(vec![
-            Json(serde_json::json!({"notes_since": "reserved"}));
-            500
-        ])
-        .unwrap();
-
-    asked.push((sql_on("GIVEN_BACK", "wh_dead_letters"), reserved));
     for table in ["wh_outbox", "wh_dead_letters"] {
-        let mut arguments = of_operation();
-        arguments
-            .add((10_000..10_050).collect::<Vec<i32>>())
-            .unwrap();
-        arguments
-            .add(vec![Json(serde_json::json!({})); 50])
-            .unwrap();
-
-        asked.push((sql_on("UPDATE_RECORDED", table), arguments));
+        let changes = vec![Json(serde_json::json!({})); 50];
+        statements.push((
+            sql_on("UPDATE_RECORDED", table),
+            arguments![operation, &ordinals[..50], changes],
+        ));
     }
 
-    asked.push((sql_on("rows::REMOVE", "wh_inbox"), with_ids()));
+    // In era B, no index finds the dead letters of a message.
+    if db.era() != Era::B {
+        statements.push((sql("replay::LOCK"), arguments![few, true]));
+        statements.push((sql("dead_letters::CANDIDATES"), arguments![few, true]));
+    }
+
     if db.era() >= Era::D {
-        let mut neighbours = PgArguments::default();
-        neighbours.add(ids[..10].to_vec()).unwrap();
-        neighbours.add(Vec::<Uuid>::new()).unwrap();
-        neighbours.add(false).unwrap();
-        neighbours.add(ids[..10].to_vec()).unwrap();
-        asked.push((sql("OUTBOX_NEIGHBOURS"), neighbours));
+        let neighbours = arguments![&ids[..10], Vec::<Uuid>::new(), false, &ids[..10]];
+        statements.push((sql("OUTBOX_NEIGHBOURS"), neighbours));
     }
 
-    for (sql, arguments) in asked {
+    statements
+}
+
+/// A chunk's queries must cost the same however much is stored or already done, even with stale
+/// statistics.
+async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
+    fill_for_an_operation(&db).await;
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
+    let tables = [
+        "items",
+        "members",
+        "wh_dead_letters",
+        "wh_event_store",
+        "wh_inbox",
+        "wh_outbox",
+    ];
+
+    for (sql, arguments) in chunk_statements(&db, operation).await {
         let plan = explain(&db, &sql, arguments).await;
+
         let scans = plan.lines().filter(|line| {
-            [
-                "items",
-                "members",
-                "wh_dead_letters",
-                "wh_event_store",
-                "wh_inbox",
-                "wh_outbox",
-            ]
-            .iter()
-            .any(|table| line.contains(&format!("Seq Scan on {table}")))
+            tables
+                .iter()
+                .any(|table| line.contains(&format!("Seq Scan on {table}")))
         });
         assert_eq!(
             scans.collect::<Vec<_>>(),

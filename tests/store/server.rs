@@ -38,7 +38,8 @@ fn starts_answers_is_found_again_and_stops() {
     );
 
     let mut found = Server::attach(folder.path()).unwrap().unwrap();
-    assert_eq!((found.pid(), found.port()), (server.pid(), server.port()));
+    assert_eq!(found.pid(), server.pid());
+    assert_eq!(found.port(), server.port());
 
     found.stop(Duration::from_secs(20)).unwrap();
     assert_eq!(status(folder.path()), Status::Stopped);

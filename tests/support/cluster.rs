@@ -1,8 +1,8 @@
 //! One server for all test binaries and processes of a run, found through a file lock.
 //!
-//! `TEST_DATABASE_URL` (a superuser's) names a given server instead. Our own is keyed by what its
-//! templates are made of, so that a changed migration gets a new server, and ends by itself when
-//! nobody used it for ten minutes.
+//! `TEST_DATABASE_URL` (a superuser's) selects an external server instead. Our own is keyed by the
+//! sources of its templates, so that a changed migration gets a new server. It stops after ten
+//! minutes without use.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -25,14 +25,14 @@ pub struct Cluster {
     key: String,
     lock: PathBuf,
     heartbeat: PathBuf,
-    place: Place,
+    server_kind: ServerKind,
     templates: [OnceLock<String>; Era::EPlus as usize + 1],
 }
 
-enum Place {
-    Given(Url),
+enum ServerKind {
+    External(Url),
     Shared(Server),
-    Private(Private),
+    Private(PrivateServer),
 }
 
 impl Cluster {
@@ -53,7 +53,7 @@ impl Cluster {
         spec.listen = Listen::SocketAndTcp(server.port());
         let lock = folder.path().join("lock");
         let heartbeat = folder.path().join("heartbeat");
-        let place = Place::Private(Private {
+        let server_kind = ServerKind::Private(PrivateServer {
             server: Mutex::new(server),
             spec,
             _folder: folder,
@@ -63,7 +63,7 @@ impl Cluster {
             key: "private".to_owned(),
             lock,
             heartbeat,
-            place,
+            server_kind,
             templates: Default::default(),
         })
     }
@@ -75,18 +75,18 @@ impl Cluster {
         let lock = folder.with_extension("lock");
         if let Ok(url) = std::env::var("TEST_DATABASE_URL") {
             let heartbeat = folder.with_extension("heartbeat");
-            let place = Place::Given(Url::parse(&url).unwrap());
+            let server_kind = ServerKind::External(Url::parse(&url).unwrap());
             return Self {
                 key,
                 lock,
                 heartbeat,
-                place,
+                server_kind,
                 templates: Default::default(),
             };
         }
 
         need_programs();
-        let _turn = locked(&lock);
+        let _lock = locked(&lock);
         let heartbeat = folder.join("heartbeat");
         if folder.is_dir() {
             // Touch the heartbeat before looking for a running server, so that the watchdog does
@@ -101,7 +101,7 @@ impl Cluster {
             key,
             lock,
             heartbeat,
-            place: Place::Shared(server),
+            server_kind: ServerKind::Shared(server),
             templates: Default::default(),
         }
     }
@@ -129,23 +129,23 @@ impl Cluster {
 
     /// The URL of a database. Our own server is reached over its Unix socket.
     pub fn url(&self, database: &str) -> String {
-        self.ask(|server| server.url(database))
+        self.with_server(|server| server.url(database))
             .unwrap_or_else(|url| with_database(url, database))
     }
 
     pub fn tcp_url(&self, database: &str) -> String {
-        self.ask(|server| server.tcp_url(database).unwrap())
+        self.with_server(|server| server.tcp_url(database).unwrap())
             .unwrap_or_else(|url| with_database(url, database))
     }
 
     pub fn psql(&self) -> PathBuf {
-        self.ask(Server::psql)
+        self.with_server(Server::psql)
             .unwrap_or_else(|_| PathBuf::from("psql"))
     }
 
     /// Socket folder and port of our own server, or `None` for an external one.
     pub fn address(&self) -> Option<(PathBuf, u16)> {
-        self.ask(|server| (server.socket_dir().to_path_buf(), server.port()))
+        self.with_server(|server| (server.socket_dir().to_path_buf(), server.port()))
             .ok()
     }
 
@@ -172,18 +172,19 @@ impl Cluster {
         *private.server.lock().unwrap() = Server::start(&private.spec).unwrap();
     }
 
-    fn as_private(&self) -> &Private {
-        let Place::Private(private) = &self.place else {
+    fn as_private(&self) -> &PrivateServer {
+        let ServerKind::Private(private) = &self.server_kind else {
             panic!("other tests use this server")
         };
         private
     }
 
-    fn ask<T>(&self, question: impl FnOnce(&Server) -> T) -> Result<T, &Url> {
-        match &self.place {
-            Place::Given(url) => Err(url),
-            Place::Shared(server) => Ok(question(server)),
-            Place::Private(private) => Ok(question(&private.server.lock().unwrap())),
+    /// Reads from our own server. For an external one, returns its URL as the error.
+    fn with_server<T>(&self, read: impl FnOnce(&Server) -> T) -> Result<T, &Url> {
+        match &self.server_kind {
+            ServerKind::External(url) => Err(url),
+            ServerKind::Shared(server) => Ok(read(server)),
+            ServerKind::Private(private) => Ok(read(&private.server.lock().unwrap())),
         }
     }
 }
@@ -195,9 +196,9 @@ impl Cluster {
     reason = "a panic would end one test, and the next would say the same"
 )]
 pub fn need_programs() {
-    static SEEN_TO: OnceLock<()> = OnceLock::new();
+    static CHECKED: OnceLock<()> = OnceLock::new();
 
-    SEEN_TO.get_or_init(|| {
+    CHECKED.get_or_init(|| {
         if let Err(error) = installed(&[Package::Server], Binaries::look) {
             // Bypass the harness's output capture.
             let _ = writeln!(std::io::stderr(), "\n{error}; {}", error.hints().join("; "));
@@ -206,15 +207,15 @@ pub fn need_programs() {
     });
 }
 
-/// Returns what `look` finds, installing `packages` first if needed and allowed. Only one process
+/// Returns what `find` finds, installing `packages` first if needed and allowed. Only one process
 /// installs at a time.
-pub fn installed<T>(packages: &[Package], look: impl Fn() -> Result<Option<T>>) -> Result<T> {
-    let _turn = locked(&base_folder().join("whizbang-tests-packages.lock"));
-    packages::ensure(packages, look, agree)
+pub fn installed<T>(packages: &[Package], find: impl Fn() -> Result<Option<T>>) -> Result<T> {
+    let _lock = locked(&base_folder().join("whizbang-tests-packages.lock"));
+    packages::ensure(packages, find, may_install)
 }
 
 /// Installation must be allowed in advance, because tests may run unattended.
-fn agree(installation: &Installation) -> Result<bool> {
+fn may_install(installation: &Installation) -> Result<bool> {
     let allowed = packages::allowed_beforehand();
     if allowed {
         let _ = writeln!(
@@ -225,13 +226,13 @@ fn agree(installation: &Installation) -> Result<bool> {
     Ok(allowed)
 }
 
-struct Private {
+struct PrivateServer {
     server: Mutex<Server>,
     spec: ServerSpec,
     _folder: TempDir,
 }
 
-impl Drop for Private {
+impl Drop for PrivateServer {
     fn drop(&mut self) {
         // Stop the server before its folder is removed, even if a failed test poisoned the lock.
         let server = self

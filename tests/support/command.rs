@@ -63,45 +63,33 @@ impl Whizbang {
     pub fn without_database() -> Self {
         limit::set();
         let home = tempfile::tempdir().unwrap();
-        let (args, env, through) = Default::default();
-        let program = Self {
-            args,
-            env,
+        let mut program = Self {
+            args: Vec::new(),
+            env: Vec::new(),
             stdin: None,
-            through,
+            through: Vec::new(),
             home,
             config: String::new(),
             database: None,
         };
 
-        let folders = [
+        for (name, folder) in [
             ("HOME", ""),
             ("XDG_CONFIG_HOME", "config"),
             ("XDG_STATE_HOME", "state"),
-        ];
-        let more = [
             ("XDG_DATA_HOME", "data"),
             ("XDG_CACHE_HOME", "cache"),
             ("XDG_RUNTIME_DIR", "runtime"),
-        ];
-        let program = folders
-            .into_iter()
-            .chain(more)
-            .fold(program, |program, (name, folder)| {
-                let folder = program.home.path().join(folder);
-                program.env(name, folder)
-            });
+        ] {
+            let folder = program.home.path().join(folder);
+            program = program.env(name, folder);
+        }
 
-        let fixed = [
-            ("PATH", "/usr/bin:/bin"),
-            ("USER", "oncall"),
-            ("LOGNAME", "oncall"),
-            ("TZ", "UTC"),
-        ];
-
-        fixed
-            .into_iter()
-            .fold(program, |program, (name, value)| program.env(name, value))
+        program
+            .env("PATH", "/usr/bin:/bin")
+            .env("USER", "oncall")
+            .env("LOGNAME", "oncall")
+            .env("TZ", "UTC")
             .env("LANG", "C.UTF-8")
     }
 

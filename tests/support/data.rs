@@ -13,6 +13,9 @@ pub const MESSAGE_TYPE: &str = "Shop.Orders.Contracts.OrderPlaced, Shop.Orders.C
 pub const GENERATION: &str = "1.4.2+8f3c1d0";
 /// The default projection of test rows.
 pub const PERSPECTIVE: &str = "OrderSummary";
+/// The default error of dead letters.
+const ERROR: &str =
+    "System.TimeoutException: the broker did not answer\n   at Shop.Orders.Publisher.Send()";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WorkTable {
@@ -76,9 +79,18 @@ impl Row {
     pub fn outbox() -> Self {
         let stream = Uuid::now_v7();
         let columns = json!({
-            "destination": "orders", "message_type": MESSAGE_TYPE, "envelope_type": "MessageEnvelope",
-            "event_data": body(), "metadata": {"hops": 1}, "scope": scope(), "stream_id": stream,
-            "partition_number": 0, "is_event": true, "status": 1, "attempts": 0, "failure_reason": 99,
+            "destination": "orders",
+            "message_type": MESSAGE_TYPE,
+            "envelope_type": "MessageEnvelope",
+            "event_data": body(),
+            "metadata": {"hops": 1},
+            "scope": scope(),
+            "stream_id": stream,
+            "partition_number": 0,
+            "is_event": true,
+            "status": 1,
+            "attempts": 0,
+            "failure_reason": 99,
         });
         Self::of(&["wh_outbox"], "message_id", columns)
     }
@@ -88,10 +100,20 @@ impl Row {
     /// It has passed the service's inbox chain, so it blocks nothing. See [`Row::unstored`].
     pub fn inbox() -> Self {
         let columns = json!({
-            "handler_name": "PlaceOrderHandler", "message_type": MESSAGE_TYPE, "event_data": body(),
-            "metadata": {"hops": 1}, "scope": scope(), "stream_id": Uuid::now_v7(),
-            "partition_number": 0, "is_event": true, "status": 1, "attempts": 0, "failure_reason": 99,
-            "received_at": time("0s"), "source_service_id": Uuid::from_u128(0x5e71ce), "priority": 150,
+            "handler_name": "PlaceOrderHandler",
+            "message_type": MESSAGE_TYPE,
+            "event_data": body(),
+            "metadata": {"hops": 1},
+            "scope": scope(),
+            "stream_id": Uuid::now_v7(),
+            "partition_number": 0,
+            "is_event": true,
+            "status": 1,
+            "attempts": 0,
+            "failure_reason": 99,
+            "received_at": time("0s"),
+            "source_service_id": Uuid::from_u128(0x5e71ce),
+            "priority": 150,
             "chain_emitted_at": time("0s"),
         });
 
@@ -107,8 +129,13 @@ impl Row {
     /// [`Row::stored_event`]).
     pub fn perspective_event() -> Self {
         let columns = json!({
-            "stream_id": Uuid::now_v7(), "perspective_name": PERSPECTIVE, "event_id": Uuid::now_v7(),
-            "status": 1, "attempts": 0, "failures": 0, "partition_number": 0,
+            "stream_id": Uuid::now_v7(),
+            "perspective_name": PERSPECTIVE,
+            "event_id": Uuid::now_v7(),
+            "status": 1,
+            "attempts": 0,
+            "failures": 0,
+            "partition_number": 0,
         });
         Self::of(&["wh_perspective_events"], "event_work_id", columns)
     }
@@ -117,9 +144,14 @@ impl Row {
     /// uses for it.
     pub fn stored_event(stream: Uuid, version: i32) -> Self {
         let columns = json!({
-            "stream_id": stream, "aggregate_id": stream, "aggregate_type": "Shop.Orders.Order",
-            "event_type": MESSAGE_TYPE, "event_data": payload(), "metadata": {"hops": 1},
-            "version": version, "commit_sequence": version,
+            "stream_id": stream,
+            "aggregate_id": stream,
+            "aggregate_type": "Shop.Orders.Order",
+            "event_type": MESSAGE_TYPE,
+            "event_data": payload(),
+            "metadata": {"hops": 1},
+            "version": version,
+            "commit_sequence": version,
         });
         Self::of(&["wh_event_store", "wh_event_body"], "event_id", columns)
     }
@@ -141,8 +173,11 @@ impl Row {
 
     fn instance(heartbeat: &str) -> Self {
         let columns = json!({
-            "service_name": "orders", "host_name": "orders-7d9c", "process_id": 1,
-            "started_at": time("-2h"), "last_heartbeat_at": time(heartbeat),
+            "service_name": "orders",
+            "host_name": "orders-7d9c",
+            "process_id": 1,
+            "started_at": time("-2h"),
+            "last_heartbeat_at": time(heartbeat),
         });
         Self::of(&["wh_service_instances"], "instance_id", columns)
     }
@@ -157,7 +192,10 @@ impl Row {
     /// The cursor of a projection on `stream`.
     pub fn cursor(stream: Uuid, last_event: Option<Uuid>) -> Self {
         let columns = json!({
-            "stream_id": stream, "perspective_name": PERSPECTIVE, "last_event_id": last_event, "status": 2,
+            "stream_id": stream,
+            "perspective_name": PERSPECTIVE,
+            "last_event_id": last_event,
+            "status": 2,
         });
         Self::of(&["wh_perspective_cursors"], "stream_id", columns)
     }
@@ -171,9 +209,14 @@ impl Row {
     /// An hourly schedule. Delivery guarantee 1 means at most once.
     pub fn schedule(delivery_guarantee: i32) -> Self {
         let columns = json!({
-            "schedule_key": "nightly-invoice", "recurrence_kind": 1, "interval_ms": 3_600_000,
-            "next_fire_at": time("1h"), "delivery_guarantee": delivery_guarantee, "event_type": MESSAGE_TYPE,
-            "event_data": body(), "version": 1,
+            "schedule_key": "nightly-invoice",
+            "recurrence_kind": 1,
+            "interval_ms": 3_600_000,
+            "next_fire_at": time("1h"),
+            "delivery_guarantee": delivery_guarantee,
+            "event_type": MESSAGE_TYPE,
+            "event_data": body(),
+            "version": 1,
         });
         Self::of(&["wh_schedules"], "schedule_id", columns)
     }
@@ -181,7 +224,10 @@ impl Row {
     /// A run of `schedule` that failed (status 1); `occurrence` is the outbox row's message id.
     pub fn schedule_run(schedule: Uuid, occurrence: Uuid) -> Self {
         let columns = json!({
-            "schedule_id": schedule, "occurrence_id": occurrence, "fired_at": time("-1h"), "status": 1,
+            "schedule_id": schedule,
+            "occurrence_id": occurrence,
+            "fired_at": time("-1h"),
+            "status": 1,
         });
         Self::of(&["wh_schedule_runs"], "occurrence_id", columns)
     }
@@ -215,8 +261,15 @@ impl DeadLetter {
     /// from before the upgrade.
     pub fn outbox_of_e() -> Row {
         let envelope = json!({
-            "event_data": body(), "metadata": {"hops": 1}, "envelope_type": "MessageEnvelope", "is_event": true,
-            "flags": 0, "scope": scope(), "priority": 150, "scheduled_for": null, "coalesce_group": null,
+            "event_data": body(),
+            "metadata": {"hops": 1},
+            "envelope_type": "MessageEnvelope",
+            "is_event": true,
+            "flags": 0,
+            "scope": scope(),
+            "priority": 150,
+            "scheduled_for": null,
+            "coalesce_group": null,
         });
         Self::of("wh_outbox", envelope)
             .message_type(MESSAGE_TYPE)
@@ -247,10 +300,16 @@ impl DeadLetter {
 
     fn of(source_table: &str, envelope: Value) -> Row {
         let columns = json!({
-            "source_table": source_table, "source_id": Uuid::now_v7(), "stream_id": Uuid::now_v7(),
-            "envelope": envelope, "metadata": {}, "failure_reason": 5, "attempts_when_dlq": 10,
-            "error_text": "System.TimeoutException: the broker did not answer\n   at Shop.Orders.Publisher.Send()",
-            "generation": GENERATION, "recovery_status": 0,
+            "source_table": source_table,
+            "source_id": Uuid::now_v7(),
+            "stream_id": Uuid::now_v7(),
+            "envelope": envelope,
+            "metadata": {},
+            "failure_reason": 5,
+            "attempts_when_dlq": 10,
+            "error_text": ERROR,
+            "generation": GENERATION,
+            "recovery_status": 0,
         });
         Row::of(&["wh_dead_letters"], "dead_letter_id", columns)
     }

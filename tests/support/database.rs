@@ -24,7 +24,7 @@ use super::template;
 pub const SCHEMA: &str = "orders_svc";
 
 /// Undoes what a session has set.
-const AS_NEW: &str = "RESET ROLE; RESET ALL; SET search_path = orders_svc, public";
+const RESET_SESSION: &str = "RESET ROLE; RESET ALL; SET search_path = orders_svc, public";
 
 /// A fresh database. Its methods reconnect, so a test may restart the server or cut connections.
 pub struct TestDatabase {
@@ -49,7 +49,7 @@ impl TestDatabase {
     }
 
     async fn on(cluster: Arc<Cluster>, era: Era) -> Self {
-        let mut maintenance = maintenance_of(&cluster).await;
+        let mut maintenance = connect_for_maintenance(&cluster).await;
         let template = template::ensure(&cluster, &mut maintenance, era).await;
         Self::create(cluster, maintenance, era, &template).await
     }
@@ -58,7 +58,7 @@ impl TestDatabase {
     /// to it.
     pub async fn released(release: Release) -> Self {
         let cluster = Cluster::shared();
-        let mut maintenance = maintenance_of(&cluster).await;
+        let mut maintenance = connect_for_maintenance(&cluster).await;
         let template = template::released(&cluster, &mut maintenance, release).await;
         let era = if release == Release::FIRST {
             Era::C
@@ -73,7 +73,7 @@ impl TestDatabase {
     /// A database with nothing in it, for what creates schemas itself.
     pub async fn empty() -> Self {
         let cluster = Cluster::shared();
-        let maintenance = maintenance_of(&cluster).await;
+        let maintenance = connect_for_maintenance(&cluster).await;
         Self::create(cluster, maintenance, Era::C, "template0").await
     }
 
@@ -89,10 +89,14 @@ impl TestDatabase {
 
         // Without syncing, copying files is faster than logging pages. Before version 15 it is the
         // only strategy.
-        let copied = maintenance
+        let has_strategies = maintenance
             .server_version_num()
             .is_some_and(|version| version >= 150_000);
-        let strategy = if copied { "STRATEGY file_copy" } else { "" };
+        let strategy = if has_strategies {
+            "STRATEGY file_copy"
+        } else {
+            ""
+        };
         maintenance
             .execute(sqlx::AssertSqlSafe(format!(
                 "CREATE DATABASE {name} TEMPLATE {template} {strategy}"
@@ -178,7 +182,10 @@ impl TestDatabase {
         let idle = self.idle.lock().unwrap().take();
         if let Some((runtime, mut connection)) = idle
             && runtime == Handle::current().id()
-            && connection.execute(sqlx::raw_sql(AS_NEW)).await.is_ok()
+            && connection
+                .execute(sqlx::raw_sql(RESET_SESSION))
+                .await
+                .is_ok()
         {
             return connection;
         }
@@ -328,7 +335,7 @@ fn as_role(url: &str, role: &str) -> String {
     url.into()
 }
 
-async fn maintenance_of(cluster: &Cluster) -> PgConnection {
+async fn connect_for_maintenance(cluster: &Cluster) -> PgConnection {
     let mut maintenance = connect(&cluster.url("postgres")).await;
     template::create_operator(cluster, &mut maintenance).await;
     maintenance

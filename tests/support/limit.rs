@@ -22,7 +22,7 @@ thread_local! {
 struct Test {
     thread: ThreadId,
     name: String,
-    begun: Instant,
+    started: Instant,
 }
 
 /// Lives as long as the thread of a test.
@@ -35,7 +35,7 @@ impl Watched {
             let test = Test {
                 thread: thread.id(),
                 name: name.to_owned(),
-                begun: Instant::now(),
+                started: Instant::now(),
             };
 
             RUNNING
@@ -82,7 +82,7 @@ fn watch() {
 fn overdue(running: &[Test], now: Instant) -> Option<&str> {
     running
         .iter()
-        .find(|test| now.duration_since(test.begun) > LIMIT)
+        .find(|test| now.duration_since(test.started) > LIMIT)
         .map(|test| test.name.as_str())
 }
 
@@ -99,6 +99,6 @@ fn a_test_that_hangs_is_named() {
         "{}",
         this.name
     );
-    assert_eq!(overdue(&running, this.begun), None);
+    assert_eq!(overdue(&running, this.started), None);
     assert!(overdue(&running, Instant::now() + LIMIT).is_some());
 }

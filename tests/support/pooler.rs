@@ -44,9 +44,18 @@ impl Pooler {
         let password = server.password().unwrap_or_default();
         let path = folder.path().display();
         let settings = format!(
-            "[databases]\n* = host={host} port={server_port} user={user} password={password}\n\n\
-             [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\n\
-             pool_mode = transaction\ndefault_pool_size = 2\nlogfile = {path}/pooler.log\npidfile = {path}/pooler.pid\n"
+            "[databases]\n\
+             * = host={host} port={server_port} user={user} password={password}\n\
+             \n\
+             [pgbouncer]\n\
+             listen_addr = 127.0.0.1\n\
+             listen_port = {port}\n\
+             unix_socket_dir =\n\
+             auth_type = any\n\
+             pool_mode = transaction\n\
+             default_pool_size = 2\n\
+             logfile = {path}/pooler.log\n\
+             pidfile = {path}/pooler.pid\n"
         );
         let file = folder.path().join("pgbouncer.ini");
         std::fs::write(&file, settings).unwrap();

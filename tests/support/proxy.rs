@@ -144,7 +144,7 @@ struct Startup {
 }
 
 impl Startup {
-    fn server_said(&mut self, bytes: &[u8]) {
+    fn read_from_server(&mut self, bytes: &[u8]) {
         if self.over {
             return;
         }
@@ -167,10 +167,10 @@ impl Startup {
 
 fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     let mut locked = state.lock().unwrap();
-    let Some(server) = (!locked.cut)
-        .then(|| TcpStream::connect(target).ok())
-        .flatten()
-    else {
+    if locked.cut {
+        return;
+    }
+    let Ok(server) = TcpStream::connect(target) else {
         return;
     };
 
@@ -182,32 +182,29 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
         .extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
     drop(locked);
 
-    let talk = Arc::new(Mutex::new(ConnectionState::default()));
+    let connection = Arc::new(Mutex::new(ConnectionState::default()));
     let client_too = client.try_clone().unwrap();
     let server_too = server.try_clone().unwrap();
     let state_too = Arc::clone(state);
-    let talk_too = Arc::clone(&talk);
+    let connection_too = Arc::clone(&connection);
     thread::spawn(move || {
         forward(client, server, &state_too, |state, bytes| {
-            let mut talk = talk_too.lock().unwrap();
+            let mut connection = connection_too.lock().unwrap();
             if state.lose_commit && bytes.windows(7).any(|window| window == b"COMMIT\0") {
                 state.lose_commit = false;
-                talk.answer_is_lost = true;
+                connection.answer_is_lost = true;
             }
 
-            talk.client_spoke = talk.startup.over;
-            if talk.startup.over
-                && state
-                    .cut_after
-                    .is_some_and(|limit| state.round_trips >= limit)
-            {
-                state.cut();
+            connection.client_spoke = connection.startup.over;
+            if connection.startup.over {
+                let round_trips = state.round_trips;
+                if state.cut_after.is_some_and(|limit| round_trips >= limit) {
+                    state.cut();
+                }
+                if state.freeze_after.is_some_and(|limit| round_trips >= limit) {
+                    state.frozen = true;
+                }
             }
-
-            state.frozen |= talk.startup.over
-                && state
-                    .freeze_after
-                    .is_some_and(|limit| state.round_trips >= limit);
 
             true
         });
@@ -216,21 +213,22 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     let state = Arc::clone(state);
     thread::spawn(move || {
         forward(server_too, client_too, &state, |state, bytes| {
-            let mut talk = talk.lock().unwrap();
-            talk.startup.server_said(bytes);
-            if std::mem::take(&mut talk.client_spoke) {
+            let mut connection = connection.lock().unwrap();
+            connection.startup.read_from_server(bytes);
+            if std::mem::take(&mut connection.client_spoke) {
                 state.round_trips += 1;
             }
-            !talk.answer_is_lost
+            !connection.answer_is_lost
         });
     });
 }
 
+/// Copies bytes until either side closes, or until `inspect` returns false.
 fn forward(
     mut from: TcpStream,
     mut to: TcpStream,
     state: &Mutex<State>,
-    mut note: impl FnMut(&mut State, &[u8]) -> bool,
+    mut inspect: impl FnMut(&mut State, &[u8]) -> bool,
 ) {
     let mut buffer = [0; 65_536];
     while let Ok(length @ 1..) = from.read(&mut buffer) {
@@ -238,7 +236,7 @@ fn forward(
             thread::sleep(Duration::from_millis(2));
         }
 
-        let wait_for_enter = note(&mut state.lock().unwrap(), &buffer[..length]);
+        let should_forward = inspect(&mut state.lock().unwrap(), &buffer[..length]);
         let mut answer = &buffer[..length];
         let mut ready = &[][..];
         if state.lock().unwrap().ready_late
@@ -248,7 +246,7 @@ fn forward(
             (answer, ready) = answer.split_at(length - READY);
         }
 
-        if !wait_for_enter || to.write_all(answer).is_err() {
+        if !should_forward || to.write_all(answer).is_err() {
             break;
         }
 
@@ -274,9 +272,9 @@ fn authentication_ends_with_the_first_ready_for_query() {
     ]
     .concat();
     let (first, last) = bytes.split_at(bytes.len() - 4);
-    startup.server_said(first);
+    startup.read_from_server(first);
     assert!(!startup.over);
 
-    startup.server_said(last);
+    startup.read_from_server(last);
     assert!(startup.over);
 }

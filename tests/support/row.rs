@@ -110,18 +110,19 @@ impl Row {
     }
 
     /// Sets the creation time: created_at, received_at, dead_lettered_at or the table's equivalent.
-    pub fn at(self, when: &str) -> Self {
+    pub fn at(mut self, when: &str) -> Self {
         let when = time(when);
-        [
+        for name in [
             "created_at",
             "received_at",
             "dead_lettered_at",
             "first_seen_at",
             "last_activity_at",
             "fired_at",
-        ]
-        .into_iter()
-        .fold(self, |row, name| row.set(name, json!(when)))
+        ] {
+            self = self.set(name, json!(when));
+        }
+        self
     }
 
     /// Leases the row to `instance`. An `until` in the past gives an expired lease.
@@ -250,9 +251,10 @@ async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(Strin
 /// Turns `5m` into five minutes from now, and `-5m` into five minutes ago. Other text, such as
 /// `infinity` or an RFC 3339 time, is returned unchanged.
 pub fn time(when: &str) -> String {
-    let (past, length) = when
-        .strip_prefix('-')
-        .map_or((false, when), |length| (true, length));
+    let (past, length) = match when.strip_prefix('-') {
+        Some(length) => (true, length),
+        None => (false, when),
+    };
     let Ok(length) = humantime::parse_duration(length) else {
         return when.to_owned();
     };

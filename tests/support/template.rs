@@ -22,7 +22,8 @@ use super::release::Release;
 
 /// Makes every function need a grant, as in a hardened database.
 const REVOKE_EXECUTE: &str = r"DO $$ DECLARE name text; BEGIN
-    FOR name IN SELECT nspname FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%' AND nspname <> 'information_schema' LOOP
+    FOR name IN SELECT nspname FROM pg_namespace
+                WHERE nspname NOT LIKE 'pg\_%' AND nspname <> 'information_schema' LOOP
         EXECUTE format('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA %I FROM PUBLIC', name);
     END LOOP;
 END $$";
@@ -33,14 +34,14 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
         return name.clone();
     }
 
-    let schema = built(cluster, maintenance, era.letter(), async |url| {
+    let schema = ensure_built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
         fill(&mut connection, era).await;
         connection.close().await.unwrap();
     })
     .await;
 
-    let _turn = cluster.lock();
+    let _lock = cluster.lock();
     if let Some(name) = cluster.template(era).get() {
         return name.clone();
     }
@@ -98,7 +99,7 @@ pub async fn create_operator(cluster: &Cluster, maintenance: &mut PgConnection) 
         .await
         .unwrap()
     {
-        let _turn = cluster.lock();
+        let _lock = cluster.lock();
         let create = format!("CREATE ROLE {OPERATOR} LOGIN PASSWORD '{OPERATOR}'");
         run(
             maintenance,
@@ -114,13 +115,13 @@ pub async fn released(
     maintenance: &mut PgConnection,
     release: Release,
 ) -> String {
-    built(cluster, maintenance, release.commit(), async |url| {
-        restore(cluster, url, release)
+    ensure_built(cluster, maintenance, release.commit(), async |url| {
+        restore(cluster, url, release);
     })
     .await
 }
 
-async fn built(
+async fn ensure_built(
     cluster: &Cluster,
     maintenance: &mut PgConnection,
     what: &str,
@@ -131,7 +132,7 @@ async fn built(
         return name;
     }
 
-    let _turn = cluster.lock();
+    let _lock = cluster.lock();
     if exists(maintenance, &name).await {
         return name;
     }
@@ -211,10 +212,10 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
     // Older releases of psql do not know the first two commands, which only guard against what a
     // dump may smuggle in. How values are compressed is the server's business, and some servers are
     // built without lz4.
-    let not_everywhere = ["\\restrict ", "\\unrestrict ", "SET COMPRESSION lz4"];
+    let unportable = ["\\restrict ", "\\unrestrict ", "SET COMPRESSION lz4"];
     let lines = script
         .split_inclusive('\n')
-        .filter(|line| !not_everywhere.iter().any(|word| line.contains(word)));
+        .filter(|line| !unportable.iter().any(|word| line.contains(word)));
     let script: String = lines.collect();
 
     let mut psql = Command::new(cluster.psql())

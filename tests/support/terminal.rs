@@ -216,14 +216,12 @@ impl Terminal {
                 .filter_map(|(is_set, code)| is_set.then_some(code))
                 .collect();
 
-            format!(
-                "\u{1b}[0{colour}{flags}m{}",
-                if cell.has_contents() {
-                    cell.contents()
-                } else {
-                    " "
-                }
-            )
+            let contents = if cell.has_contents() {
+                cell.contents()
+            } else {
+                " "
+            };
+            format!("\u{1b}[0{colour}{flags}m{contents}")
         };
 
         let line = |row| {
@@ -297,10 +295,8 @@ fn talks_with_a_program_that_asks() {
     terminal.expect("<ada>");
 
     let output = terminal.finish();
-    assert_eq!(
-        (output.status, output.stdout.as_str()),
-        (3, "name? ada\n<ada>\n")
-    );
+    assert_eq!(output.status, 3);
+    assert_eq!(output.stdout, "name? ada\n<ada>\n");
 }
 
 #[test]

@@ -74,9 +74,11 @@ impl<'a> Model<'a> {
             match (table, arrival.import) {
                 (WorkTable::Outbox, _) => message.send(db).await,
                 (WorkTable::Inbox, Some(how)) if db.era() >= Era::C => {
-                    drop(message.import(db, how).await)
+                    message.import(db, how).await;
                 }
-                (WorkTable::Inbox, _) => drop(db.insert(message.inbox_row()).await),
+                (WorkTable::Inbox, _) => {
+                    db.insert(message.inbox_row()).await;
+                }
                 (WorkTable::Perspective, _) => {
                     db.insert(message.stored_event()).await;
                     db.insert(
@@ -162,25 +164,22 @@ impl<'a> Model<'a> {
                 message,
                 with_followers,
             } => {
-                let followers: &[&str] = if with_followers {
-                    &["--with-followers"]
-                } else {
-                    &[]
-                };
-
-                self.change(
-                    &[
-                        &["promote", &id(message), "--generation", "g1", "--steal"],
-                        followers,
-                    ]
-                    .concat(),
-                );
+                let id = id(message);
+                let mut words = vec!["promote", &id, "--generation", "g1", "--steal"];
+                if with_followers {
+                    words.push("--with-followers");
+                }
+                self.change(&words);
             }
             Step::Park { message } => {
                 self.change(&["park", &id(message), "--steal", "--accept-deletion"]);
             }
-            Step::Unpark { message } => drop(self.change(&["unpark", &id(message)])),
-            Step::GiveUp { message } => drop(self.change(&["dlq", "give-up", &id(message)])),
+            Step::Unpark { message } => {
+                self.change(&["unpark", &id(message)]);
+            }
+            Step::GiveUp { message } => {
+                self.change(&["dlq", "give-up", &id(message)]);
+            }
             Step::Replay { selection, allow } => self.replay(selection, allow).await,
             Step::Undo { back } => self.undo(back).await,
             Step::Work {
@@ -241,16 +240,16 @@ impl<'a> Model<'a> {
             }
             Selection::Ids(_) => return,
             Selection::Filter { chunk } => {
-                words.extend(["--all".to_owned(), format!("--chunk={chunk}")])
+                words.extend(["--all".to_owned(), format!("--chunk={chunk}")]);
             }
         }
 
-        words.extend(
-            allow
-                .out_of_order
-                .then(|| "--allow-out-of-order".to_owned()),
-        );
-        words.extend(allow.lossy.then(|| "--allow-lossy".to_owned()));
+        if allow.out_of_order {
+            words.push("--allow-out-of-order".to_owned());
+        }
+        if allow.lossy {
+            words.push("--allow-lossy".to_owned());
+        }
 
         let queued_before = self.queued().await;
         let report = self.change(&words.iter().map(String::as_str).collect::<Vec<_>>());
@@ -392,7 +391,7 @@ impl<'a> Model<'a> {
                     Link::Stored => self.take_place(id),
                     Link::Refused => {
                         let index = self.index_of(id);
-                        self.messages[index].must_go_first = false
+                        self.messages[index].must_go_first = false;
                     }
                     Link::Waits => {}
                 }

@@ -61,8 +61,12 @@ impl Scene {
     /// defaults.
     async fn store(&self, queue: &str, fields: Value) -> Uuid {
         let event = json!({
-            "MessageId": Uuid::now_v7(), "StreamId": self.stream, "MessageType": "Shop.Placed, Shop",
-            "HandlerName": "PlacedHandler", "Envelope": {"p": {}}, "IsEvent": true,
+            "MessageId": Uuid::now_v7(),
+            "StreamId": self.stream,
+            "MessageType": "Shop.Placed, Shop",
+            "HandlerName": "PlacedHandler",
+            "Envelope": {"p": {}},
+            "IsEvent": true,
         });
         let message = format!("jsonb_build_array('{event}'::jsonb || '{fields}')");
         let sql = format!(
@@ -318,10 +322,8 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
 
     let requests = "SELECT state FROM wh_archive_restore_requests";
     let refused = scene.store("outbox", json!({})).await;
-    assert_eq!(
-        (scene.letters(refused).await, scene.rows(requests).await),
-        (json!([[26, 0, 0]]), json!([]))
-    );
+    assert_eq!(scene.letters(refused).await, json!([[26, 0, 0]]));
+    assert_eq!(scene.rows(requests).await, json!([]));
 
     let policy = "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' \
                   FROM wh_stream_lifecycle";
@@ -381,7 +383,10 @@ async fn a_purge_marker_stops_only_repair_copies() {
 #[tokio::test]
 async fn a_superseded_event_is_settled_unless_it_is_recovered() {
     let mut scene = Scene::new().await;
-    let keyed = |sequence: i32| json!({"Flags": 128, "Metadata": {"sk": "k", "sg": "g"}, "SourceCommitSequence": sequence});
+    let keyed = |sequence: i32| {
+        let metadata = json!({"sk": "k", "sg": "g"});
+        json!({"Flags": 128, "Metadata": metadata, "SourceCommitSequence": sequence})
+    };
     scene.store("outbox", keyed(5)).await;
 
     let keys = "SELECT supersede_key, supersede_group FROM wh_event_store";

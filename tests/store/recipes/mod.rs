@@ -1,0 +1,156 @@
+//! How the test databases behave, one scenario per test (facts §11), including the differences
+//! between eras.
+
+mod claims;
+mod era_e_plus;
+mod recovery;
+mod recovery_from_e;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::worker::Worker;
+
+const NOTHING: [usize; 0] = [];
+
+/// A service whose only live instance claims, with rows of one stream.
+struct Scene {
+    db: TestDatabase,
+    worker: Worker,
+    stream: Uuid,
+    rows: Vec<Uuid>,
+}
+
+impl Scene {
+    async fn new(db: TestDatabase) -> Self {
+        let mut worker = Worker::start(&db).await;
+        worker.run_length = 100;
+        Self {
+            db,
+            worker,
+            stream: Uuid::now_v7(),
+            rows: Vec::new(),
+        }
+    }
+
+    /// The next row, a minute after the one before it.
+    fn next(&self, table: WorkTable) -> Row {
+        table
+            .row()
+            .stream(self.stream)
+            .at(&format!("-{}m", 10 - self.rows.len()))
+    }
+
+    async fn add(&mut self, row: Row) -> Uuid {
+        let id = self.db.insert(row).await;
+        self.rows.push(id);
+        id
+    }
+
+    /// With rows that differ in nothing but their time.
+    async fn with(db: TestDatabase, table: WorkTable, count: usize) -> Self {
+        let mut scene = Self::new(db).await;
+        for _ in 0..count {
+            scene.add(scene.next(table)).await;
+        }
+        scene
+    }
+
+    /// The numbers of the rows that are claimed, from 1 on.
+    async fn claim(&mut self, table: WorkTable) -> Vec<usize> {
+        let claimed = self.worker.claim(table).await;
+        let mut claimed = self.numbers(&claimed);
+        claimed.sort_unstable();
+        claimed
+    }
+
+    fn numbers(&self, ids: &[Uuid]) -> Vec<usize> {
+        ids.iter()
+            .map(|id| self.rows.iter().position(|row| row == id).unwrap() + 1)
+            .collect()
+    }
+
+    /// The numbers of the outbox rows in the order of the stream.
+    async fn order(&self) -> Vec<usize> {
+        let place = if self.era() == Era::EPlus {
+            "emission_position"
+        } else {
+            "created_at"
+        };
+        let ids: Vec<Uuid> = self
+            .db
+            .scalar(&format!(
+                "SELECT array_agg(message_id ORDER BY {place}) FROM wh_outbox"
+            ))
+            .await;
+        self.numbers(&ids)
+    }
+
+    fn era(&self) -> Era {
+        self.db.era()
+    }
+
+    /// Moves the row of that number to the dead letters.
+    async fn dead_letter(&mut self, table: WorkTable, number: usize) -> Uuid {
+        self.worker
+            .dead_letter(table, self.rows[number - 1], Some("boom"))
+            .await
+            .unwrap()
+    }
+
+    /// What recover_dead_letter answers, or the SQLSTATE that it fails with.
+    async fn recover(&self, letter: Uuid) -> Result<bool, String> {
+        let answer = sqlx::query_scalar("SELECT recover_dead_letter($1)")
+            .bind(letter)
+            .fetch_one(&mut self.db.connect().await)
+            .await;
+
+        answer.map_err(|error| {
+            error
+                .as_database_error()
+                .unwrap()
+                .code()
+                .unwrap()
+                .into_owned()
+        })
+    }
+
+    /// recovery_status and operator_disposition.
+    async fn state(&self, letter: Uuid) -> (i32, i32) {
+        sqlx::query_as(
+            "SELECT recovery_status, operator_disposition FROM wh_dead_letters \
+             WHERE dead_letter_id = $1",
+        )
+        .bind(letter)
+        .fetch_one(&mut self.db.connect().await)
+        .await
+        .unwrap()
+    }
+
+    async fn due(&self) -> i64 {
+        self.db
+            .scalar("SELECT count(*) FROM fetch_dead_letters_due(now(), 10)")
+            .await
+    }
+
+    /// The only row of a table, without what differs from row to row.
+    async fn row(&self, table: WorkTable) -> Value {
+        let own = "{created_at,partition_number,emission_position,recovered_from_dead_letter_id}";
+        self.db
+            .scalar(&format!(
+                "SELECT to_jsonb(w) - '{own}'::text[] FROM {} w",
+                table.name()
+            ))
+            .await
+    }
+
+    async fn count(&self, table: WorkTable) -> i64 {
+        self.db
+            .scalar(&format!("SELECT count(*) FROM {}", table.name()))
+            .await
+    }
+}

@@ -1,0 +1,273 @@
+//! The service's recovery of dead letters, in every era.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::Scene;
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::{on_eras, on_every_era_and_e};
+
+on_every_era_and_e!(
+    always:
+    a_dead_letter_is_due_at_once_and_comes_back,
+    a_message_that_is_already_queued_is_not_inserted_again,
+    an_inbox_message_comes_back_through_its_function_until_d,
+    an_item_that_was_made_again_does_not_come_back,
+    a_recovered_message_goes_to_the_end_of_its_stream,
+    a_held_dead_letter_has_to_be_scheduled_first,
+    the_next_build_releases_held_dead_letters_until_c,
+    a_disposition_stops_the_fetch_but_not_a_direct_recovery,
+    a_message_that_is_dead_lettered_again_has_two_dead_letters,
+    a_message_that_must_run_only_once_comes_back_parked_from_e_on,
+);
+on_eras!([era_e_plus EPlus] a_recovered_message_can_be_given_its_place);
+
+async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
+    scene
+        .add(scene.next(WorkTable::Outbox).column("flags", 64))
+        .await;
+
+    let before = scene.row(WorkTable::Outbox).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+    assert_eq!(scene.due().await, 1);
+    assert_eq!(scene.recover(letter).await, Ok(true));
+
+    let after = scene.row(WorkTable::Outbox).await;
+    let partition = "SELECT partition_number = compute_partition(stream_id) FROM wh_outbox";
+    if scene.era() >= Era::E {
+        assert_eq!(after, before);
+        assert!(scene.db.scalar::<bool>(partition).await);
+        assert_eq!(scene.state(letter).await, (1, 0));
+    } else {
+        assert_eq!(after["envelope_type"], "recovered");
+        assert_eq!(after["scope"], Value::Null);
+        assert_eq!(
+            scene
+                .db
+                .scalar::<i32>("SELECT partition_number FROM wh_outbox")
+                .await,
+            0
+        );
+        assert_eq!(scene.state(letter).await, (3, 0));
+    }
+}
+
+async fn a_message_that_is_already_queued_is_not_inserted_again(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+    scene
+        .db
+        .insert(scene.next(WorkTable::Outbox).id(scene.rows[0]))
+        .await;
+
+    let is_era_e_or_later = scene.era() >= Era::E;
+    assert_eq!(scene.recover(letter).await, Ok(!is_era_e_or_later));
+    assert_eq!(
+        scene.state(letter).await,
+        (if is_era_e_or_later { 0 } else { 3 }, 0)
+    );
+    assert_eq!(scene.count(WorkTable::Outbox).await, 1);
+}
+
+async fn an_inbox_message_comes_back_through_its_function_until_d(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Inbox, 1).await;
+    let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
+
+    if scene.era() >= Era::E {
+        assert_eq!(scene.recover(letter).await, Ok(false));
+        assert_eq!(scene.count(WorkTable::Inbox).await, 0);
+        assert_eq!(scene.state(letter).await, (0, 0));
+    } else {
+        assert_eq!(scene.recover(letter).await, Ok(true));
+        assert_eq!(
+            scene.row(WorkTable::Inbox).await["handler_name"],
+            "recovered"
+        );
+    }
+}
+
+async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
+    let event = Uuid::now_v7();
+    scene
+        .add(scene.next(WorkTable::Perspective).event(event))
+        .await;
+
+    let letter = scene.dead_letter(WorkTable::Perspective, 1).await;
+    scene
+        .db
+        .insert(scene.next(WorkTable::Perspective).event(event))
+        .await;
+
+    let answer = if scene.era() >= Era::E {
+        Ok(false)
+    } else {
+        Err("23505".to_owned())
+    };
+    assert_eq!(scene.recover(letter).await, answer);
+
+    if scene.era() >= Era::E {
+        // The same where the event is known, which is no reason to hold it.
+        scene
+            .db
+            .execute("UPDATE wh_dead_letters SET recovery_status = 0")
+            .await;
+        scene
+            .db
+            .insert(Row::stored_event(scene.stream, 1).id(event))
+            .await;
+        assert_eq!(scene.recover(letter).await, Ok(false));
+        assert_eq!(scene.state(letter).await, (0, 0));
+    }
+
+    assert_eq!(scene.count(WorkTable::Perspective).await, 1);
+}
+
+async fn a_recovered_message_goes_to_the_end_of_its_stream(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 3).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+
+    assert_eq!(scene.recover(letter).await, Ok(true));
+    assert_eq!(scene.order().await, [2, 3, 1]);
+}
+
+async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+    scene
+        .db
+        .execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
+        .await;
+    assert_eq!(scene.recover(letter).await, Ok(false));
+
+    scene
+        .db
+        .execute(&format!(
+            "SELECT schedule_next_dead_letter_attempt('{letter}', now())"
+        ))
+        .await;
+
+    assert_eq!(scene.recover(letter).await, Ok(true));
+}
+
+async fn the_next_build_releases_held_dead_letters_until_c(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+    scene
+        .db
+        .execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
+        .await;
+    scene
+        .db
+        .execute("SELECT reset_dead_letters_for_generation('the next build')")
+        .await;
+
+    assert_eq!(
+        scene.state(letter).await,
+        (if scene.era() >= Era::D { 2 } else { 0 }, 0)
+    );
+}
+
+async fn a_disposition_stops_the_fetch_but_not_a_direct_recovery(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+    scene
+        .db
+        .execute("UPDATE wh_dead_letters SET operator_disposition = 2")
+        .await;
+
+    assert_eq!(scene.due().await, 0);
+    assert_eq!(scene.recover(letter).await, Ok(true));
+}
+
+async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
+    let old = scene.dead_letter(WorkTable::Outbox, 1).await;
+    assert_eq!(scene.recover(old).await, Ok(true));
+
+    let new = scene.dead_letter(WorkTable::Outbox, 1).await;
+    assert_eq!(
+        scene.state(old).await,
+        if scene.era() >= Era::E {
+            (2, 2)
+        } else {
+            (3, 0)
+        }
+    );
+    assert_eq!(scene.state(new).await, (0, 0));
+
+    // Eras C and D count the failed recovery. B starts over, and so does E, because it was never
+    // settled.
+    let counted = matches!(scene.era(), Era::C | Era::D);
+    let attempts: i32 = scene
+        .db
+        .scalar(&format!(
+            "SELECT recovery_attempts FROM wh_dead_letters WHERE dead_letter_id = '{new}'"
+        ))
+        .await;
+    assert_eq!(attempts, i32::from(counted));
+}
+
+async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestDatabase) {
+    let mut scene = Scene::new(db).await;
+    scene
+        .add(
+            scene
+                .next(WorkTable::Outbox)
+                .occurrence_of(Uuid::now_v7(), 1)
+                .parked(),
+        )
+        .await;
+
+    scene.add(scene.next(WorkTable::Outbox)).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
+    assert_eq!(scene.recover(letter).await, Ok(true));
+
+    let is_era_e_or_later = scene.era() >= Era::E;
+    assert_eq!(
+        scene.claim(WorkTable::Outbox).await,
+        if is_era_e_or_later {
+            vec![2]
+        } else {
+            vec![1, 2]
+        }
+    );
+
+    let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
+    assert_eq!(
+        scene.db.scalar::<i64>(parked).await,
+        i64::from(is_era_e_or_later)
+    );
+}
+
+async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
+    let mut scene = Scene::with(db, WorkTable::Outbox, 4).await;
+    let letter = scene.dead_letter(WorkTable::Outbox, 2).await;
+    assert!(
+        scene
+            .db
+            .scalar::<bool>(&format!("SELECT wh_recover_dead_letter('{letter}', 10000)"))
+            .await
+    );
+    assert_eq!(scene.order().await, [1, 3, 4, 2]);
+
+    let moved = scene.rows[1];
+    let next = scene.rows[2];
+    scene
+        .db
+        .execute(&format!(
+            "UPDATE wh_outbox o SET emission_position = n.emission_position - 1,
+               created_at = n.created_at - interval '30s'
+             FROM wh_outbox n WHERE o.message_id = '{moved}' AND n.message_id = '{next}'"
+        ))
+        .await;
+
+    assert_eq!(scene.order().await, [1, 2, 3, 4]);
+
+    let claimed = scene.worker.claim(WorkTable::Outbox).await;
+    assert_eq!(scene.numbers(&claimed), [1, 2, 3, 4]);
+}
