@@ -17,7 +17,7 @@ pub struct Answer {
 /// Runs both once more, and panics if either fails or the answers differ.
 pub fn compare(name: &str, answer: &Answer, mut program: Command, mut psql: Command, query: &str) {
     let report = output(program.args(["-o", "json"]), "");
-    let told = (answer.program)(&serde_json::from_slice(&report).unwrap());
+    let answer_of_program = (answer.program)(&serde_json::from_slice(&report).unwrap());
 
     // Use standard input: with -c, psql before version 15 prints only the last result.
     let rows = output(psql.args(["-t", "--csv", "-v", "ON_ERROR_STOP=1"]), query);
@@ -29,7 +29,7 @@ pub fn compare(name: &str, answer: &Answer, mut program: Command, mut psql: Comm
     let expected = (answer.psql)(&rows);
     assert!(!expected.is_empty(), "{name}: psql answers nothing");
     assert_eq!(
-        told, expected,
+        answer_of_program, expected,
         "{name}: the program (left) and psql (right) answer differently"
     );
 }
@@ -109,10 +109,10 @@ pub const MESSAGE: Answer = Answer {
 /// letters.
 pub const HEAD: Answer = Answer {
     psql: |rows| {
-        let of = |columns: usize| rows.iter().find(|row| row.len() == columns).unwrap();
-        let counts = of(5);
-        let head = of(14);
-        let dead = of(1);
+        let row_with = |columns: usize| rows.iter().find(|row| row.len() == columns).unwrap();
+        let counts = row_with(5);
+        let head = row_with(14);
+        let dead = row_with(1);
 
         vec![format!(
             "{} {} {} {} {} {}",
@@ -146,25 +146,25 @@ pub const OVERVIEW: Answer = Answer {
             panic!("a statement gave no row")
         };
 
-        let mut told = vec![format!("{} {} {}", &outbox[3], &outbox[4], &outbox[5])];
-        told.extend([inbox, perspective].map(|row| format!("{} {}", &row[3], &row[4])));
+        let mut lines = vec![format!("{} {} {}", &outbox[3], &outbox[4], &outbox[5])];
+        lines.extend([inbox, perspective].map(|row| format!("{} {}", &row[3], &row[4])));
         let mut dead: Vec<u64> = rest
             .iter()
             .filter(|row| row.len() == 2)
             .map(|row| row[1].parse().unwrap())
             .collect();
         dead.sort_unstable();
-        told.push(format!("{dead:?}"));
+        lines.push(format!("{dead:?}"));
 
         let worst = rest.iter().filter(|row| row.len() == 5);
-        told.extend(worst.map(|row| format!("{} {}", &row[1], &row[3])));
-        told
+        lines.extend(worst.map(|row| format!("{} {}", &row[1], &row[3])));
+        lines
     },
     program: |report| {
         let overview = &report["data"][0];
         let tables = overview["tables"].as_array().unwrap();
-        let mut told = fields(&Value::from(&tables[..1]), &["parked", "failed", "poison"]);
-        told.extend(fields(&Value::from(&tables[1..]), &["failed", "poison"]));
+        let mut lines = fields(&Value::from(&tables[..1]), &["parked", "failed", "poison"]);
+        lines.extend(fields(&Value::from(&tables[1..]), &["failed", "poison"]));
 
         let counts = overview["dead_letters"].as_array().unwrap().iter();
         let mut dead: Vec<u64> = counts
@@ -172,13 +172,13 @@ pub const OVERVIEW: Answer = Answer {
             .filter(|count| *count > 0)
             .collect();
         dead.sort_unstable();
-        told.push(format!("{dead:?}"));
-        told.extend(fields(
+        lines.push(format!("{dead:?}"));
+        lines.extend(fields(
             &overview["worst_streams"],
             &["stream_id", "followers"],
         ));
 
-        told
+        lines
     },
 };
 

@@ -40,7 +40,7 @@ const PEAK_MIB: f64 = 64.0;
 /// Minimum throughput of a worker during a replay, relative to its usual throughput.
 const WORKER_TARGET: f64 = 0.8;
 /// How long the worker runs alone, before and after the replay.
-const ALONE: Duration = Duration::from_secs(8);
+const WORKER_ALONE: Duration = Duration::from_secs(8);
 /// How much of psql's latest output may be lost when it is stopped.
 const UNWRITTEN: Duration = Duration::from_secs(3);
 
@@ -73,11 +73,12 @@ const ROUND: &str = "WITH next AS (
                          \\echo :at :rows
                          DO 'BEGIN PERFORM pg_sleep(0.005); END';
                      ";
-/// The worker's maximum claims per second, the seconds it runs outside the replay, and the replay's
-/// minimum letters per second.
-const CLAIMED: u32 = 2_000;
-const FOR_WORKER: u32 = 30;
-const SLOWEST: u32 = 1_000;
+/// The worker's maximum claims per second.
+const MAX_CLAIM_RATE: u32 = 2_000;
+/// The seconds that the worker runs outside the replay.
+const WORKER_SECONDS: u32 = 30;
+/// The replay's minimum dead letters per second.
+const MIN_REPLAY_RATE: u32 = 1_000;
 /// Adds rows to the same streams so that the worker does not run out. Each copy sits next to its
 /// original.
 const MORE_ROWS: &str = "INSERT INTO wh_outbox (message_id, destination, message_type,
@@ -106,7 +107,7 @@ pub fn letters(default: u32) -> u32 {
 
 pub fn run() {
     let letters = letters(100_000);
-    let begun = Instant::now();
+    let started = Instant::now();
     let bench = Bench::start(true);
     println!(
         "\nReplay of {letters} dead letters over {} streams, medians of {} in s",
@@ -126,7 +127,7 @@ pub fn run() {
         Ok(other) => panic!("WHIZBANG_BENCH_ERA is {other}, which is none of c, d and e"),
     };
 
-    let era = Era {
+    let era = BulkBench {
         bench: &bench,
         era,
         letters,
@@ -137,16 +138,16 @@ pub fn run() {
     era.plan();
     era.worker();
 
-    println!("\ntook {:.0} s", begun.elapsed().as_secs_f64());
+    println!("\ntook {:.0} s", started.elapsed().as_secs_f64());
 }
 
-struct Era<'a> {
+struct BulkBench<'a> {
     bench: &'a Bench,
     era: &'static str,
     letters: u32,
 }
 
-impl Era<'_> {
+impl BulkBench<'_> {
     fn name(&self, what: &str) -> String {
         format!("bulk_{}_{what}", self.era)
     }
@@ -228,24 +229,24 @@ impl Era<'_> {
 
         for _ in 0..runs(RUNS) {
             let database = self.fresh();
-            let before = self.back(&database);
+            let before = self.row_counts(&database);
             programs
                 .push(time(&mut self.whizbang(&database, &["--yes", "--expect", &count])).unwrap());
 
-            let back = self.back(&database);
+            let replayed = self.row_counts(&database);
             let mut undo = self.bench.whizbang(&self.bench.url(&database));
             undos.push(time(undo.args(["undo", "--reason", "bench", "--yes"])).unwrap());
             assert_eq!(
                 before,
-                self.back(&database),
+                self.row_counts(&database),
                 "the undo (right) left something"
             );
 
             let database = self.fresh();
             statements.push(time(&mut self.psql(&database, statement)).unwrap());
             assert_eq!(
-                back,
-                self.back(&database),
+                replayed,
+                self.row_counts(&database),
                 "the program (left) and the statement put back differently many"
             );
         }
@@ -257,17 +258,7 @@ impl Era<'_> {
             psql
         });
         let shell_looped = self.looped(&database, SHELL_LOOP, |file| {
-            let mut shell = self.bench.command("sh");
-            let script =
-                "while read -r sql; do \"$2\" -X -q -d \"$1\" -c \"$sql\" >/dev/null; done <\"$0\"";
-            let psql = self.bench.psql("");
-            shell
-                .args(["-c", script])
-                .arg(file)
-                .arg(self.bench.url(&database))
-                .arg(psql.get_program());
-            shell.env("PGOPTIONS", Bench::pgoptions());
-            shell
+            self.shell_loop(&database, file)
         });
 
         let program = median(programs);
@@ -278,7 +269,6 @@ impl Era<'_> {
             UNDO_TARGET,
             true,
         );
-
         self.line(
             "a loop of psql, one a letter",
             program,
@@ -286,7 +276,6 @@ impl Era<'_> {
             LOOP_TARGET,
             true,
         );
-
         self.line("a loop in one psql", program, looped, LOOP_TARGET, true);
         self.line(
             "one bare statement over all",
@@ -296,8 +285,31 @@ impl Era<'_> {
             false,
         );
 
+        self.report_usage();
+    }
+
+    /// A shell that starts one psql for each statement in `file`.
+    fn shell_loop(&self, database: &str, file: &Path) -> Command {
+        let script =
+            "while read -r sql; do \"$2\" -X -q -d \"$1\" -c \"$sql\" >/dev/null; done <\"$0\"";
+        let psql = self.bench.psql("");
+
+        let mut shell = self.bench.command("sh");
+        shell
+            .args(["-c", script])
+            .arg(file)
+            .arg(self.bench.url(database))
+            .arg(psql.get_program())
+            .env("PGOPTIONS", Bench::pgoptions());
+        shell
+    }
+
+    /// Prints the peak memory and the CPU time of a replay.
+    fn report_usage(&self) {
+        let count = self.count();
         let database = self.fresh();
         let usage = usage_of(&self.whizbang(&database, &["--yes", "--expect", &count])).unwrap();
+
         let verdict = verdict(usage.peak_mib < PEAK_MIB);
         println!(
             "{:<4} peak memory {:.0} MiB of {PEAK_MIB} {verdict}, CPU time of the program {:.1} s",
@@ -327,7 +339,7 @@ impl Era<'_> {
     }
 
     /// Messages in the work tables, and dead letters that are recovered.
-    fn back(&self, database: &str) -> String {
+    fn row_counts(&self, database: &str) -> String {
         self.bench.query(
             database,
             "SELECT (SELECT count(*) FROM wh_outbox), (SELECT count(*) FROM wh_inbox),
@@ -358,9 +370,9 @@ impl Era<'_> {
     /// A worker claims alone, then while messages are replayed, and then alone again.
     fn worker(&self) {
         let database = self.fresh();
-        let seconds = FOR_WORKER + self.letters / SLOWEST;
+        let seconds = WORKER_SECONDS + self.letters / MIN_REPLAY_RATE;
         let letters = self.letters;
-        let copies = seconds * CLAIMED / letters;
+        let copies = seconds * MAX_CLAIM_RATE / letters;
         self.bench.query(
             &database,
             &MORE_ROWS.replace(":copies", &copies.to_string()),
@@ -376,15 +388,15 @@ impl Era<'_> {
 
         let mut worker = psql.spawn().unwrap();
         std::thread::sleep(UNWRITTEN);
-        let begun = now();
-        std::thread::sleep(ALONE);
+        let started = now();
+        std::thread::sleep(WORKER_ALONE);
 
         let replay = now();
         let count = self.count();
         time(&mut self.whizbang(&database, &["--yes", "--expect", &count])).unwrap();
 
         let replayed = now();
-        std::thread::sleep(ALONE);
+        std::thread::sleep(WORKER_ALONE);
         let end = now();
         std::thread::sleep(UNWRITTEN);
         worker.kill().unwrap();
@@ -396,7 +408,7 @@ impl Era<'_> {
         let rounds: Vec<(f64, f64)> = lines
             .filter_map(|(at, rows)| at.parse().ok().zip(rows.parse().ok()))
             .collect();
-        let [before, during, after] = [(begun, replay), (replay, replayed), (replayed, end)]
+        let [before, during, after] = [(started, replay), (replay, replayed), (replayed, end)]
             .map(|(from, to)| WorkerStats::between(&rounds, from, to));
         let share = during.rate / f64::midpoint(before.rate, after.rate);
 

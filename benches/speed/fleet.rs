@@ -32,7 +32,10 @@ pub fn run() {
     let names: Vec<String> = (0..DATABASES)
         .map(|number| format!("service{number}"))
         .collect();
-    names.iter().for_each(|name| bench.copy(&first.name, name));
+    for name in &names {
+        bench.copy(&first.name, name);
+    }
+
     println!(
         "\nA fleet of {DATABASES} against one of its databases, medians of whole processes in ms"
     );

@@ -42,11 +42,10 @@ fn main() {
     let mut words: Vec<String> = arguments
         .filter(|argument| !argument.starts_with("--"))
         .collect();
-    let asked = words.len();
+    let quick = words.iter().any(|word| word == "quick");
     words.retain(|word| word != "quick");
-
-    let quick = words.len() < asked;
     measure::be_quick(quick);
+
     if words.iter().any(|word| word == "large") {
         return large::run();
     }
@@ -69,7 +68,7 @@ fn main() {
 
 /// Times the read-only commands.
 fn reads(words: &[String]) {
-    let begun = Instant::now();
+    let started = Instant::now();
     let rows = std::env::var("WHIZBANG_BENCH_ROWS").map_or(1_000_000, |rows| rows.parse().unwrap());
     let bench = Bench::start(false);
     println!(
@@ -80,10 +79,12 @@ fn reads(words: &[String]) {
     let databases: Vec<(Database, Database)> = ["c", "d", "e"]
         .map(|era| (bench.fill(era, rows / 10), bench.fill(era, rows)))
         .into();
-    println!("filled after {:.0} s", begun.elapsed().as_secs_f64());
+    println!("filled after {:.0} s", started.elapsed().as_secs_f64());
 
     for (_, large) in &databases {
-        measure::cases(words).for_each(|case| case.compare(&bench, large));
+        for case in measure::cases(words) {
+            case.compare(&bench, large);
+        }
     }
 
     println!("the program and psql answer the same");
@@ -101,12 +102,12 @@ fn reads(words: &[String]) {
             databases.iter().map(|(_, large)| large),
             Transport::Tls,
             words,
-        )
+        );
     } else {
-        println!("\nover TLS: left out, because there is no openssl to make a certificate with")
+        println!("\nover TLS: left out, because there is no openssl to make a certificate with");
     }
 
     tables::scaling(&bench, &databases, words);
     tables::usage(&bench, databases.iter().map(|(_, large)| large), words);
-    println!("\ntook {:.0} s", begun.elapsed().as_secs_f64());
+    println!("\ntook {:.0} s", started.elapsed().as_secs_f64());
 }

@@ -11,7 +11,7 @@ use whizbang::testing::server::Account;
 pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
     let certificate = folder.join("server.crt");
     let key = folder.join("server.key");
-    let made = Command::new("openssl")
+    let status = Command::new("openssl")
         .args([
             "req",
             "-x509",
@@ -32,13 +32,15 @@ pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
         .stderr(Stdio::null())
         .status();
 
-    made.is_ok_and(|status| status.success()).then(|| {
-        give_away(folder, &[&certificate, &key]).unwrap();
-        (certificate, key)
-    })
+    if !status.is_ok_and(|status| status.success()) {
+        return None;
+    }
+
+    hand_to_server_account(folder, &[&certificate, &key]).unwrap();
+    Some((certificate, key))
 }
 
-fn give_away(folder: &Path, files: &[&Path]) -> io::Result<()> {
+fn hand_to_server_account(folder: &Path, files: &[&Path]) -> io::Result<()> {
     let account = Account::for_server().map_err(io::Error::other)?;
     fs::set_permissions(folder, fs::Permissions::from_mode(0o755))?;
     for file in files {
