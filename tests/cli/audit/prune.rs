@@ -21,7 +21,7 @@ on_every_era!(
 
 fn change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(args.iter().copied())
+        .args(args)
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()
 }
@@ -30,7 +30,7 @@ fn change(db: &TestDatabase, args: &[&str]) -> Output {
 fn plan(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["--plan-only", "--reason", "r", "-o", "json"];
     Whizbang::new(db)
-        .args(args.iter().copied())
+        .args(args)
         .args(fixed)
         .run()
         .expect_status(0)
@@ -311,12 +311,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     backdate_operations(&db).await;
 
     let prune_id = operation(&prune(&db, &[]).expect_status(0));
-    let read = |args: &[&str]| {
-        Whizbang::new(&db)
-            .args(args.iter().copied())
-            .args(["-o", "json"])
-            .run()
-    };
+    let read = |args: &[&str]| Whizbang::new(&db).args(args).args(["-o", "json"]).run();
 
     let refused = change(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");

@@ -120,6 +120,7 @@ async fn a_changed_operation_is_named_with_its_columns() {
     let sql = "UPDATE operations SET actor = 'somebody else', ticket = 'INC-1'
                WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 4)";
     let problem = assert_tampering_is_found(sql, json!(4), "operation").await;
+
     assert!(problem.contains("actor, ticket"), "{problem}");
 }
 

@@ -27,9 +27,7 @@ async fn waiting_row(db: &TestDatabase) -> String {
 }
 
 fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
-    Whizbang::new(db)
-        .args(words.iter().copied())
-        .args(["--reason", "r"])
+    Whizbang::new(db).args(words).args(["--reason", "r"])
 }
 
 async fn operations(db: &TestDatabase) -> Vec<Uuid> {
@@ -108,7 +106,7 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
 
     for more in [&["--yes"][..], &["--dry-run"], &[]] {
         let output = change(&db, &["park", &row, "--columns", "nonsense"])
-            .args(more.iter().copied())
+            .args(more)
             .run();
         assert!(
             output.expect_status(2).stderr.contains("nonsense"),
@@ -141,7 +139,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
             &db,
             &["park", &parked, &unknown, "zzz", &waiting, "-o", "ids"],
         )
-        .args(more.iter().copied())
+        .args(more)
         .run()
     };
 

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::io::Write;
 use std::os::unix::fs::{FileTypeExt, symlink};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use nix::sys::stat::Mode;
@@ -149,9 +150,7 @@ async fn sigterm_stops_a_read_that_began_after_connecting() {
         written.send(writer).unwrap();
     });
 
-    let _still_open = wait
-        .recv_timeout(std::time::Duration::from_secs(90))
-        .unwrap();
+    let _still_open = wait.recv_timeout(Duration::from_secs(90)).unwrap();
     running.signal(Signal::SIGTERM);
     running.wait().expect_status(-(Signal::SIGTERM as i32));
 }

@@ -32,9 +32,7 @@ const CAUSES: [&str; 2] = [
 ];
 
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db)
-        .args(args.iter().copied())
-        .args(["-o", "json"])
+    Whizbang::new(db).args(args).args(["-o", "json"])
 }
 
 fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {

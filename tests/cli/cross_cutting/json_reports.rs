@@ -201,7 +201,7 @@ type Placeholders = BTreeMap<&'static str, String>;
 /// Makes a change, and returns the id of its operation.
 fn change(db: &TestDatabase, words: &[&str]) -> String {
     let report = Whizbang::new(db)
-        .args(words.iter().copied())
+        .args(words)
         .args(["--yes", "--reason", "r", "-o", "json"])
         .run()
         .expect_status(0)
@@ -363,8 +363,8 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
         program
             .config(&saga::repair::by_sql())
             .args(command.split(' '))
-            .args(arguments.iter().copied())
-            .args(flags.iter().copied())
+            .args(arguments)
+            .args(flags)
             .args(["-o", "json"])
             .stdin("{}")
             .run()

@@ -165,6 +165,7 @@ async fn a_complete_read_that_times_out_suggests_quick() {
 #[tokio::test]
 async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     let db = filled_database().await;
+
     let status = |depth: &str| {
         let report = run(&db, &format!("doctor {depth} -o json")).json();
         let mut findings = report["data"].as_array().unwrap().iter();
@@ -173,6 +174,7 @@ async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
             .unwrap()["status"]
             .clone()
     };
+
     assert_eq!([status("--thorough"), status("--quick")], ["ok", "note"]);
 }
 

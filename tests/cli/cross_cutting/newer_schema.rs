@@ -17,7 +17,7 @@ on_eras!(
 );
 
 fn run(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words.iter().copied()).run()
+    Whizbang::new(db).args(words).run()
 }
 
 fn change(db: &TestDatabase, words: &[&str]) -> Output {

@@ -21,7 +21,7 @@ on_every_era!(
 );
 
 fn run(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words.iter().copied()).run()
+    Whizbang::new(db).args(words).run()
 }
 
 /// Runs a change with a reason and without a prompt.

@@ -33,7 +33,7 @@ const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 pub fn change(db: &TestDatabase, words: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(words.iter().copied())
+        .args(words)
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()
 }
@@ -96,21 +96,14 @@ fn outlook(db: &TestDatabase, letter: &str) -> String {
 
 /// Exports all dead letters, and deletes them.
 pub async fn move_to_file(db: &TestDatabase, status: &[&str]) -> String {
-    let exported = Whizbang::new(db)
-        .args(["dlq", "export"])
-        .args(status.iter().copied())
-        .run();
+    let exported = Whizbang::new(db).args(["dlq", "export"]).args(status).run();
     db.execute("DELETE FROM wh_dead_letters").await;
     exported.expect_status(0).stdout
 }
 
 pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
     let words = ["dlq", "import", "-", "--reason", "r", "--yes", "-o", "json"];
-    Whizbang::new(db)
-        .args(words)
-        .args(flags.iter().copied())
-        .stdin(lines)
-        .run()
+    Whizbang::new(db).args(words).args(flags).stdin(lines).run()
 }
 
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {

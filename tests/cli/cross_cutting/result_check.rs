@@ -52,10 +52,7 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
         "json",
     ];
 
-    Whizbang::new(db)
-        .args(words.iter().copied())
-        .args(flags)
-        .run()
+    Whizbang::new(db).args(words).args(flags).run()
 }
 
 async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {

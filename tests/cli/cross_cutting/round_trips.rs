@@ -18,7 +18,7 @@ fn change(db: &TestDatabase, words: &[&str]) -> (usize, String) {
     let proxy = Proxy::new(db);
     let change = Whizbang::new(db)
         .env("WHIZBANG_DATABASE_URL", proxy.url())
-        .args(words.iter().copied());
+        .args(words);
     let report: Value = change
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()

@@ -23,7 +23,7 @@ async fn running_service() -> TestDatabase {
 }
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args.iter().copied()).run()
+    Whizbang::new(db).args(args).run()
 }
 
 fn data(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
@@ -371,7 +371,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     let as_role = |args: &[&str]| {
         Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", &url)
-            .args(args.iter().copied())
+            .args(args)
             .run()
     };
     let granted = as_role(&["check"]).expect_status(2);

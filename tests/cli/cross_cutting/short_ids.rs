@@ -71,6 +71,7 @@ async fn only_id_arguments_are_expanded() {
         .insert(DeadLetter::outbox().stream(stream).error("code aaaa1111"))
         .await
         .to_string();
+
     assert_eq!(ids(&db, "dlq list --stream=dddd4444"), [letter.as_str()]);
     assert_eq!(
         ids(&db, "dlq list --error-contains aaaa1111"),
@@ -142,6 +143,8 @@ async fn an_empty_reason_changes_nothing() {
         .spawn_on_terminal();
     terminal.expect("Reason");
     terminal.send_line("");
+
     terminal.finish().expect_status(2);
+
     assert!(held(&db).await.is_empty());
 }

@@ -74,7 +74,7 @@ async fn silent_since(db: &TestDatabase, instance: Uuid, when: &str) {
 }
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args.iter().copied()).run()
+    Whizbang::new(db).args(args).run()
 }
 
 fn json(db: &TestDatabase, args: &[&str]) -> Value {

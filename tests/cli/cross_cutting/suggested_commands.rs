@@ -133,7 +133,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
             };
             let pasted = Whizbang::new(&db)
                 .args(&words[1..])
-                .args(dry_run.iter().copied())
+                .args(dry_run)
                 .run()
                 .expect_status(0);
             assert!(

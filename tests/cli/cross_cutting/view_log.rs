@@ -21,7 +21,7 @@ fn in_environment(environment: &str, url: &str, db: &TestDatabase, args: &[&str]
     let program = Whizbang::new(db)
         .without_env("WHIZBANG_DATABASE_URL")
         .config(&profile);
-    program.args(["--profile", "p"]).args(args.iter().copied())
+    program.args(["--profile", "p"]).args(args)
 }
 
 fn production(db: &TestDatabase, args: &[&str]) -> Whizbang {
@@ -231,7 +231,7 @@ async fn the_policy_says_where_looks_are_recorded() {
         let set = Whizbang::new(&db)
             .by_owner()
             .args(["policy", "set", "look"])
-            .args(args.iter().copied())
+            .args(args)
             .args(fixed);
         set.run().expect_status(0)
     };

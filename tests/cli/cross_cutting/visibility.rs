@@ -133,7 +133,9 @@ async fn hidden_rows_close_no_findings() {
     run(&db, "invariant check no-dead-letters").expect_status(1);
     db.execute(HIDE).await;
     run(&db, "invariant check no-dead-letters").expect_status(3);
+
     run(&db, "invariant check no-dead-letters --partial-view").expect_status(3);
+
     assert_eq!(
         db.scalar::<String>("SELECT state FROM whizbang_operator.findings")
             .await,
@@ -223,7 +225,9 @@ async fn hidden_sagas_close_no_findings() {
     db.execute("ALTER TABLE checkouts ENABLE ROW LEVEL SECURITY")
         .await;
     reconcile().run().expect_status(9);
+
     reconcile().args(["--partial-view"]).run().expect_status(0);
+
     assert_eq!(
         db.scalar::<String>("SELECT state FROM whizbang_operator.findings")
             .await,

@@ -20,7 +20,7 @@ on_eras!([era_d D, era_e E, era_e_plus EPlus]
 const ERROR: &str = "f25ebf75bc17019f";
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args.iter().copied()).run()
+    Whizbang::new(db).args(args).run()
 }
 
 fn held() -> Row {
@@ -114,7 +114,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
             "json",
         ]);
 
-        program.args(more.iter().copied()).run()
+        program.args(more).run()
     };
     release(&["--dry-run"]).expect_status(0);
 

@@ -24,7 +24,7 @@ fn diff(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(["dlq", "diff"])
         .args(ids)
-        .args(args.iter().copied())
+        .args(args)
         .run()
 }
 

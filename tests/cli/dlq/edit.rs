@@ -44,7 +44,7 @@ fn edit(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Whizbang {
     Whizbang::new(db)
         .args(fixed)
         .args([id.to_string()])
-        .args(flags.iter().copied())
+        .args(flags)
 }
 
 /// Edits with a body from standard input.

@@ -1,6 +1,7 @@
 //! `dlq export`: exact columns, paging and atomic files.
 
 use std::fs;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -25,10 +26,7 @@ on_every_era!(
 on_eras!([era_c C, era_e_plus EPlus] an_export_takes_as_many_pages_as_it_needs);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(["dlq", "export"])
-        .args(args.iter().copied())
-        .run()
+    Whizbang::new(db).args(["dlq", "export"]).args(args).run()
 }
 
 /// The lines as the server itself writes them.
@@ -217,7 +215,7 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
     let program = |args: &[&str]| {
         Whizbang::new(&db)
             .args(["dlq", "export", "--to"])
-            .args(args.iter().copied())
+            .args(args)
     };
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("letters.ndjson");
@@ -269,7 +267,7 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     let mut seen = String::new();
 
     for _ in 0..100 {
-        std::thread::sleep(std::time::Duration::from_millis(20));
+        std::thread::sleep(Duration::from_millis(20));
         seen = db.scalar(sessions).await;
         if !seen.contains("transaction") && !seen.contains("active") {
             break;

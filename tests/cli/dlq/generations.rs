@@ -51,5 +51,6 @@ async fn errors_are_new_only_in_a_real_build() {
     let builds: Vec<_> = groups
         .filter_map(|group| Some((group["new_in"].as_str()?, group["new"].as_bool())))
         .collect();
+
     assert_eq!(builds, [(GENERATION, Some(true))]);
 }

@@ -26,7 +26,7 @@ on_every_era!(always: groups_of_several_services_stay_apart);
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(["dlq", "groups", "-o", "json"])
-        .args(args.iter().copied())
+        .args(args)
         .run()
 }
 

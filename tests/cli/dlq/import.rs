@@ -52,7 +52,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
             "-o",
             "json",
         ])
-        .args(args.iter().copied())
+        .args(args)
         .stdin(lines)
         .run()
 }

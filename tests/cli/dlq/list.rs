@@ -34,10 +34,7 @@ on_every_era!(
 on_eras!([era_c C, era_e_plus EPlus] list_and_show_survive_odd_rows);
 
 fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(["dlq", "list"])
-        .args(args.iter().copied())
-        .run()
+    Whizbang::new(db).args(["dlq", "list"]).args(args).run()
 }
 
 fn ids(db: &TestDatabase, args: &[&str]) -> Vec<Uuid> {
@@ -298,7 +295,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
                 let ages = [flag, "1h"];
                 Whizbang::new(&db)
                     .now(clock)
-                    .args(args.iter().copied())
+                    .args(args)
                     .args(ages)
                     .run()
                     .expect_status(0)
@@ -465,7 +462,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
         let show = Whizbang::new(&db)
             .args(["dlq", "show"])
             .args(&all)
-            .args(args.iter().copied());
+            .args(args);
         let show = show.run().expect_status(0);
         assert!(
             all.iter().all(|letter| show.stdout.contains(letter)),

@@ -24,7 +24,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args.iter().copied()).run()
+    Whizbang::new(db).args(args).run()
 }
 
 fn data(output: &Output) -> Vec<Value> {

@@ -26,7 +26,7 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
         ];
 
         Whizbang::new(&db)
-            .args(args.iter().copied())
+            .args(args)
             .args(flags)
             .run()
             .expect_status(0)

@@ -25,7 +25,7 @@ on_every_era!(
 fn dlq(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(["dlq"])
-        .args(args.iter().copied())
+        .args(args)
         .args(["--reason", "old", "-o", "json"])
         .run()
 }

@@ -1,6 +1,7 @@
 //! A dead letter that maintenance settled is marked as recovered, although it never ran.
 
 use serde_json::Value;
+use uuid::Uuid;
 
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -14,10 +15,7 @@ const SETTLE: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_
                         'auto-settled by maintenance: no events')";
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db)
-        .args(args.iter().copied())
-        .args(["-o", "json"])
-        .run()
+    Whizbang::new(db).args(args).args(["-o", "json"]).run()
 }
 
 fn json(db: &TestDatabase, args: &[&str]) -> Value {
@@ -53,7 +51,7 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
 #[tokio::test]
 async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let stream = uuid::Uuid::now_v7();
+    let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let id = db
         .insert(

@@ -31,10 +31,7 @@ fn sweep(db: &TestDatabase, args: &[&str]) -> Output {
         "json",
     ];
 
-    Whizbang::new(db)
-        .args(fixed)
-        .args(args.iter().copied())
-        .run()
+    Whizbang::new(db).args(fixed).args(args).run()
 }
 
 /// All dead letters by id, without the values that only we write, and with times reduced to set or

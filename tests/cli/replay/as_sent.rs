@@ -22,10 +22,10 @@ on_every_era!(an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag);
 on_era_e!(
     the_service_is_told_the_stream_of_an_import,
     an_import_that_failed_again_is_replayed_from_its_newer_dead_letter,
-    a_dead_letter_that_saved_made_up_columns_is_not_believed
+    made_up_columns_in_a_dead_letter_are_ignored
 );
 
-const FROM_RABBITMQ_LAST_SUMMER: BrokerImport = BrokerImport {
+const OLD_RABBITMQ_IMPORT: BrokerImport = BrokerImport {
     has_session: false,
     has_envelope_type: true,
 };
@@ -69,7 +69,7 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
     );
 }
 
-async fn a_dead_letter_that_saved_made_up_columns_is_not_believed(db: TestDatabase) {
+async fn made_up_columns_in_a_dead_letter_are_ignored(db: TestDatabase) {
     let [message] = Message::events();
     message.send(&db).await;
 
@@ -97,7 +97,7 @@ async fn a_dead_letter_that_saved_made_up_columns_is_not_believed(db: TestDataba
 async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     let [stored, imported] = Message::events();
     db.insert(stored.stored_event()).await;
-    let letter = imported.import(&db, FROM_RABBITMQ_LAST_SUMMER).await;
+    let letter = imported.import(&db, OLD_RABBITMQ_IMPORT).await;
     let report = |words: &[&str]| {
         Whizbang::new(&db)
             .args(words)
@@ -132,7 +132,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
         "newer-incarnation",
     );
 
-    let both = [
+    let replay_both = [
         "replay",
         &import.to_string(),
         &newer.to_string(),
@@ -144,7 +144,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
     ];
 
     let report = Whizbang::new(&db)
-        .args(both)
+        .args(replay_both)
         .args(["--supersede-older"])
         .run()
         .expect_status(3)
@@ -155,11 +155,8 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
 async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) {
     store_sibling(&db, MessageKind::Event).await;
     let [message] = Message::events();
-    done(
-        &db,
-        message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await,
-        &[],
-    );
+
+    done(&db, message.import(&db, OLD_RABBITMQ_IMPORT).await, &[]);
     assert_eq!(
         message.identity_in(&db, "wh_inbox").await,
         Some(message.identity())
@@ -183,7 +180,7 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
 async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let [message] = Message::events();
-    let letter = message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await;
+    let letter = message.import(&db, OLD_RABBITMQ_IMPORT).await;
     let as_imported = dead_letter(&db, letter).await;
 
     assert_eq!(
@@ -207,10 +204,7 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
 
 async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
     let [message] = Message::events();
-    let letter = message
-        .import(&db, FROM_RABBITMQ_LAST_SUMMER)
-        .await
-        .to_string();
+    let letter = message.import(&db, OLD_RABBITMQ_IMPORT).await.to_string();
     let name = message.kind.type_name();
     let stream = message.stream.to_string();
 

@@ -45,7 +45,7 @@ on_era_e!(
 
 fn change(db: &TestDatabase, words: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(words.iter().copied())
+        .args(words)
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()
 }

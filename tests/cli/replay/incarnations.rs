@@ -9,7 +9,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
@@ -234,7 +234,7 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let recovered = dead()
         .at("-2h")
         .status(3)
-        .column("recovered_at", crate::support::row::time("-1h"));
+        .column("recovered_at", time("-1h"));
     let first = db.insert(recovered).await;
     let letter = db.insert(dead()).await;
 

@@ -146,10 +146,10 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
 
-    let replay = |what: &[&str]| {
+    let replay = |args: &[&str]| {
         let output = Whizbang::new(&db)
             .args(["replay", "--dry-run"])
-            .args(what)
+            .args(args)
             .run()
             .expect_status(0);
         let text = format!("{}{}", output.stdout, output.stderr);

@@ -224,6 +224,7 @@ async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;
     let letter = db.insert(DeadLetter::inbox().source(message)).await;
+
     assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
 }
 

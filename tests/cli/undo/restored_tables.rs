@@ -410,6 +410,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
 async fn an_undo_needs_no_dead_letters() {
     let db = TestDatabase::new(Era::A).await;
     let id = db.insert(Row::outbox()).await.to_string();
+
     assert_undo_restores(&db, &["park", &id]).await;
 }
 

@@ -7,6 +7,7 @@ use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -97,9 +98,9 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
     ];
     let run = |words: &[&str], more: &[&str]| {
         Whizbang::new(&db)
-            .args(words.iter().copied())
+            .args(words)
             .args(["--reason", "r"])
-            .args(more.iter().copied())
+            .args(more)
             .run()
     };
 
@@ -248,7 +249,7 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
 #[tokio::test]
 async fn control_characters_and_nul_are_refused() {
     let mut screens = Screens::new();
-    let db = TestDatabase::new(crate::support::era::Era::C).await;
+    let db = TestDatabase::new(Era::C).await;
     let id = waiting_row(&db).await;
 
     assert_eq!(

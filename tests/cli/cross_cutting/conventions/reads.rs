@@ -184,7 +184,7 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
 async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let unknown = Uuid::now_v7().to_string();
-    let run = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
+    let run = |args: &[&str]| Whizbang::new(&db).args(args).run();
     run(&["dlq", "hold", &id, "--reason", "r", "--yes"]).expect_status(0);
 
     for show in [
@@ -192,9 +192,9 @@ async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
         &["dlq", "show"],
         &["audit", "show"],
     ] {
-        let with = |more: &[&str]| run(&[show, more].concat());
-        with(&[&id]).expect_status(0);
-        let output = with(&[&unknown, "-o", "json"]).expect_status(6);
+        let show_with = |more: &[&str]| run(&[show, more].concat());
+        show_with(&[&id]).expect_status(0);
+        let output = show_with(&[&unknown, "-o", "json"]).expect_status(6);
         assert_eq!(output.json()["data"], json!([]), "{show:?}");
         assert!(
             output.stderr.contains(&unknown),
@@ -202,17 +202,17 @@ async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
             output.stderr
         );
 
-        let output = with(&[&unknown, &id]).expect_status(3);
+        let output = show_with(&[&unknown, &id]).expect_status(3);
         assert!(
             output.stderr.contains(&unknown),
             "{show:?}: {}",
             output.stderr
         );
 
-        with(&["nonsense", &unknown]).expect_status(6);
-        with(&["nonsense", &id]).expect_status(3);
-        with(&["nonsense"]).expect_status(2);
-        with(&[&unknown, "--fail-if-empty"]).expect_status(4);
+        show_with(&["nonsense", &unknown]).expect_status(6);
+        show_with(&["nonsense", &id]).expect_status(3);
+        show_with(&["nonsense"]).expect_status(2);
+        show_with(&[&unknown, "--fail-if-empty"]).expect_status(4);
     }
 
     for explain in ["blocked", "show"] {
@@ -241,7 +241,7 @@ async fn utc_and_local_affect_only_tables(db: TestDatabase) {
             .now("2026-01-02T04:04:05Z");
         program
             .args(["message", "show", &id])
-            .args(more.iter().copied())
+            .args(more)
             .run()
             .expect_status(0)
             .stdout

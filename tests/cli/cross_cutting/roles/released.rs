@@ -71,7 +71,7 @@ async fn assert_reads_work(role: &Role<'_>) {
     );
 }
 
-/// Runs each command on one outbox message. Returns the result of [`skipped_check_warnings`] for each.
+/// Runs each command on one outbox message. Returns [`skipped_check_warnings`] for each.
 async fn assert_changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
     let stream = Uuid::now_v7();
     let id = role.db.insert(Row::stored_event(stream, 1)).await;

@@ -397,10 +397,7 @@ async fn a_reason_that_lost_its_quotes_is_refused() {
         &["stream", "park", &id],
     ] {
         let words = [verb, &["--reason", "customer", "called"]].concat();
-        let refused = Whizbang::new(&db)
-            .args(words.iter().copied())
-            .run()
-            .expect_status(2);
+        let refused = Whizbang::new(&db).args(words).run().expect_status(2);
         assert!(
             refused.stderr.contains("--reason 'customer called'"),
             "{verb:?}: {}",

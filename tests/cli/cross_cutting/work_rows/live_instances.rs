@@ -92,10 +92,7 @@ async fn liveness_is_not_guessed_if_the_function_fails(db: TestDatabase) {
         &["overview"][..],
         &["release", &held, "--reason", "r", "--yes"],
     ] {
-        let output = Whizbang::new(&db)
-            .args(args.iter().copied())
-            .run()
-            .expect_status(1);
+        let output = Whizbang::new(&db).args(args).run().expect_status(1);
         let printed = [output.stdout, output.stderr].concat();
         assert!(printed.contains("wh_instance_is_live"), "{printed}");
     }

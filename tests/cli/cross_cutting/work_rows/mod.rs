@@ -16,12 +16,13 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
 /// A change with a reason, approved, as JSON.
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db)
-        .args(args.iter().copied())
+        .args(args)
         .args(["--reason", "test", "--yes", "-o", "json"])
 }
 
@@ -56,7 +57,7 @@ pub fn live_instance() -> Row {
 /// The table that holds the schedule and the lease of a work row.
 fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
     match table {
-        WorkTable::Inbox if db.era() >= crate::support::era::Era::D => "wh_inbox_state",
+        WorkTable::Inbox if db.era() >= Era::D => "wh_inbox_state",
         table => table.name(),
     }
 }

@@ -105,6 +105,7 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
         &["retry", &ids[0], &ids[1], "--schema", "orders_svc"],
     );
     let undo = output.undo_command();
+
     assert_eq!(
         (undo[0], &undo[2..]),
         ("undo", &["--schema", "orders_svc"][..])

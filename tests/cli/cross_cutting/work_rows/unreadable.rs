@@ -19,8 +19,8 @@ on_every_era_and_e!(
     a_row_with_an_extreme_timestamp_is_changed_normally,
 );
 
-/// Makes a value NULL that every schema has.
-async fn spoil(db: &TestDatabase, table: &str, column: &str, key: &str, id: Uuid) {
+/// Makes a row unreadable, by a NULL in a column that no schema allows one in.
+async fn set_to_null(db: &TestDatabase, table: &str, column: &str, key: &str, id: Uuid) {
     db.execute(&format!(
         "ALTER TABLE {table} ALTER {column} DROP NOT NULL; \
          UPDATE {table} SET {column} = NULL WHERE {key} = '{id}'"
@@ -37,7 +37,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         } else {
             "status"
         };
-        spoil(&db, table.name(), column, table.key(), odd).await;
+        set_to_null(&db, table.name(), column, table.key(), odd).await;
 
         let verbs: [&[&str]; 4] = [
             &["park", "--accept-deletion"],
@@ -48,19 +48,17 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
 
         for verb in verbs {
             // Beside it in its own stream as well.
-            let good = table.row().stream(stream).at("-8m");
-            let good = db
-                .insert(if verb == ["unpark"] {
-                    good.parked()
-                } else {
-                    good
-                })
-                .await;
+            let mut good = table.row().stream(stream).at("-8m");
+            if verb == ["unpark"] {
+                good = good.parked();
+            }
+            let good = db.insert(good).await;
+
             let named = [text(odd), text(good)];
             let words = [verb, &[&named[0], &named[1]]].concat();
-            let dry = change(&db, 0, &[&words[..], &["--dry-run"]].concat());
+            let dry_run = change(&db, 0, &[&words[..], &["--dry-run"]].concat());
             assert_eq!(
-                codes(&dry),
+                codes(&dry_run),
                 [json!("unreadable"), json!(null)],
                 "{table:?} {verb:?}"
             );
@@ -80,7 +78,6 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
                 table.key()
             ))
             .await;
-
         assert_eq!(left, 1);
     }
 }
@@ -102,7 +99,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let odd = db
         .insert(DeadLetter::outbox().source(source).stream(stream))
         .await;
-    spoil(
+    set_to_null(
         &db,
         "wh_dead_letters",
         "failure_reason",
@@ -157,7 +154,6 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         .args(["park", &text(odd), "--reason", "r", "--yes"])
         .run()
         .expect_status(6);
-
     screens.add(&park);
 }
 
@@ -167,7 +163,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
         letters.push(db.insert(DeadLetter::inbox()).await);
     }
 
-    spoil(
+    set_to_null(
         &db,
         "wh_dead_letters",
         "attempts_when_dlq",
@@ -199,7 +195,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
         .insert(DeadLetter::outbox().source(source).at("-1h").status(2))
         .await;
 
-    spoil(
+    set_to_null(
         &db,
         "wh_dead_letters",
         "recovery_status",
@@ -251,7 +247,6 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
             let letter = text(db.insert(letter.column("next_recovery_at", at)).await);
             change(&db, 0, &["dlq", "hold", &letter]);
             change(&db, 0, &["dlq", "unhold", &letter]);
-
             change(&db, 0, &["replay", &letter, "--allow-out-of-order"]);
         }
     }

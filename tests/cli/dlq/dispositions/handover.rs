@@ -8,7 +8,7 @@ use crate::on_every_era;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
 on_every_era!(
@@ -180,9 +180,7 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
 async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     let message = Uuid::now_v7();
     let dead = |at| DeadLetter::outbox().source(message).at(at);
-    let recovered = dead("-3h")
-        .status(3)
-        .column("recovered_at", crate::support::row::time("-2h"));
+    let recovered = dead("-3h").status(3).column("recovered_at", time("-2h"));
     db.insert(recovered).await;
     db.insert(dead("-90min").status(4)).await;
 

@@ -144,7 +144,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
                 "a wrong sku",
             ])
             .args(["--allow-lossy", "--allow-out-of-order"])
-            .args(more.iter().copied())
+            .args(more)
             .stdin("{\"sku\": 7}")
             .run()
     };
@@ -291,7 +291,7 @@ async fn an_import_continues_only_from_the_approved_file() {
     let run = |lines: &str, args: &[&str]| {
         Whizbang::new(&guarded.db)
             .env("WHIZBANG_DATABASE_URL", &guarded.maria.url)
-            .args(args.iter().copied())
+            .args(args)
             .args([
                 "--chunk",
                 "2",

@@ -57,7 +57,7 @@ impl GuardedDatabase {
     fn run(&self, operator: &Operator, args: &[&str]) -> Output {
         Whizbang::new(&self.db)
             .env("WHIZBANG_DATABASE_URL", &operator.url)
-            .args(args.iter().copied())
+            .args(args)
             .args(["--reason", "known cause", "-o", "json"])
             .run()
     }

@@ -55,7 +55,7 @@ async fn only_the_owner_sets_the_policy() {
         Whizbang::new(&guarded.db)
             .by_owner()
             .args(["policy", "set"])
-            .args(args.iter().copied())
+            .args(args)
             .args(fixed)
             .run()
     };

@@ -2,13 +2,14 @@
 //! if that is enough.
 
 use serde_json::json;
+use uuid::Uuid;
 
 use super::{program, replay, summary, totals};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
-use crate::support::row::Row;
+use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
 on_every_era_and_e!(
@@ -25,12 +26,9 @@ on_every_era_and_e!(
 
 async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let outbox = || DeadLetter::outbox().message_type("Bulk.Placed");
-    let message = uuid::Uuid::now_v7();
-    let settled = uuid::Uuid::now_v7();
-    let recovered = |row: Row, at| {
-        row.status(3)
-            .column("recovered_at", crate::support::row::time(at))
-    };
+    let message = Uuid::now_v7();
+    let settled = Uuid::now_v7();
+    let recovered = |row: Row, at| row.status(3).column("recovered_at", time(at));
     db.insert(recovered(
         outbox().source(message).generation("1.0").at("-3h"),
         "-2h",
@@ -72,8 +70,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         .await;
     assert!([1, 3].contains(&status), "{status}");
     assert_eq!(
-        db.scalar::<uuid::Uuid>("SELECT message_id FROM wh_outbox")
-            .await,
+        db.scalar::<Uuid>("SELECT message_id FROM wh_outbox").await,
         message
     );
 }
@@ -81,11 +78,9 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
 async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabase) {
     for by_id in [false, true] {
         let kind = if by_id { "Ids.Placed" } else { "Filter.Placed" };
-        let message = uuid::Uuid::now_v7();
+        let message = Uuid::now_v7();
         let letter = || DeadLetter::outbox().message_type(kind).source(message);
-        let settled = letter()
-            .status(3)
-            .column("recovered_at", crate::support::row::time("-2h"));
+        let settled = letter().status(3).column("recovered_at", time("-2h"));
         db.insert(settled.generation("1.0").at("-3h")).await;
         db.insert(letter().at("-1h")).await;
 
@@ -126,7 +121,7 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
     // Over a network, the number of statements determines the cost.
     let statements = |words: &[&str]| -> Vec<String> {
         let output = Whizbang::new(&db)
-            .args(words.iter().copied())
+            .args(words)
             .args(["--reason", "r", "--yes", "-vv"])
             .run();
         let stderr = output.expect_status(0).stderr;
@@ -193,9 +188,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
         );
 
         for answer in ["n", "y"] {
-            let program = Whizbang::new(&db)
-                .args(words.iter().copied())
-                .args(["--reason", "r"]);
+            let program = Whizbang::new(&db).args(&words).args(["--reason", "r"]);
             let mut terminal = program.spawn_on_terminal();
             terminal.expect("4 matched, 2 can be replayed; 2 will be skipped");
             terminal.expect("replay 2 of 4?");
@@ -242,7 +235,7 @@ async fn warnings_are_reported_by_kind(db: TestDatabase) {
 }
 
 async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
-    let stream = uuid::Uuid::now_v7();
+    let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-3h").parked())
         .await;
 
@@ -288,7 +281,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
             );
 
             let mut terminal = Whizbang::new(&db)
-                .args(words.iter().copied())
+                .args(words)
                 .args(["--reason", "r"])
                 .spawn_on_terminal();
             terminal.expect(warning);
@@ -318,7 +311,7 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
     let shown = |selection: &[&str]| {
         let program = Whizbang::new(&db)
             .args(["replay", "--dry-run"])
-            .args(selection.iter().copied());
+            .args(selection);
         program.run().expect_status(0)
     };
     screens.add(&shown(&[&ids[0]]));

@@ -283,7 +283,7 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
                 "r",
                 "--yes",
             ])
-            .args(args.iter().copied())
+            .args(args)
             .stdin(ids.clone())
             .run()
     };

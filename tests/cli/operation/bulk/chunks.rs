@@ -1,6 +1,7 @@
 //! A bulk change is applied and recorded chunk by chunk.
 
 use serde_json::Value;
+use uuid::Uuid;
 
 use super::{OVERRIDES, assert_audit_has_items, fill, program, replay, state, summary, totals};
 use crate::support::command::{Output, Whizbang};
@@ -137,7 +138,7 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     fill(&db, 20).await;
 
     // One is back already, one has no body.
-    let back: uuid::Uuid = db
+    let back: Uuid = db
         .scalar("SELECT source_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
         .await;
     db.insert(Row::outbox().id(back)).await;

@@ -1,6 +1,7 @@
 //! What is shown and asked before a bulk change begins.
 
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use super::{OVERRIDES, fill, lines_with, program, replay, state, totals};
 use crate::on_every_era;
@@ -92,9 +93,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     .concat();
 
     for (answer, status, moved) in [("n", 5, 0), ("y", 0, 3)] {
-        let mut terminal = Whizbang::new(&db)
-            .args(words.iter().copied())
-            .spawn_on_terminal();
+        let mut terminal = Whizbang::new(&db).args(&words).spawn_on_terminal();
         terminal.expect("3 matched, 3 can be replayed");
         terminal.expect("replay 3 of 3?");
         terminal.send(&format!("{answer}\r"));
@@ -152,7 +151,7 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
 
     let observed = db.era() != Era::B;
     if observed {
-        let message: uuid::Uuid = db
+        let message: Uuid = db
             .scalar(&format!(
                 "SELECT source_id FROM wh_dead_letters WHERE dead_letter_id = '{seen}'"
             ))

@@ -1,6 +1,9 @@
 //! Interference with a chunk in flight: a cancel, Ctrl-C, or another part of the same stream.
 
+use std::time::Duration;
+
 use nix::sys::signal::Signal;
+use uuid::Uuid;
 
 use super::{assert_audit_has_items, fill, plan, program, resume, show_operation, state, totals};
 use crate::cross_cutting::failures::{hold, until, until_it_waits};
@@ -138,7 +141,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
         .spawn();
     until_it_waits(&db).await;
     applying.signal(Signal::SIGINT);
-    tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+    tokio::time::sleep(Duration::from_millis(100)).await;
     drop(holder);
 
     let stopped = applying.wait().expect_status(130);
@@ -173,7 +176,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
         .await;
 
     // The rest of that stream must keep waiting.
-    tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+    tokio::time::sleep(Duration::from_millis(500)).await;
     assert_eq!(state(&db).await, (57, 57));
 
     drop(holder);
@@ -235,7 +238,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
         .await;
 
         // Nobody else comes.
-        tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+        tokio::time::sleep(Duration::from_millis(200)).await;
         until(&db, &format!("count(*) = {connections}")).await;
         if connections == 1 {
             applying.signal(Signal::SIGINT);
@@ -268,7 +271,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
 async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
     fill(&db, 30).await;
     let operation = plan(&db);
-    let held: uuid::Uuid = db
+    let held: Uuid = db
         .scalar(
             "SELECT dead_letter_id FROM wh_dead_letters ORDER BY stream_id DESC, source_id DESC \
              LIMIT 1",

@@ -48,12 +48,9 @@ const OVERRIDES: [&str; 4] = [
 ];
 
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db).args(args.iter().copied()).args([
-        "--reason",
-        "the broker is back",
-        "-o",
-        "json",
-    ])
+    Whizbang::new(db)
+        .args(args)
+        .args(["--reason", "the broker is back", "-o", "json"])
 }
 
 fn replay(db: &TestDatabase, args: &[&str]) -> Whizbang {
@@ -143,7 +140,7 @@ fn show_operation(db: &TestDatabase, operation: &str) -> Output {
 
 fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
     let show = Whizbang::new(db).args(["operation", "show", operation, "--outcomes", "-o", "json"]);
-    show.args(args.iter().copied()).run().expect_status(0)
+    show.args(args).run().expect_status(0)
 }
 
 /// Runs a worker alongside whizbang. Returns whizbang's output and what the worker ran.

@@ -1,5 +1,7 @@
 //! Dead letters that are held for an operation until it comes to them.
 
+use uuid::Uuid;
+
 use super::{assert_audit_has_items, fill, program, replay, resume, state, summary, totals};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -86,7 +88,7 @@ async fn a_cancel_releases_what_was_reserved(db: TestDatabase) {
 async fn a_later_decision_is_kept(db: TestDatabase) {
     fill(&db, 4).await;
     let operation = planned(&db).await;
-    let other: uuid::Uuid = db
+    let other: Uuid = db
         .scalar("SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
         .await;
     program(&db, &["dlq", "give-up", &other.to_string(), "--yes"])
@@ -115,7 +117,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
         .await;
 
     let operation = planned(&db).await;
-    let ids: Vec<uuid::Uuid> = db
+    let ids: Vec<Uuid> = db
         .scalar("SELECT array_agg(dead_letter_id ORDER BY source_id) FROM wh_dead_letters")
         .await;
     program(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"])
