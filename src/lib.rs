@@ -30,7 +30,7 @@ mod settings;
 mod store;
 
 pub use cli::run;
-pub use output::terminal::Streams;
+pub use output::terminal::StandardStreams;
 pub use settings::Env;
 
 /// The few internals that this repository's tests and benchmarks use. They may change at any time.
@@ -43,17 +43,17 @@ pub mod testing {
     pub use crate::cli::help::{examples, with_pages};
     pub use crate::cli::report_kinds::kinds;
     pub use crate::demo::{packages, server, worker};
-    pub use crate::domain::change::{Action, Actor, ItemResult, Outcome};
+    pub use crate::domain::change::{Actor, ChangeAction, ItemOutcome, ItemResult};
     pub use crate::domain::recovery_policy::{PolicyStep, next_step};
-    pub use crate::domain::scope::Scope;
-    pub use crate::invocation::suggest::Command;
-    pub use crate::output::format::{Column, Outline, fields_markdown};
-    pub use crate::settings::{SettingsFlags, VARIABLES, resolve};
-    pub use crate::store::operator::approvals::Decision;
+    pub use crate::domain::scope::ServiceScope;
+    pub use crate::invocation::suggest::SuggestedCommand;
+    pub use crate::output::format::{Column, ReportOutline, fields_markdown};
+    pub use crate::settings::{ConnectionArgs, VARIABLES, resolve};
+    pub use crate::store::operator::approvals::ApprovalDecision;
     pub use crate::store::operator::bulk::Attribution;
     pub use crate::store::service::schema::capabilities::Capabilities;
     pub use crate::store::service::schema::whizbang_schema;
-    pub use crate::store::{AuditedTx, Limits, Query, ReadTx, Request, Store};
+    pub use crate::store::{AuditedTx, OperationSpec, Query, ReadTx, Store, StoreTimeouts};
 
     /// The scripts for shells.
     pub mod completions {
@@ -77,7 +77,7 @@ pub mod testing {
 
     /// Asks whether other instances work on rows.
     pub mod instances {
-        pub use crate::store::service::health::instances::others_work;
+        pub use crate::store::service::health::instances::others_are_active;
     }
 
     /// A function that writes, for the doctest which shows that a reader cannot call it.

@@ -4,6 +4,6 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     let env = whizbang::Env::from_process();
-    let streams = whizbang::Streams::of_process();
+    let streams = whizbang::StandardStreams::from_process();
     ExitCode::from(whizbang::run(std::env::args_os().collect(), env, streams) as u8)
 }

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use tempfile::TempDir;
-use whizbang::testing::server::{Listen, OwnedServer, Server, ServerSpec};
-use whizbang::testing::whizbang_schema::{self, Shape};
+use whizbang::testing::server::{ListenMode, LocalServer, OwnedServer, ServerSpec};
+use whizbang::testing::whizbang_schema::{self, SchemaShape};
 
 const SCHEMA: &str = "orders";
 
@@ -48,11 +48,11 @@ impl Bench {
 
         let spec = ServerSpec {
             folder: folders[0].path().to_path_buf(),
-            listen: Listen::SocketAndTcp(0),
+            listen: ListenMode::SocketAndTcp(0),
             settings,
             durable,
         };
-        let server = Server::start(&spec).unwrap().stop_when_dropped();
+        let server = LocalServer::start(&spec).unwrap().stop_when_dropped();
 
         Self {
             server,
@@ -145,9 +145,9 @@ impl Bench {
         );
 
         let shape = match era {
-            "c" => Shape::C,
-            "d" => Shape::D,
-            _ => Shape::Complete,
+            "c" => SchemaShape::C,
+            "d" => SchemaShape::D,
+            _ => SchemaShape::Complete,
         };
 
         for (file, _) in whizbang_schema::files(shape) {

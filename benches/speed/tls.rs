@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fs, io};
 
-use whizbang::testing::server::Account;
+use whizbang::testing::server::ServerAccount;
 
 /// Creates a certificate and key owned by the server's user. Returns `None` without `openssl`.
 pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
@@ -41,7 +41,7 @@ pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
 }
 
 fn hand_to_server_account(folder: &Path, files: &[&Path]) -> io::Result<()> {
-    let account = Account::for_server().map_err(io::Error::other)?;
+    let account = ServerAccount::for_server().map_err(io::Error::other)?;
     fs::set_permissions(folder, fs::Permissions::from_mode(0o755))?;
     for file in files {
         fs::set_permissions(file, fs::Permissions::from_mode(0o600))?;

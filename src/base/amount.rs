@@ -39,7 +39,7 @@ impl Amount {
     }
 
     /// Compares by value: `12.5` equals `12.50`.
-    pub fn is_as_much_as(self, other: Self) -> bool {
+    pub fn eq_by_value(self, other: Self) -> bool {
         self.normalized() == other.normalized()
     }
 
@@ -162,7 +162,7 @@ mod tests {
             ("1", "1.01", false),
         ] {
             assert_eq!(
-                amount(left).is_as_much_as(amount(right)),
+                amount(left).eq_by_value(amount(right)),
                 same,
                 "{left} {right}"
             );

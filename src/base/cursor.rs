@@ -4,7 +4,7 @@ use std::fmt::{self, Write};
 use std::str::FromStr;
 
 /// A list's sort key, convertible to and from text parts.
-pub trait Position: Ord + Clone {
+pub trait CursorKey: Ord + Clone {
     fn parts(&self) -> Vec<String>;
     /// Returns `None` if the parts belong to another list.
     fn from_parts(parts: &[&str]) -> Option<Self>;
@@ -12,21 +12,21 @@ pub trait Position: Ord + Clone {
 
 /// The position after which a list continues.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cursor(String);
+pub struct PageCursor(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the cursor doesn't belong to this list")]
 pub struct ForeignCursor;
 
-impl Cursor {
+impl PageCursor {
     /// The cursor after a row of `service` with this key.
-    pub fn encode<K: Position>(key: &K, service: &str) -> Self {
+    pub fn encode<K: CursorKey>(key: &K, service: &str) -> Self {
         let parts: Vec<String> = key.parts().iter().map(|part| escape(part)).collect();
         Self(format!("{}~{}", parts.join("~"), escape(service)))
     }
 
     /// Returns the key and the service.
-    pub fn decode<K: Position>(&self) -> Result<(K, String), ForeignCursor> {
+    pub fn decode<K: CursorKey>(&self) -> Result<(K, String), ForeignCursor> {
         let mut parts = self
             .0
             .split('~')
@@ -68,13 +68,13 @@ fn unescape(part: &str) -> Option<String> {
     String::from_utf8(bytes).ok()
 }
 
-impl fmt::Display for Cursor {
+impl fmt::Display for PageCursor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl FromStr for Cursor {
+impl FromStr for PageCursor {
     type Err = ForeignCursor;
 
     fn from_str(text: &str) -> Result<Self, ForeignCursor> {
@@ -92,7 +92,7 @@ mod tests {
     #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
     struct Name(String);
 
-    impl Position for Name {
+    impl CursorKey for Name {
         fn parts(&self) -> Vec<String> {
             vec![self.0.clone(), "-5".to_owned()]
         }
@@ -115,18 +115,18 @@ mod tests {
             "~~",
         ] {
             let key = Name(name.to_owned());
-            let cursor = Cursor::encode(&key, name).to_string();
+            let cursor = PageCursor::encode(&key, name).to_string();
             assert!(
                 !cursor.contains(|c: char| c.is_control() || " `$'\"[\\\u{202e}".contains(c)),
                 "{cursor}"
             );
 
-            let parsed: Cursor = cursor.parse().unwrap();
+            let parsed: PageCursor = cursor.parse().unwrap();
             assert_eq!(parsed.decode::<Name>(), Ok((key, name.to_owned())));
         }
 
         assert_eq!(
-            "a%zz~-5~s".parse::<Cursor>().unwrap().decode::<Name>(),
+            "a%zz~-5~s".parse::<PageCursor>().unwrap().decode::<Name>(),
             Err(ForeignCursor)
         );
     }

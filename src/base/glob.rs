@@ -9,7 +9,7 @@ use std::str::FromStr;
 pub const MAX_PATTERN_BYTES: usize = 16 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Token {
+enum GlobToken {
     Literal(char),
     /// `?`
     AnyChar,
@@ -21,7 +21,7 @@ enum Token {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Glob {
     source: String,
-    tokens: Vec<Token>,
+    tokens: Vec<GlobToken>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,10 +43,10 @@ impl Glob {
         let mut like = String::with_capacity(self.source.len() + 8);
         for token in &self.tokens {
             match token {
-                Token::AnyText => like.push('%'),
-                Token::AnyChar => like.push('_'),
-                Token::Literal(c @ ('%' | '_' | '\\')) => like.extend(['\\', *c]),
-                Token::Literal(c) => like.push(*c),
+                GlobToken::AnyText => like.push('%'),
+                GlobToken::AnyChar => like.push('_'),
+                GlobToken::Literal(c @ ('%' | '_' | '\\')) => like.extend(['\\', *c]),
+                GlobToken::Literal(c) => like.push(*c),
             }
         }
         like
@@ -56,23 +56,23 @@ impl Glob {
     /// names.
     ///
     /// `OrderPlaced` then also matches `Shop.Orders.OrderPlaced, Shop`.
-    pub fn with_last_parts(&self) -> Vec<Self> {
+    pub fn with_qualified_variants(&self) -> Vec<Self> {
         let has_wildcard = self
             .tokens
             .iter()
-            .any(|token| !matches!(token, Token::Literal(_)));
+            .any(|token| !matches!(token, GlobToken::Literal(_)));
         if has_wildcard {
             return vec![self.clone()];
         }
 
         // Nothing, a namespace or an enclosing type.
-        let prefixes: [&[Token]; 3] = [
+        let prefixes: [&[GlobToken]; 3] = [
             &[],
-            &[Token::AnyText, Token::Literal('.')],
-            &[Token::AnyText, Token::Literal('+')],
+            &[GlobToken::AnyText, GlobToken::Literal('.')],
+            &[GlobToken::AnyText, GlobToken::Literal('+')],
         ];
         // Nothing, or an assembly name.
-        let suffixes: [&[Token]; 2] = [&[], &[Token::Literal(','), Token::AnyText]];
+        let suffixes: [&[GlobToken]; 2] = [&[], &[GlobToken::Literal(','), GlobToken::AnyText]];
 
         let mut variants = Vec::new();
         for prefix in prefixes {
@@ -87,7 +87,7 @@ impl Glob {
     }
 
     pub fn matches_all(&self) -> bool {
-        self.tokens == [Token::AnyText]
+        self.tokens == [GlobToken::AnyText]
     }
 
     /// Whether the whole `text` matches, as `LIKE` would say.
@@ -100,16 +100,16 @@ impl Glob {
         loop {
             let mut chars = rest.chars();
             match (self.tokens.get(index), chars.next()) {
-                (Some(Token::AnyText), _) => {
+                (Some(GlobToken::AnyText), _) => {
                     index += 1;
                     backtrack = Some((index, rest));
                 }
                 (None, None) => return true,
-                (Some(Token::AnyChar), Some(_)) => {
+                (Some(GlobToken::AnyChar), Some(_)) => {
                     index += 1;
                     rest = chars.as_str();
                 }
-                (Some(Token::Literal(expected)), Some(c)) if *expected == c => {
+                (Some(GlobToken::Literal(expected)), Some(c)) if *expected == c => {
                     index += 1;
                     rest = chars.as_str();
                 }
@@ -148,14 +148,14 @@ impl FromStr for Glob {
             let token = match c {
                 '\0' => return Err(InvalidGlob::Nul),
                 // Consecutive stars mean the same as one.
-                '*' if tokens.last() == Some(&Token::AnyText) => continue,
-                '*' => Token::AnyText,
-                '?' => Token::AnyChar,
+                '*' if tokens.last() == Some(&GlobToken::AnyText) => continue,
+                '*' => GlobToken::AnyText,
+                '?' => GlobToken::AnyChar,
                 '\\' => match chars.next().ok_or(InvalidGlob::TrailingBackslash)? {
                     '\0' => return Err(InvalidGlob::Nul),
-                    c => Token::Literal(c),
+                    c => GlobToken::Literal(c),
                 },
-                c => Token::Literal(c),
+                c => GlobToken::Literal(c),
             };
             tokens.push(token);
         }
@@ -214,7 +214,7 @@ mod tests {
     fn a_plain_name_matches_qualified_type_names() {
         let finds = |pattern: &str, name: &str| {
             glob(pattern)
-                .with_last_parts()
+                .with_qualified_variants()
                 .iter()
                 .any(|pattern| pattern.matches(name))
         };

@@ -7,14 +7,14 @@ use serde_json::{Map, Number, Value};
 
 /// A document and its redacted copy.
 #[derive(Clone, Copy, Debug)]
-pub struct Side<'v> {
+pub struct DiffSide<'v> {
     pub value: &'v Value,
     pub shown: &'v Value,
 }
 
 /// How numbers are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Numbers {
+pub enum NumberComparison {
     /// `1.0` equals `1`.
     #[default]
     ByValue,
@@ -24,7 +24,7 @@ pub enum Numbers {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Change {
+pub enum DifferenceKind {
     /// Only in the right document.
     Added,
     /// Only in the left document.
@@ -32,7 +32,7 @@ pub enum Change {
     Changed,
 }
 
-impl Change {
+impl DifferenceKind {
     /// Its name in JSON.
     pub fn name(self) -> &'static str {
         self.into()
@@ -41,10 +41,10 @@ impl Change {
 
 /// One place in which two documents differ.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Difference {
+pub struct JsonDifference {
     /// Object keys and array indexes. An added element has its index in the right document.
     pub path: Vec<String>,
-    pub change: Change,
+    pub change: DifferenceKind,
     /// The redacted value on the left.
     pub left: Option<Value>,
     /// The redacted value on the right.
@@ -54,7 +54,11 @@ pub struct Difference {
 /// Lists the differences in the left document's key order.
 ///
 /// Arrays are compared by position, after dropping their common prefix and suffix.
-pub fn differences(left: Side<'_>, right: Side<'_>, numbers: Numbers) -> Vec<Difference> {
+pub fn differences(
+    left: DiffSide<'_>,
+    right: DiffSide<'_>,
+    numbers: NumberComparison,
+) -> Vec<JsonDifference> {
     let mut differ = Differ {
         numbers,
         ..Differ::default()
@@ -65,13 +69,13 @@ pub fn differences(left: Side<'_>, right: Side<'_>, numbers: Numbers) -> Vec<Dif
 
 #[derive(Default)]
 struct Differ {
-    numbers: Numbers,
+    numbers: NumberComparison,
     path: Vec<String>,
-    differences: Vec<Difference>,
+    differences: Vec<JsonDifference>,
 }
 
 impl Differ {
-    fn compare(&mut self, left: Side<'_>, right: Side<'_>) {
+    fn compare(&mut self, left: DiffSide<'_>, right: DiffSide<'_>) {
         if self.are_equal(left.value, right.value) {
             return;
         }
@@ -81,20 +85,20 @@ impl Differ {
         } else if let (Some(left), Some(right)) = (as_array(left), as_array(right)) {
             self.compare_arrays(left, right);
         } else {
-            self.add_difference(Change::Changed, Some(left), Some(right));
+            self.add_difference(DifferenceKind::Changed, Some(left), Some(right));
         }
     }
 
     fn compare_objects(&mut self, left: ObjectSide<'_>, right: ObjectSide<'_>) {
         for (key, value) in left.value {
             let shown = left.shown.get(key).unwrap_or(&Value::Null);
-            let left_member = Side { value, shown };
+            let left_member = DiffSide { value, shown };
 
             self.path.push(key.clone());
             if let (Some(value), Some(shown)) = (right.value.get(key), right.shown.get(key)) {
-                self.compare(left_member, Side { value, shown });
+                self.compare(left_member, DiffSide { value, shown });
             } else {
-                self.add_difference(Change::Removed, Some(left_member), None);
+                self.add_difference(DifferenceKind::Removed, Some(left_member), None);
             }
             self.path.pop();
         }
@@ -106,7 +110,7 @@ impl Differ {
 
             let shown = right.shown.get(key).unwrap_or(&Value::Null);
             self.path.push(key.clone());
-            self.add_difference(Change::Added, None, Some(Side { value, shown }));
+            self.add_difference(DifferenceKind::Added, None, Some(DiffSide { value, shown }));
             self.path.pop();
         }
     }
@@ -126,9 +130,9 @@ impl Differ {
         for index in common_prefix..left_end.max(right_end) {
             self.path.push(index.to_string());
             if index >= left_end {
-                self.add_difference(Change::Added, None, Some(right.element(index)));
+                self.add_difference(DifferenceKind::Added, None, Some(right.element(index)));
             } else if index >= right_end {
-                self.add_difference(Change::Removed, Some(left.element(index)), None);
+                self.add_difference(DifferenceKind::Removed, Some(left.element(index)), None);
             } else {
                 self.compare(left.element(index), right.element(index));
             }
@@ -138,13 +142,18 @@ impl Differ {
 
     fn are_equal(&self, left: &Value, right: &Value) -> bool {
         match self.numbers {
-            Numbers::ByValue => equal_by_value(left, right),
-            Numbers::AsWritten => left == right,
+            NumberComparison::ByValue => equal_by_value(left, right),
+            NumberComparison::AsWritten => left == right,
         }
     }
 
-    fn add_difference(&mut self, change: Change, left: Option<Side<'_>>, right: Option<Side<'_>>) {
-        self.differences.push(Difference {
+    fn add_difference(
+        &mut self,
+        change: DifferenceKind,
+        left: Option<DiffSide<'_>>,
+        right: Option<DiffSide<'_>>,
+    ) {
+        self.differences.push(JsonDifference {
             path: self.path.clone(),
             change,
             left: left.map(|side| side.shown.clone()),
@@ -168,8 +177,8 @@ struct ArraySide<'v> {
 }
 
 impl<'v> ArraySide<'v> {
-    fn element(&self, index: usize) -> Side<'v> {
-        Side {
+    fn element(&self, index: usize) -> DiffSide<'v> {
+        DiffSide {
             value: &self.value[index],
             shown: &self.shown[index],
         }
@@ -177,14 +186,14 @@ impl<'v> ArraySide<'v> {
 }
 
 /// Returns `None` if the value is not an object, or is redacted as a whole.
-fn as_object(side: Side<'_>) -> Option<ObjectSide<'_>> {
+fn as_object(side: DiffSide<'_>) -> Option<ObjectSide<'_>> {
     Some(ObjectSide {
         value: side.value.as_object()?,
         shown: side.shown.as_object()?,
     })
 }
 
-fn as_array(side: Side<'_>) -> Option<ArraySide<'_>> {
+fn as_array(side: DiffSide<'_>) -> Option<ArraySide<'_>> {
     let value = side.value.as_array()?;
     let shown = side.shown.as_array()?;
     (value.len() == shown.len()).then_some(ArraySide { value, shown })
@@ -267,12 +276,12 @@ mod tests {
     fn diff(left: &str, right: &str) -> Vec<(String, &'static str, Option<Value>, Option<Value>)> {
         let left: Value = serde_json::from_str(left).unwrap();
         let right: Value = serde_json::from_str(right).unwrap();
-        let side = |value| Side {
+        let side = |value| DiffSide {
             value,
             shown: value,
         };
 
-        differences(side(&left), side(&right), Numbers::ByValue)
+        differences(side(&left), side(&right), NumberComparison::ByValue)
             .into_iter()
             .map(|difference| {
                 (
@@ -315,11 +324,11 @@ mod tests {
         let count_differences = |left: &str, right: &str| {
             let left: Value = serde_json::from_str(left).unwrap();
             let right: Value = serde_json::from_str(right).unwrap();
-            let side = |value| Side {
+            let side = |value| DiffSide {
                 value,
                 shown: value,
             };
-            differences(side(&left), side(&right), Numbers::AsWritten).len()
+            differences(side(&left), side(&right), NumberComparison::AsWritten).len()
         };
         assert_eq!(
             count_differences(
@@ -382,15 +391,15 @@ mod tests {
         let right = json!({"token": {"a": 2}, "n": [1, 3]});
         let shown = json!({"token": "[redacted]", "n": "[redacted]"});
         let found = differences(
-            Side {
+            DiffSide {
                 value: &left,
                 shown: &shown,
             },
-            Side {
+            DiffSide {
                 value: &right,
                 shown: &shown,
             },
-            Numbers::ByValue,
+            NumberComparison::ByValue,
         );
         let paths: Vec<_> = found.iter().map(|found| found.path.join(".")).collect();
         assert_eq!(paths, ["token", "n"]);
@@ -410,16 +419,16 @@ mod tests {
             let a = json!({"items": left});
             let b = json!({"items": right});
             let found = differences(
-                Side { value: &a, shown: &a },
-                Side { value: &b, shown: &b },
-                Numbers::ByValue,
+                DiffSide { value: &a, shown: &a },
+                DiffSide { value: &b, shown: &b },
+                NumberComparison::ByValue,
             );
             prop_assert_eq!(found.is_empty(), left == right);
 
             let count = |change| found.iter().filter(|found| found.change == change).count();
             prop_assert_eq!(
-                left.len() + count(Change::Added),
-                right.len() + count(Change::Removed)
+                left.len() + count(DifferenceKind::Added),
+                right.len() + count(DifferenceKind::Removed)
             );
         }
     }

@@ -4,25 +4,25 @@
 use std::cell::OnceCell;
 
 use super::instant::Instant;
-use super::time_input::{Day, TypedTime, parse_duration};
+use super::time_input::{LocalDay, TypedTime, parse_duration};
 
 #[derive(Clone, Debug)]
-pub struct Bound {
+pub struct TimeBound {
     text: String,
     typed: TypedTime,
     resolved: OnceCell<Instant>,
 }
 
-impl Bound {
+impl TimeBound {
     /// Parses a TIME, or a duration before now. The error says what to write instead.
     pub fn parse(text: &str) -> Result<Self, String> {
         let typed = match parse_duration(text) {
             Ok(age) => TypedTime::Ago(age),
-            Err(_) => text.parse::<TypedTime>()?.on(Day::Last),
+            Err(_) => text.parse::<TypedTime>()?.with_default_day(LocalDay::Last),
         };
 
         // Any value for "now" is enough to check that this is a valid time.
-        typed.at(Instant::from_unix_micros(0))?;
+        typed.resolve(Instant::from_unix_micros(0))?;
         Ok(Self {
             text: text.trim().to_owned(),
             typed,
@@ -37,7 +37,7 @@ impl Bound {
     }
 
     /// A bound that is resolved already.
-    pub fn at(time: Instant) -> Self {
+    pub fn from_instant(time: Instant) -> Self {
         Self {
             text: time.to_string(),
             typed: TypedTime::Ago(std::time::Duration::ZERO),
@@ -47,8 +47,10 @@ impl Bound {
 
     /// Resolves the bound on the first call and keeps the result, so that all pages and services
     /// agree.
-    pub fn fix(&self, now: Instant) -> Instant {
-        *self.resolved.get_or_init(|| self.typed.nearest(now))
+    pub fn resolve(&self, now: Instant) -> Instant {
+        *self
+            .resolved
+            .get_or_init(|| self.typed.resolve_clamped(now))
     }
 
     /// Says how a local time was interpreted. Returns `None` if the text means the same in every
@@ -73,11 +75,11 @@ mod tests {
     #[test]
     fn a_duration_is_resolved_only_once() {
         for text in ["1h", "1h ago"] {
-            let bound = Bound::parse(text).unwrap();
-            let fixed = bound.fix(NOW);
+            let bound = TimeBound::parse(text).unwrap();
+            let fixed = bound.resolve(NOW);
             assert_eq!(NOW.since(fixed), Some(Duration::from_secs(3_600)), "{text}");
             assert_eq!(
-                bound.fix(NOW.saturating_add(Duration::from_secs(60))),
+                bound.resolve(NOW.saturating_add(Duration::from_secs(60))),
                 fixed,
                 "{text}"
             );
@@ -87,14 +89,14 @@ mod tests {
     #[test]
     fn an_invalid_time_is_refused_at_parsing() {
         for text in ["soon", "", "11.12.2026", "infinity", "900000y ago"] {
-            assert!(Bound::parse(text).is_err(), "{text}");
+            assert!(TimeBound::parse(text).is_err(), "{text}");
         }
     }
 
     #[test]
     fn the_error_for_an_infinite_bound_does_not_suggest_a_change() {
         for text in ["infinity", "-infinity", " Never "] {
-            let error = Bound::parse(text).unwrap_err();
+            let error = TimeBound::parse(text).unwrap_err();
             assert!(
                 error.contains("omit it") && !error.contains("park"),
                 "{text}: {error}"

@@ -31,12 +31,14 @@ const SKIPPED_BY_CLOCK_CHANGE: &str =
 ///
 /// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
 pub fn parse_time(text: &str, now: Instant) -> Result<Instant, String> {
-    parse_finite(text)?.at(now)
+    parse_finite(text)?.resolve(now)
 }
 
 /// Like [`parse_time`], for a future time: `22:00` means its next occurrence.
-pub fn parse_coming_time(text: &str, now: Instant) -> Result<Instant, String> {
-    parse_finite(text)?.on(Day::Next).at(now)
+pub fn parse_future_time(text: &str, now: Instant) -> Result<Instant, String> {
+    parse_finite(text)?
+        .with_default_day(LocalDay::Next)
+        .resolve(now)
 }
 
 fn parse_finite(text: &str) -> Result<TypedTime, String> {
@@ -53,12 +55,12 @@ pub enum TypedTime {
     Ahead(Duration),
     Ago(Duration),
     /// A wall-clock time.
-    Local(Day, NaiveTime),
+    Local(LocalDay, NaiveTime),
 }
 
 /// The day of a local time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Day {
+pub enum LocalDay {
     Date(NaiveDate),
     Yesterday,
     Today,
@@ -68,14 +70,14 @@ pub enum Day {
     /// The day of its next occurrence.
     Next,
     /// No day was given.
-    Unsaid,
+    Unspecified,
 }
 
 impl TypedTime {
     /// Resolves the time relative to `now`.
     ///
     /// Fails if it is outside the years 0000 to 9999, ambiguous, or skipped by a clock change.
-    pub fn at(self, now: Instant) -> Result<Instant, String> {
+    pub fn resolve(self, now: Instant) -> Result<Instant, String> {
         if let Self::Local(day, time) = self {
             return resolve_local(day, time, now);
         }
@@ -100,16 +102,16 @@ impl TypedTime {
         }
     }
 
-    /// Like [`at`](Self::at), but clamps to the supported range.
-    pub fn nearest(self, now: Instant) -> Instant {
+    /// Like [`resolve`](Self::resolve), but clamps to the supported range.
+    pub fn resolve_clamped(self, now: Instant) -> Instant {
         self.saturated(now).clamp(EARLIEST, LATEST)
     }
 
     /// Supplies the day for a local time that has none.
     #[must_use]
-    pub fn on(self, day: Day) -> Self {
+    pub fn with_default_day(self, day: LocalDay) -> Self {
         match self {
-            Self::Local(Day::Unsaid, time) => Self::Local(day, time),
+            Self::Local(LocalDay::Unspecified, time) => Self::Local(day, time),
             other => other,
         }
     }
@@ -136,7 +138,7 @@ impl TypedTime {
 }
 
 /// Fails unless the local time denotes exactly one instant.
-fn resolve_local(day: Day, time: NaiveTime, now: Instant) -> Result<Instant, String> {
+fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant, String> {
     let Some(local) = on_day(day, time, now) else {
         let time = time.format("%H:%M");
         return Err(format!(
@@ -156,7 +158,7 @@ fn resolve_local(day: Day, time: NaiveTime, now: Instant) -> Result<Instant, Str
 }
 
 /// Combines day and time, or returns `None` if no day was given.
-fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
+fn on_day(day: LocalDay, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
     let now = DateTime::from_timestamp_micros(now.unix_micros()?)?
         .with_timezone(&Local)
         .naive_local();
@@ -165,15 +167,15 @@ fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
     let tomorrow = today.checked_add_days(Days::new(1))?;
 
     let date = match day {
-        Day::Date(date) => date,
-        Day::Yesterday => yesterday,
-        Day::Today => today,
-        Day::Tomorrow => tomorrow,
-        Day::Last if time <= now.time() => today,
-        Day::Last => yesterday,
-        Day::Next if time > now.time() => today,
-        Day::Next => tomorrow,
-        Day::Unsaid => return None,
+        LocalDay::Date(date) => date,
+        LocalDay::Yesterday => yesterday,
+        LocalDay::Today => today,
+        LocalDay::Tomorrow => tomorrow,
+        LocalDay::Last if time <= now.time() => today,
+        LocalDay::Last => yesterday,
+        LocalDay::Next if time > now.time() => today,
+        LocalDay::Next => tomorrow,
+        LocalDay::Unspecified => return None,
     };
     Some(date.and_time(time))
 }
@@ -212,18 +214,18 @@ impl FromStr for TypedTime {
 /// Fails if ambiguous.
 fn parse_local(lower: &str) -> Result<Option<TypedTime>, String> {
     if let Some(time) = parse_time_of_day(lower) {
-        return Ok(Some(TypedTime::Local(Day::Unsaid, time)));
+        return Ok(Some(TypedTime::Local(LocalDay::Unspecified, time)));
     }
 
     let names = [
-        ("yesterday", Day::Yesterday),
-        ("today", Day::Today),
-        ("tomorrow", Day::Tomorrow),
+        ("yesterday", LocalDay::Yesterday),
+        ("today", LocalDay::Today),
+        ("tomorrow", LocalDay::Tomorrow),
     ];
     let named_day = names
         .iter()
         .find_map(|(name, day)| Some((*day, lower.strip_prefix(name)?)));
-    let date = parse_leading_date(lower)?.map(|(date, rest)| (Day::Date(date), rest));
+    let date = parse_leading_date(lower)?.map(|(date, rest)| (LocalDay::Date(date), rest));
     let Some((day, rest)) = named_day.or(date) else {
         return Ok(None);
     };
@@ -419,9 +421,9 @@ mod tests {
             [here - minute, here + minute].map(|time| time.format("%H:%M").to_string());
         let last_occurrence = |text: &str| {
             let typed: TypedTime = text.parse().unwrap();
-            typed.on(Day::Last).at(NOW).unwrap()
+            typed.with_default_day(LocalDay::Last).resolve(NOW).unwrap()
         };
-        let next_occurrence = |text: &str| parse_coming_time(text, NOW).unwrap();
+        let next_occurrence = |text: &str| parse_future_time(text, NOW).unwrap();
 
         assert!(last_occurrence(&before) < NOW);
         assert!(NOW.since(last_occurrence(&before)).unwrap().as_secs() < 120);

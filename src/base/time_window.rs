@@ -9,7 +9,7 @@ const MAX_PERIODS: u64 = 48;
 const ROUND_MINUTES: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440];
 
 #[derive(Clone, Debug)]
-pub struct Window {
+pub struct TimeWindow {
     pub since: Instant,
     /// The exclusive end.
     pub until: Instant,
@@ -21,19 +21,19 @@ pub struct Window {
 
 /// Counts by the periods of a window.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Series {
+pub struct PeriodCounts {
     pub before: i64,
     pub periods: Vec<i64>,
     pub after: i64,
 }
 
-impl Series {
+impl PeriodCounts {
     pub fn total(&self) -> i64 {
         self.before + self.periods.iter().sum::<i64>() + self.after
     }
 }
 
-impl Window {
+impl TimeWindow {
     /// `None` unless both times are finite and `since` is the earlier one.
     pub fn new(since: Instant, until: Instant) -> Option<Self> {
         if until.since(since)?.is_zero() {
@@ -90,8 +90,8 @@ impl Window {
     }
 
     /// Adds up counts, each with the number of its period.
-    pub fn series(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> Series {
-        let mut series = Series {
+    pub fn series(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> PeriodCounts {
+        let mut series = PeriodCounts {
             before: 0,
             periods: vec![0; self.edges.len() - 1],
             after: 0,
@@ -118,20 +118,26 @@ mod tests {
 
     #[test]
     fn a_window_includes_its_start_and_excludes_its_end() {
-        let window = Window::new(at(30), at(180)).unwrap();
+        let window = TimeWindow::new(at(30), at(180)).unwrap();
         assert_eq!(window.edges, [30, 60, 120, 180].map(at));
 
         let series =
             window.series([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
         assert_eq!(
             series,
-            Series {
+            PeriodCounts {
                 before: 1,
                 periods: vec![1, 2, 0],
                 after: 1
             }
         );
-        assert!(Window::new(at(30), at(30)).is_none());
-        assert!(Window::new(at(7), at(2_000_000_000)).unwrap().edges.len() <= 50);
+        assert!(TimeWindow::new(at(30), at(30)).is_none());
+        assert!(
+            TimeWindow::new(at(7), at(2_000_000_000))
+                .unwrap()
+                .edges
+                .len()
+                <= 50
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! The engine behind every change: plan, approval, the change under locks, record and report.
 //!
 //! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is
-//! shared. A change that is not about rows of the service is a [`OneStep`].
+//! shared. A change that is not about rows of the service is a [`OneStepChange`].
 
 pub mod consent;
 pub mod engine;
@@ -17,23 +17,23 @@ use uuid::Uuid;
 
 pub use self::consent::requirements::{check_expected, warn_of_unused};
 pub use self::engine::locks::{Locks, OnLocked};
-pub use self::engine::one_step::{OneStep, Prompt};
+pub use self::engine::one_step::{OneStepChange, PromptPolicy};
 pub use self::engine::outcome::{HANDED_OVER, done, moved};
 pub use self::engine::run;
-pub use self::engine::selected::Chosen;
+pub use self::engine::selected::SelectedItems;
 use self::engine::{any_verb, bulk, items};
 pub use self::report::closing::follow_up;
-pub use self::report::subject::Subject;
-use crate::domain::change::{Action, Outcome, Planned};
+pub use self::report::subject::ItemSubject;
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::flags::reason::{ActionReason, ChangeFlags};
+use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal;
-use crate::session::context::{Context, Route};
+use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
+use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx};
 
 /// One kind of change, such as replay or park.
 #[allow(
@@ -44,7 +44,7 @@ pub trait Verb {
     /// What `plan` learns about a row and `apply` needs.
     type Facts;
 
-    fn action(&self) -> Action;
+    fn action(&self) -> ChangeAction;
 
     /// Starts a new batch of items, so the verb must drop cached lookups.
     ///
@@ -62,21 +62,25 @@ pub trait Verb {
 
     /// Lets the verb adjust what a filter selected, for example to leave out the rows that need no
     /// change.
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected
     }
 
     /// Reads the rows and collects the objections to changing them. Returns one entry for each id,
     /// in order.
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Self::Facts>>>;
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<Self::Facts>>>;
 
     /// Adds the notes that depend on which other items change too. Called once, after all
     /// objections are known.
-    fn judge_batch(&self, _planned: &mut [Planned<Self::Facts>], _overrides: &[&'static str]) {}
+    fn judge_batch(&self, _planned: &mut [PlannedItem<Self::Facts>], _overrides: &[&'static str]) {}
 
     /// The default number of items in one transaction.
     fn chunk(&self, _capabilities: &Capabilities) -> u32 {
-        bulk::CHUNK
+        bulk::DEFAULT_CHUNK_SIZE
     }
 
     /// Whether two connections may share this verb to work on one operation concurrently.
@@ -88,14 +92,14 @@ pub trait Verb {
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
-        _planned: &[Planned<Self::Facts>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
+        _planned: &[PlannedItem<Self::Facts>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
         Ok(BTreeMap::new())
     }
 
     /// The rows that the change of an item touches, as [`lock`](Self::lock) names them.
-    fn rows(&self, item: &Planned<Self::Facts>) -> Vec<Uuid> {
-        vec![item.named]
+    fn rows(&self, item: &PlannedItem<Self::Facts>) -> Vec<Uuid> {
+        vec![item.requested_id]
     }
 
     /// Finds the rows that `ids` name and locks them, so that [`plan`](Self::plan) can run under
@@ -118,8 +122,8 @@ pub trait Verb {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Self::Facts>)],
-    ) -> Result<Vec<Outcome>>;
+        items: &[(i32, &PlannedItem<Self::Facts>)],
+    ) -> Result<Vec<ItemOutcome>>;
 }
 
 /// Makes a change as part of an approved one, without output.
@@ -130,9 +134,9 @@ pub async fn as_part(
     context: &mut Context<'_>,
     verb: &dyn any_verb::AnyVerb,
     ids: Vec<Uuid>,
-    whole: &Request,
-) -> Result<Settled> {
-    let mut request = Request {
+    whole: &OperationSpec,
+) -> Result<OperationResult> {
+    let mut request = OperationSpec {
         operation_id: Uuid::now_v7(),
         action: verb.action(),
         actor: context.actor()?,
@@ -142,18 +146,25 @@ pub async fn as_part(
         named: ids.iter().map(Uuid::to_string).collect(),
         ..whole.clone()
     };
-    request.actor.within = Some(whole.operation_id);
+    request.actor.parent_operation = Some(whole.operation_id);
 
     let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
-    context.store.mutate(&request, Mode::Apply, work).await
+    context
+        .store
+        .mutate(&request, CommitMode::Apply, work)
+        .await
 }
 
 /// A request for a new operation, which selects nothing yet.
-pub fn new_request(context: &Context<'_>, action: Action, why: &ActionReason) -> Result<Request> {
-    Ok(Request {
+pub fn new_request(
+    context: &Context<'_>,
+    action: ChangeAction,
+    why: &ActionReason,
+) -> Result<OperationSpec> {
+    Ok(OperationSpec {
         operation_id: match &context.route {
-            Route::OnRunner(requested) => requested.id,
-            Route::Direct | Route::ToRunner(_) => Uuid::now_v7(),
+            ChangeRoute::OnRunner(requested) => requested.id,
+            ChangeRoute::Direct | ChangeRoute::ToRunner(_) => Uuid::now_v7(),
         },
         action,
         actor: context.actor()?,
@@ -169,7 +180,7 @@ pub fn new_request(context: &Context<'_>, action: Action, why: &ActionReason) ->
 /// Takes the reason from the flags, the environment or a prompt. Without any, it is a usage error.
 ///
 /// Also passes `--allow-unknown-schema` on to the store.
-pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason> {
+pub fn reason(context: &Context<'_>, flags: &ChangeArgs) -> Result<ActionReason> {
     if flags.allow_unknown_schema {
         context.store.allow_unknown_schema();
     }
@@ -178,8 +189,8 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
     let fallback = |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
     let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
     let has_reason = reason.is_some() || flags.reason.is_some();
-    if !has_reason && !flags.dry_run && context.console.interactive() {
-        let typed = terminal::ask("Reason", None)?;
+    if !has_reason && !flags.dry_run && context.console.is_interactive() {
+        let typed = terminal::prompt_line("Reason", None)?;
         reason = Some(context.typed_reason.get_or_init(|| typed).clone());
     }
 

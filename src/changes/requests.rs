@@ -10,16 +10,18 @@ use super::consent::approver;
 use super::engine::outcome::status;
 use super::{follow_up, report};
 use crate::base::ids::parse_uuid;
-use crate::domain::change::Action;
-use crate::domain::change::Tally;
+use crate::domain::change::ChangeAction;
+use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::request::{CommandParts, Confirmed, Presentation, Reply, Submission};
+use crate::domain::request::{
+    CommandParts, ConfirmedPreview, ReplyPresentation, RunnerReply, RunnerSubmission,
+};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::session::context::{Context, Route};
-use crate::store::operator::bulk::{Operation, totals};
+use crate::session::context::{ChangeRoute, Context};
+use crate::store::operator::bulk::{OperationProgress, totals};
 use crate::store::operator::requests;
-use crate::store::{ReadTx, Request, Unfinished};
+use crate::store::{OperationSpec, ReadTx, UnfinishedWork};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long to wait for a runner before saying so.
@@ -30,7 +32,7 @@ const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// What the engine has learned that the command line doesn't say.
 #[derive(Default)]
-pub(super) struct Additions {
+pub(super) struct RequestAdditions {
     /// All given ids, including those from standard input and files.
     pub ids: Vec<String>,
     /// The operation to undo. By the time the runner looks, another change may be the last one.
@@ -40,20 +42,20 @@ pub(super) struct Additions {
     pub continues: Option<Uuid>,
     /// The override flags, including those that a yes at the prompt granted.
     pub overrides: Vec<&'static str>,
-    pub confirmed: Option<Confirmed>,
+    pub confirmed: Option<ConfirmedPreview>,
 }
 
 /// Runs the engine's part of a command. A runner replies with only what that part prints.
-pub(super) async fn engine(
+pub(super) async fn with_transcript(
     context: &mut Context<'_>,
     work: impl AsyncFnOnce(&mut Context<'_>) -> Result<Conclusion>,
 ) -> Result<Conclusion> {
-    if matches!(context.route, Route::OnRunner(_)) {
+    if matches!(context.route, ChangeRoute::OnRunner(_)) {
         context.console.take_transcript();
     }
 
     let result = work(context).await;
-    if let Route::OnRunner(requested) = &mut context.route {
+    if let ChangeRoute::OnRunner(requested) = &mut context.route {
         requested.transcript = context.console.take_transcript();
     }
     result
@@ -70,17 +72,17 @@ pub fn no_runner() -> Error {
 
 pub(super) async fn submit(
     context: &mut Context<'_>,
-    request: &Request,
-    additions: Additions,
+    request: &OperationSpec,
+    additions: RequestAdditions,
 ) -> Result<Conclusion> {
-    let Route::ToRunner(command_line) = &context.route else {
+    let ChangeRoute::ToRunner(command_line) = &context.route else {
         return Err(Error::bug("a direct change was submitted"));
     };
 
     let mut parts = command_line.clone();
     complete_options(&mut parts, request, &additions);
     let input = complete_positionals(&mut parts, request, &additions);
-    let submission = Submission {
+    let submission = RunnerSubmission {
         words: parts.words(),
         input,
         actor: Some(request.actor.name.clone()),
@@ -102,16 +104,20 @@ pub(super) async fn submit(
     context
         .store
         .progress()
-        .under_way(Some(Unfinished::Request(operation)));
+        .set_unfinished(Some(UnfinishedWork::Request(operation)));
     let reply = wait_for_reply(context, id, operation, request.action.name()).await?;
-    context.store.progress().under_way(None);
+    context.store.progress().set_unfinished(None);
 
     print_reply(context, reply)
 }
 
 /// Adds the options that the runner could not learn otherwise: the reason, the ticket, and the
 /// overrides that were granted at the prompt.
-fn complete_options(parts: &mut CommandParts, request: &Request, additions: &Additions) {
+fn complete_options(
+    parts: &mut CommandParts,
+    request: &OperationSpec,
+    additions: &RequestAdditions,
+) {
     parts
         .options
         .retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
@@ -133,8 +139,8 @@ fn complete_options(parts: &mut CommandParts, request: &Request, additions: &Add
 /// input.
 fn complete_positionals(
     parts: &mut CommandParts,
-    request: &Request,
-    additions: &Additions,
+    request: &OperationSpec,
+    additions: &RequestAdditions,
 ) -> String {
     if let Some(operation) = additions.undoes.or(additions.continues) {
         parts.positionals = vec![operation.to_string()];
@@ -175,9 +181,9 @@ fn complete_positionals(
     input
 }
 
-fn presentation(context: &Context<'_>) -> Presentation {
+fn presentation(context: &Context<'_>) -> ReplyPresentation {
     let layout = context.console.layout();
-    Presentation {
+    ReplyPresentation {
         format: layout
             .format
             .to_possible_value()
@@ -189,7 +195,7 @@ fn presentation(context: &Context<'_>) -> Presentation {
         exact: layout.exact,
         absolute: layout.absolute,
         fail_if_empty: context.globals.output.fail_if_empty,
-        connection: context.globals.connection.printed(),
+        connection: context.globals.connection.for_suggestions(),
     }
 }
 
@@ -199,7 +205,7 @@ async fn wait_for_reply(
     id: Uuid,
     operation: Uuid,
     action: &str,
-) -> Result<Reply> {
+) -> Result<RunnerReply> {
     let progress = context
         .console
         .progress(&format!("{action} on the runner"), None);
@@ -249,10 +255,10 @@ struct PendingRequest {
 
 /// What one poll found out about a request.
 struct RequestSnapshot {
-    status: requests::Status,
+    status: requests::RequestStatus,
     runner_is_alive: bool,
     /// `None` until the runner has recorded the operation.
-    tally: Option<Tally>,
+    tally: Option<ItemTally>,
 }
 
 impl PendingRequest {
@@ -354,10 +360,10 @@ fn expired() -> Error {
         .hint("see the runner's log")
 }
 
-fn print_reply(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
+fn print_reply(context: &mut Context<'_>, reply: RunnerReply) -> Result<Conclusion> {
     let console = &mut *context.console;
     // The runner has no terminal, so its suggestions have a placeholder for the reason.
-    let placeholder = if console.interactive() {
+    let placeholder = if console.is_interactive() {
         " --reason '..'"
     } else {
         ""
@@ -379,7 +385,7 @@ fn print_reply(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
     if let Some(message) = &reply.error {
         let mut error = Error::new(status, message);
         for hint in &reply.hints {
-            if hint != approver::EMERGENCY {
+            if hint != approver::BREAK_GLASS_HINT {
                 error = error.hint(hint.replace(placeholder, ""));
             }
         }
@@ -388,7 +394,7 @@ fn print_reply(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
 
     printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
     Ok(Conclusion {
-        made: reply.made,
+        operation_id: reply.made,
         ..status.into()
     })
 }
@@ -397,10 +403,10 @@ fn print_reply(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
 pub async fn report_earlier_attempt(
     context: &mut Context<'_>,
     id: Uuid,
-    operation: &Operation,
+    operation: &OperationProgress,
     is_plan_only: bool,
 ) -> Result<Conclusion> {
-    engine(context, async |context| {
+    with_transcript(context, async |context| {
         let tally = operation.tally();
         report::report_recorded(context, id, &operation.action, tally).await?;
         if let Some(action) = operation.action() {
@@ -419,7 +425,7 @@ pub async fn report_earlier_attempt(
             .hint(format!("run {}", command!("operation apply {id}")))),
             "running" if operation.plan_digest.is_none() => Err(interrupted_repair(id, operation)),
             _ => Ok(Conclusion {
-                made: (tally.done > 0).then_some(id),
+                operation_id: (tally.done > 0).then_some(id),
                 ..status(tally).into()
             }),
         }
@@ -428,12 +434,12 @@ pub async fn report_earlier_attempt(
 }
 
 /// The error for a repair whose runner stopped. A person has to decide whether it continues.
-pub fn interrupted_repair(id: Uuid, operation: &Operation) -> Error {
+pub fn interrupted_repair(id: Uuid, operation: &OperationProgress) -> Error {
     let saga_id = quote(operation.selection["saga_id"].as_str().unwrap_or("ID"));
     // The original command line may have had `--again`, which would repeat the repair.
     let check = match operation.action() {
         _ if operation.is_open() => command!("operation apply {id}"),
-        Some(Action::Compensate) => command!("saga compensate {saga_id}"),
+        Some(ChangeAction::Compensate) => command!("saga compensate {saga_id}"),
         _ => command!("operation show {id}"),
     };
 

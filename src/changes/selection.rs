@@ -3,32 +3,32 @@
 use clap::Args;
 use serde_json::{Map, Value, json};
 
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::{self, Chosen, Verb};
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::{Error, Result};
-use crate::flags::filters::{DeadLetterFlags, MessageFlags, WorkFlags};
+use crate::flags::filters::{DeadLetterFilterArgs, MessageFilterArgs, WorkFilterArgs};
 use crate::flags::ids::IdArgs;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::invocation::unquoted_reason;
 use crate::session::context::Context;
 use crate::settings::Settings;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 /// Filter flags that can select the items of a change.
-pub trait Filter: Args {
+pub trait ItemFilter: Args {
     /// The tables that `--table` names.
     type Table: Copy;
 
     fn tables(&self) -> &[Self::Table];
 
-    fn messages(&self) -> &MessageFlags;
+    fn messages(&self) -> &MessageFilterArgs;
 
     /// All conditions except the table, keyed by flag name.
-    fn given(&self) -> Map<String, Value>;
+    fn conditions_by_flag(&self) -> Map<String, Value>;
 
     /// Whether any condition other than the table can exclude rows.
     fn narrows(&self) -> bool;
@@ -37,7 +37,7 @@ pub trait Filter: Args {
 
     /// The whole filter for the audit log, with `--where` conditions redacted.
     fn recorded(&self, settings: &Settings) -> Map<String, Value> {
-        let mut recorded = self.given();
+        let mut recorded = self.conditions_by_flag();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
             let texts: Vec<String> = conditions
                 .iter()
@@ -59,22 +59,22 @@ pub trait Filter: Args {
     }
 
     /// Turns the flags into members. The settings decide how errors are judged.
-    fn members(self, settings: &Settings) -> Result<Members>;
+    fn members(self, settings: &Settings) -> Result<MemberSelection>;
 }
 
-impl Filter for DeadLetterFlags {
+impl ItemFilter for DeadLetterFilterArgs {
     type Table = SourceTable;
 
     fn tables(&self) -> &[SourceTable] {
         &self.tables
     }
 
-    fn messages(&self) -> &MessageFlags {
+    fn messages(&self) -> &MessageFilterArgs {
         &self.messages
     }
 
-    fn given(&self) -> Map<String, Value> {
-        self.given()
+    fn conditions_by_flag(&self) -> Map<String, Value> {
+        self.conditions_by_flag()
     }
 
     fn narrows(&self) -> bool {
@@ -85,24 +85,24 @@ impl Filter for DeadLetterFlags {
         json!(self.tables)
     }
 
-    fn members(self, settings: &Settings) -> Result<Members> {
-        Ok(Members::dead_letters(self.filter(settings)?))
+    fn members(self, settings: &Settings) -> Result<MemberSelection> {
+        Ok(MemberSelection::dead_letters(self.filter(settings)?))
     }
 }
 
-impl Filter for WorkFlags {
+impl ItemFilter for WorkFilterArgs {
     type Table = WorkTable;
 
     fn tables(&self) -> &[WorkTable] {
         &self.tables
     }
 
-    fn messages(&self) -> &MessageFlags {
+    fn messages(&self) -> &MessageFilterArgs {
         &self.messages
     }
 
-    fn given(&self) -> Map<String, Value> {
-        self.given()
+    fn conditions_by_flag(&self) -> Map<String, Value> {
+        self.conditions_by_flag()
     }
 
     fn narrows(&self) -> bool {
@@ -113,14 +113,14 @@ impl Filter for WorkFlags {
         json!(self.tables)
     }
 
-    fn members(self, settings: &Settings) -> Result<Members> {
-        Ok(Members::work_rows(self.filter(settings)?))
+    fn members(self, settings: &Settings) -> Result<MemberSelection> {
+        Ok(MemberSelection::work_rows(self.filter(settings)?))
     }
 }
 
 /// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
 pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
-    match unquoted_reason::reason(&context.argv, |word| ids.iter().any(|id| id == word)) {
+    match unquoted_reason::detect(&context.argv, |word| ids.iter().any(|id| id == word)) {
         Some(error) => Err(error),
         None => Ok(()),
     }
@@ -128,7 +128,7 @@ pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
 
 // Ids or a filter, with the flags for many items.
 #[derive(Args, Clone, Debug)]
-pub struct Selection<F: Filter> {
+pub struct SelectionArgs<F: ItemFilter> {
     /// Message ids, or `-` to read them from standard input, one per line. Without ids, selects
     /// every message that matches the filter
     #[arg(value_name = "ID")]
@@ -139,10 +139,10 @@ pub struct Selection<F: Filter> {
     #[arg(long, help_heading = "Filter")]
     all: bool,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
 }
 
-impl<F: Filter> Selection<F> {
+impl<F: ItemFilter> SelectionArgs<F> {
     /// The table, if `--table` names exactly one.
     pub fn table(&self) -> Option<F::Table> {
         match *self.filter.tables() {
@@ -161,7 +161,7 @@ impl<F: Filter> Selection<F> {
         self,
         context: &mut Context<'_>,
         verb: &V,
-        change: &ChangeFlags,
+        change: &ChangeArgs,
     ) -> Result<Conclusion> {
         let Self {
             ids,
@@ -171,7 +171,7 @@ impl<F: Filter> Selection<F> {
         } = self;
         check_quotes(context, &ids)?;
 
-        let filtered = !filter.given().is_empty();
+        let filtered = !filter.conditions_by_flag().is_empty();
         // `--table` alone is not a filter, because it also goes with ids, and a script may have
         // lost those. Nor is `--type '*'`, which may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
@@ -193,7 +193,7 @@ impl<F: Filter> Selection<F> {
 
             let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
-            let matches = Chosen::new(members, selection);
+            let matches = SelectedItems::new(members, selection);
             return changes::run(context, verb, &matches, change, &bulk).await;
         }
 
@@ -211,18 +211,18 @@ impl<F: Filter> Selection<F> {
         }
 
         let named = IdArgs { ids }.read(context.console)?;
-        changes::run(context, verb, &Chosen::named(named), change, &bulk).await
+        changes::run(context, verb, &SelectedItems::named(named), change, &bulk).await
     }
 }
 
-impl Selection<DeadLetterFlags> {
+impl SelectionArgs<DeadLetterFilterArgs> {
     /// Whether the selection is a filter without `--status`.
     pub fn is_filter_without_status(&self) -> bool {
-        self.ids.is_empty() && !self.filter.given().contains_key("status")
+        self.ids.is_empty() && !self.filter.conditions_by_flag().contains_key("status")
     }
 }
 
-impl Selection<WorkFlags> {
+impl SelectionArgs<WorkFilterArgs> {
     /// Runs the verb on the named rows and all their followers, as one operation.
     ///
     /// Fails with a conflict (6) if no id names a row.
@@ -230,7 +230,7 @@ impl Selection<WorkFlags> {
         self,
         context: &mut Context<'_>,
         verb: &V,
-        change: &ChangeFlags,
+        change: &ChangeArgs,
     ) -> Result<Conclusion> {
         let table = self.table();
         let Self {
@@ -241,7 +241,7 @@ impl Selection<WorkFlags> {
         } = self;
         check_quotes(context, &ids)?;
 
-        if ids.is_empty() || all || !filter.given().is_empty() {
+        if ids.is_empty() || all || !filter.conditions_by_flag().is_empty() {
             return Err(Error::usage(
                 "`--with-followers` needs the ids of the head messages and can't be used with a \
                  filter",
@@ -254,7 +254,7 @@ impl Selection<WorkFlags> {
         }
 
         let selection = json!({"ids": named.ids.len(), "with_followers": true});
-        let tails = Chosen::new(Members::Tails(named.ids, table), selection);
+        let tails = SelectedItems::new(MemberSelection::Tails(named.ids, table), selection);
         changes::run(context, verb, &tails, change, &bulk).await
     }
 }

@@ -6,7 +6,7 @@ use crate::cli::help;
 use crate::commands;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::Globals;
+use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::program;
 use crate::output::terminal::Console;
 use crate::reporting::partial_reads;
@@ -26,16 +26,16 @@ use crate::settings::Env;
 pub struct Cli {
     /// Flags that every command takes.
     #[command(flatten)]
-    pub globals: Globals,
+    pub globals: GlobalArgs,
     /// The command to run. Defaults to `overview`.
     #[command(subcommand)]
-    pub command: Option<Command>,
+    pub command: Option<TopLevelCommand>,
 }
 
 impl Cli {
     /// Builds the full command tree. `Cli::command()` lacks the subcommands' flags, because clap
     /// builds them lazily.
-    pub fn whole() -> clap::Command {
+    pub fn full_command() -> clap::Command {
         let mut program = Self::command();
         program.build();
         program
@@ -48,126 +48,126 @@ impl Cli {
     clippy::large_enum_variant,
     reason = "there is one, and it lives for the whole run"
 )]
-pub enum Command {
+pub enum TopLevelCommand {
     /// Show service health and what needs attention
-    Overview(commands::overview::Overview),
+    Overview(commands::overview::OverviewArgs),
     /// Search by order number, tenant, id or error text
-    Find(commands::find::Find),
+    Find(commands::find::FindArgs),
     /// Inspect messages that fail repeatedly
     #[command(subcommand)]
-    Poison(commands::poison::Command),
+    Poison(commands::poison::PoisonCommand),
     /// Explain whether a retry can help a message
-    Classify(commands::classify::Classify),
+    Classify(commands::classify::ClassifyArgs),
     /// Show which messages are scheduled for later, and why
-    Backlog(commands::backlog::Backlog),
+    Backlog(commands::backlog::BacklogArgs),
     /// Run monitoring checks: OK, WARNING, CRITICAL or UNKNOWN
-    Check(commands::check::Check),
+    Check(commands::check::CheckArgs),
     /// Print Prometheus metrics
-    Metrics(commands::metrics::Metrics),
+    Metrics(commands::metrics::MetricsArgs),
     /// Open a live incident dashboard, or print samples
-    Watch(commands::watch::Watch),
+    Watch(commands::watch::WatchArgs),
     /// Diagnose, park and unpark streams
     #[command(subcommand)]
-    Stream(commands::stream::Command),
+    Stream(commands::stream::StreamCommand),
     /// Show where a message is and what happened to it
     #[command(subcommand)]
-    Message(commands::message::Command),
+    Message(commands::message::MessageCommand),
     /// Inspect and manage dead letters
     #[command(subcommand)]
-    Dlq(commands::dlq::Command),
+    Dlq(commands::dlq::DlqCommand),
     /// Move messages to the dead-letter queue
     #[command(visible_alias = "dead-letter")]
-    Promote(commands::promote::Promote),
+    Promote(commands::promote::PromoteArgs),
     /// Pause messages until you unpark them
-    Park(commands::park::Park),
+    Park(commands::park::ParkArgs),
     /// Resume parked messages
-    Unpark(commands::unpark::Unpark),
+    Unpark(commands::unpark::UnparkArgs),
     /// Retry messages now or at a given time
-    Retry(commands::retry::Retry),
+    Retry(commands::retry::RetryArgs),
     /// Release leases held by dead instances
     #[command(name = "release-lease", visible_alias = "release")]
-    Release(commands::release_lease::Release),
+    Release(commands::release_lease::ReleaseLeaseArgs),
     /// Requeue dead letters so that they run again
     ///
     /// A replayed message keeps its id, so a receiver that has already seen it drops it as a
     /// duplicate (within 30 days by default). A replayed inbox message goes behind any that are
     /// waiting in its stream.
-    Replay(commands::replay::Replay),
+    Replay(commands::replay::ReplayArgs),
     /// Undo your last change, or a specific one
-    Undo(commands::undo::Undo),
+    Undo(commands::undo::UndoArgs),
     /// Run a sequence of commands from a file, such as a cron job
     Runbook(commands::runbook::RunbookArgs),
     /// Execute changes requested by roles without write access
-    Runner(commands::runner::Runner),
+    Runner(commands::runner::RunnerArgs),
     /// Inspect sagas and repair stuck ones
     #[command(subcommand)]
-    Saga(commands::saga::Command),
+    Saga(commands::saga::SagaCommand),
     /// Find and repair work that sagas left incomplete
-    Reconcile(commands::reconcile::Reconcile),
+    Reconcile(commands::reconcile::ReconcileArgs),
     /// Inspect, apply, resume or cancel bulk changes
     #[command(subcommand)]
-    Operation(commands::operation::Command),
+    Operation(commands::operation::OperationCommand),
     /// Read and verify the audit log
     #[command(subcommand)]
-    Audit(commands::audit::Command),
+    Audit(commands::audit::AuditCommand),
     /// Write an incident report
-    Report(commands::report::Report),
+    Report(commands::report::ReportArgs),
     /// List and check invariants (rules that must always be true)
     #[command(subcommand)]
-    Invariant(commands::invariant::Command),
+    Invariant(commands::invariant::InvariantCommand),
     /// Review and resolve invariant violations
     #[command(subcommand)]
-    Finding(commands::finding::Command),
+    Finding(commands::finding::FindingCommand),
     /// Manage which changes need approval
     #[command(subcommand)]
-    Policy(commands::policy::Command),
+    Policy(commands::policy::PolicyCommand),
     /// Diagnose server, connection and service problems
-    Doctor(commands::doctor::Doctor),
+    Doctor(commands::doctor::DoctorArgs),
     /// Create or upgrade the schema that stores the audit log
     #[command(subcommand)]
-    Migrate(commands::migrate::Command),
+    Migrate(commands::migrate::MigrateCommand),
     /// Create a profile from a .NET service's connection strings
-    Connect(commands::connect::Connect),
+    Connect(commands::connect::ConnectArgs),
     /// Show and validate the configuration
     #[command(subcommand)]
-    Config(commands::config::Command),
+    Config(commands::config::ConfigCommand),
     /// Print a shell completion script
-    Completions(commands::completions::Completions),
+    Completions(commands::completions::CompletionsArgs),
     /// Print the man page, or write all man pages
-    Man(commands::man::Man),
+    Man(commands::man::ManArgs),
     /// Try whizbang on a local server with a sample incident
-    Demo(commands::demo::Demo),
+    Demo(commands::demo::DemoArgs),
     /// Show help for a command, or list all commands
-    Help(help::Help),
+    Help(help::HelpArgs),
 }
 
-impl Command {
+impl TopLevelCommand {
     /// Runs a command that needs no database. Returns `None` for all others.
-    pub fn run_alone(
+    pub fn run_offline(
         &self,
         console: &mut Console,
-        globals: &Globals,
+        globals: &GlobalArgs,
         env: &Env,
     ) -> Result<Option<ExitStatus>> {
         match self {
             Self::Config(command) => command.run(console, globals, env).map(Some),
             Self::Connect(command) => command.run(console, globals, env).map(Some),
             Self::Completions(command) => command.run(console).map(Some),
-            Self::Man(command) => command.run(console, Cli::whole()).map(Some),
+            Self::Man(command) => command.run(console, Cli::full_command()).map(Some),
             Self::Demo(command) => command.run(console, env).map(Some),
-            Self::Help(command) => command.run(console, &mut Cli::whole()).map(Some),
-            Self::Runbook(command) => command.run_alone(console, env, Cli::command()),
+            Self::Help(command) => command.run(console, &mut Cli::full_command()).map(Some),
+            Self::Runbook(command) => command.run_offline(console, env, Cli::command()),
             _ => Ok(None),
         }
     }
 
     /// Runs a command on the database.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let may_read_a_part = self.may_read_a_part();
+        let may_read_a_part = self.allows_partial_reads();
         if may_read_a_part {
             let for_people =
                 context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
-            partial_reads::choose(context, for_people)?;
+            partial_reads::choose_depth(context, for_people)?;
         }
 
         match Box::pin(self.dispatch(context)).await {
@@ -181,7 +181,7 @@ impl Command {
     }
 
     /// Whether a partial read of a very large table can answer the command. Never true of a change.
-    fn may_read_a_part(&self) -> bool {
+    fn allows_partial_reads(&self) -> bool {
         use commands::{dlq, stream};
 
         matches!(
@@ -193,13 +193,13 @@ impl Command {
                 | Self::Backlog(_)
                 | Self::Doctor(_)
                 | Self::Poison(_)
-                | Self::Stream(stream::Command::Blocked(_) | stream::Command::Show(_))
+                | Self::Stream(stream::StreamCommand::Blocked(_) | stream::StreamCommand::Show(_))
                 | Self::Dlq(
-                    dlq::Command::List(_)
-                        | dlq::Command::Groups(_)
-                        | dlq::Command::Histogram(_)
-                        | dlq::Command::Due(_)
-                        | dlq::Command::Campaigns(_)
+                    dlq::DlqCommand::List(_)
+                        | dlq::DlqCommand::Groups(_)
+                        | dlq::DlqCommand::Histogram(_)
+                        | dlq::DlqCommand::Due(_)
+                        | dlq::DlqCommand::Campaigns(_)
                 )
         )
     }
@@ -276,6 +276,6 @@ mod tests {
             }
         }
 
-        check(&Cli::whole(), "");
+        check(&Cli::full_command(), "");
     }
 }

@@ -4,14 +4,14 @@ use clap::CommandFactory;
 
 use super::report_kinds::kinds;
 use super::run_line;
-use crate::cli::args::{Cli, Command};
+use crate::cli::args::{Cli, TopLevelCommand};
 use crate::commands::{dlq, message};
-use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::catalog::{self, is_change};
 use crate::invocation::shell::quote_argument;
 use crate::invocation::suggest::{self, command};
-use crate::output::format::Outline;
+use crate::output::format::ReportOutline;
 use crate::output::terminal::Console;
 use crate::session::fleet::Fleet;
 use crate::session::launch::Launch;
@@ -20,7 +20,7 @@ use crate::session::launch::Launch;
 /// `dlq list`.
 pub(super) fn run(
     name: &str,
-    command: Command,
+    command: TopLevelCommand,
     path: &str,
     launch: Launch,
     console: &mut Console,
@@ -29,24 +29,24 @@ pub(super) fn run(
     let mut fleet = Fleet::new(name, launch, console)?;
     let status = match command {
         // It has its own exit codes, and a database that does not answer is one of its findings.
-        Command::Check(check) => return check.run_fleet(&mut fleet),
-        Command::Metrics(metrics) => metrics.run_fleet(&mut fleet),
-        Command::Report(report) => {
+        TopLevelCommand::Check(check) => return check.run_fleet(&mut fleet),
+        TopLevelCommand::Metrics(metrics) => metrics.run_fleet(&mut fleet),
+        TopLevelCommand::Report(report) => {
             let conclusion = report.run_fleet(&mut fleet)?;
             return Ok(Conclusion {
                 status: fleet.conclude(conclusion.status),
                 ..conclusion
             });
         }
-        Command::Dlq(dlq::Command::Groups(groups)) => groups.run_fleet(&mut fleet),
-        Command::Message(message::Command::Show(show)) => show.run_fleet(&mut fleet),
-        Command::Dlq(dlq::Command::Import(_)) => {
+        TopLevelCommand::Dlq(dlq::DlqCommand::Groups(groups)) => groups.run_fleet(&mut fleet),
+        TopLevelCommand::Message(message::MessageCommand::Show(show)) => show.run_fleet(&mut fleet),
+        TopLevelCommand::Dlq(dlq::DlqCommand::Import(_)) => {
             let refusal =
                 Error::usage("importing one file into each service would duplicate its messages")
                     .hint("choose the service that the file belongs to");
             Err(offer_each(&mut fleet, refusal, &argv))
         }
-        Command::Reconcile(_) => {
+        TopLevelCommand::Reconcile(_) => {
             let refusal = Error::usage(
                 "`reconcile` needs --profile, because even a dry run records findings",
             )
@@ -59,7 +59,7 @@ pub(super) fn run(
         _ if is_change(path) => propose(&mut fleet, &argv),
         _ => {
             let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
-            fleet.look(outline, async |context| {
+            fleet.run_read_only(outline, async |context| {
                 Ok(run_line(&argv, context).await?.status)
             })
         }
@@ -70,12 +70,12 @@ pub(super) fn run(
 
 /// Adds to `refusal` the same command line for each service of the fleet.
 fn offer_each(fleet: &mut Fleet<'_>, refusal: Error, argv: &[String]) -> Error {
-    let command = suggest::Command::new(words_for_one_service(argv, &[]).join(" "));
+    let command = suggest::SuggestedCommand::new(words_for_one_service(argv, &[]).join(" "));
     fleet.offer_each(refusal, &command)
 }
 
 /// The report to merge, if the command runs unchanged on each database.
-fn merged_report(path: &str) -> Option<Outline> {
+fn merged_report(path: &str) -> Option<ReportOutline> {
     let path = if path.is_empty() { "overview" } else { path };
     let report = catalog::find(path)?.fleet_report?;
     kinds().into_iter().find(|kind| kind.name == report)
@@ -95,7 +95,7 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     );
     dry_run.push("--dry-run".to_owned());
 
-    let command = |previewed: Previewed| {
+    let command = |previewed: PreviewCounts| {
         let mut words = words_for_one_service(argv, &["--dry-run"]);
         // By the time the command is pasted, another change may be the last one.
         if let Some(id) = previewed.last_change
@@ -104,7 +104,7 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
             words.insert(undo + 1, id.to_string());
         }
 
-        suggest::Command::new(words.join(" "))
+        suggest::SuggestedCommand::new(words.join(" "))
     };
     let status = fleet.propose(command, async |context| run_line(&dry_run, context).await)?;
 

@@ -16,32 +16,34 @@ use clap::{CommandFactory, Parser};
 
 use self::short_ids::ShortIds;
 use crate::base::instant::Instant;
-use crate::cli::args::{Cli, Command};
-use crate::commands::overview::Overview;
+use crate::cli::args::{Cli, TopLevelCommand};
+use crate::commands::overview::OverviewArgs;
 use crate::commands::{check, completions, config, runbook};
-use crate::domain::check::State;
+use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::{Globals, innermost_command};
-use crate::invocation::catalog::{self, Effect};
-use crate::invocation::suggest::{command, named_page, program, set_interactive, started_as};
+use crate::flags::global::{GlobalArgs, innermost_command};
+use crate::invocation::catalog::{self, CommandEffect};
+use crate::invocation::suggest::{
+    command, program, set_interactive, set_program_name, with_program_name,
+};
 use crate::invocation::unquoted_reason;
 use crate::notify;
 use crate::output::format::{Format, Layout};
-use crate::output::terminal::{Console, Streams, is_closed_pipe};
+use crate::output::terminal::{Console, StandardStreams, is_closed_pipe};
 use crate::session::context::Context;
-use crate::session::launch::{Clock, Launch};
-use crate::settings::{ASKS_FOR_COMPLETIONS, ConnectTarget, Env, Origin};
+use crate::session::launch::{Launch, StartClock};
+use crate::settings::{COMPLETION_VARIABLE, ConnectTarget, Env, Origin};
 
 /// Runs one command line. All state is passed in, except the connection flags of suggested commands
 /// (see `invocation::suggest`).
 ///
 /// `check` uses only monitoring plugin exit codes, so any failure, even a panic, becomes UNKNOWN.
-pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
-    started_as(argv.first());
+pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitStatus {
+    set_program_name(argv.first());
 
-    if let Some(shell) = env.var(ASKS_FOR_COMPLETIONS).map(str::to_owned) {
-        let answer = completions::answer(&shell, Cli::whole(), &argv, env);
+    if let Some(shell) = env.var(COMPLETION_VARIABLE).map(str::to_owned) {
+        let answer = completions::answer(&shell, Cli::full_command(), &argv, env);
         // Ignore errors, because the shell may have gone away.
         let _ = streams
             .stdout
@@ -61,9 +63,9 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
     })
 }
 
-fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
+fn run_command(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitStatus {
     let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
-    let short_ids = ShortIds::among(argv, on_terminal);
+    let short_ids = ShortIds::from_argv(argv, on_terminal);
     let cli = match Cli::try_parse_from(short_ids.with_placeholders(argv)) {
         Ok(cli) => cli,
         Err(error) => return handle_parse_error(error, argv, &env, streams),
@@ -71,7 +73,7 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
 
     let if_unreachable = cli.command.as_ref().and_then(state_if_unreachable);
     let env = env.with_terminal(streams.stderr_is_terminal);
-    let clock = Clock::of(&env);
+    let clock = StartClock::from_env(&env);
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
     let layout = layout(&cli.globals, &env, &streams, now);
     let colour_notes = colour(
@@ -81,8 +83,8 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     );
     let mut console = Console::new(streams, layout, cli.globals.output.quiet, colour_notes);
 
-    cli.globals.connection.printed().adopt();
-    set_interactive(console.interactive());
+    cli.globals.connection.for_suggestions().set_for_thread();
+    set_interactive(console.is_interactive());
 
     clock
         .and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock))
@@ -90,9 +92,9 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
 }
 
 /// The state that `check` reports if it can't reach the server. It is `None` for other commands.
-fn state_if_unreachable(command: &Command) -> Option<State> {
+fn state_if_unreachable(command: &TopLevelCommand) -> Option<CheckState> {
     match command {
-        Command::Check(check) => Some(check.unreachable()),
+        TopLevelCommand::Check(check) => Some(check.unreachable()),
         _ => None,
     }
 }
@@ -101,11 +103,11 @@ fn state_if_unreachable(command: &Command) -> Option<State> {
 fn fail(
     console: &mut Console,
     error: &Error,
-    if_unreachable: Option<State>,
+    if_unreachable: Option<CheckState>,
     argv: &[OsString],
 ) -> ExitStatus {
     match if_unreachable {
-        Some(state) => check::unknown(console, error, state),
+        Some(state) => check::report_failure(console, error, state),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
         None if is_closed_pipe(error) && only_displays(argv) => ExitStatus::Ok,
         None => {
@@ -121,7 +123,7 @@ fn fail(
 fn only_displays(argv: &[OsString]) -> bool {
     matches!(
         catalog::effect(&command_path(argv)),
-        Effect::Reads | Effect::Local
+        CommandEffect::Reads | CommandEffect::Local
     )
 }
 
@@ -145,18 +147,18 @@ fn execute(
     console: &mut Console,
     argv: &[OsString],
     short_ids: &ShortIds,
-    clock: Clock,
+    clock: StartClock,
 ) -> Result<ExitStatus> {
     let Cli { globals, command } = cli;
-    let command = command.unwrap_or(Command::Overview(Overview::default()));
+    let command = command.unwrap_or(TopLevelCommand::Overview(OverviewArgs::default()));
 
     // These two are the same for every fleet, and must work when the configuration does not.
     let ignores_fleet = matches!(
         command,
-        Command::Help(_) | Command::Config(config::Command::Check(_))
+        TopLevelCommand::Help(_) | TopLevelCommand::Config(config::ConfigCommand::Check(_))
     );
     if (ignores_fleet || globals.connection.fleet.is_none())
-        && let Some(status) = command.run_alone(console, &globals, &env)?
+        && let Some(status) = command.run_offline(console, &globals, &env)?
     {
         return Ok(status);
     }
@@ -165,7 +167,7 @@ fn execute(
     init_logging(globals.output.verbose);
 
     let hard_limit = match &command {
-        Command::Check(check) => check.limit(),
+        TopLevelCommand::Check(check) => check.limit(),
         _ => None,
     };
     let launch = Launch {
@@ -180,7 +182,7 @@ fn execute(
 
     let result = match (launch.globals.connection.fleet.clone(), command) {
         (Some(name), command) => fleet::run(&name, command, &command_path(argv), launch, console),
-        (None, Command::Runner(args)) => runner::run(&args, launch, console),
+        (None, TopLevelCommand::Runner(args)) => runner::run(&args, launch, console),
         (None, command) => run_on_database(command, launch, console, argv, short_ids),
     };
 
@@ -203,19 +205,19 @@ fn lossy_words(argv: &[OsString]) -> Vec<String> {
 }
 
 /// What the command's `--notify` asks for.
-fn notification(command: &Command) -> Option<notify::Request> {
+fn notification(command: &TopLevelCommand) -> Option<notify::NotifyOptions> {
     let (webhook, source, job) = match command {
-        Command::Check(check) => (&check.notify, "check", Some(check.job())),
-        Command::Runbook(runbook) => (
+        TopLevelCommand::Check(check) => (&check.notify, "check", Some(check.job())),
+        TopLevelCommand::Runbook(runbook) => (
             &runbook.notify,
             "runbook",
             Some(runbook.file().display().to_string()),
         ),
-        Command::Report(report) => (&report.notify, "report", None),
+        TopLevelCommand::Report(report) => (&report.notify, "report", None),
         _ => return None,
     };
 
-    Some(notify::Request {
+    Some(notify::NotifyOptions {
         webhook: webhook.clone()?,
         source,
         job,
@@ -223,16 +225,16 @@ fn notification(command: &Command) -> Option<notify::Request> {
 }
 
 fn run_on_database(
-    command: Command,
+    command: TopLevelCommand,
     launch: Launch,
     console: &mut Console,
     argv: &[OsString],
     short_ids: &ShortIds,
 ) -> Result<Conclusion> {
-    let is_doctor = matches!(command, Command::Doctor(_));
-    let is_overview = matches!(command, Command::Overview(_));
+    let is_doctor = matches!(command, TopLevelCommand::Doctor(_));
+    let is_overview = matches!(command, TopLevelCommand::Overview(_));
     let is_change = match &command {
-        Command::Check(check) => check.acknowledges(),
+        TopLevelCommand::Check(check) => check.acknowledges(),
         _ => catalog::is_change(&command_path(argv)),
     };
 
@@ -268,11 +270,11 @@ async fn run_line(
     argv: &[impl Into<OsString> + Clone],
     context: &mut Context<'_>,
 ) -> Result<Conclusion> {
-    let cli =
-        Cli::try_parse_from(argv.to_vec()).map_err(|error| help::explain(&Cli::whole(), &error))?;
+    let cli = Cli::try_parse_from(argv.to_vec())
+        .map_err(|error| help::explain(&Cli::full_command(), &error))?;
     let command = cli
         .command
-        .unwrap_or(Command::Overview(Overview::default()));
+        .unwrap_or(TopLevelCommand::Overview(OverviewArgs::default()));
     Box::pin(command.run(context)).await
 }
 
@@ -326,7 +328,7 @@ fn handle_parse_error(
     error: clap::Error,
     argv: &[OsString],
     env: &Env,
-    streams: Streams,
+    streams: StandardStreams,
 ) -> ExitStatus {
     let is_help = matches!(
         error.kind(),
@@ -338,8 +340,9 @@ fn handle_parse_error(
 
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // Rendering the pages takes a few milliseconds, so do it only when one is shown.
-        let mut program =
-            help::with_pages(Cli::whole(), |name| argv.iter().any(|word| word == name));
+        let mut program = help::with_pages(Cli::full_command(), |name| {
+            argv.iter().any(|word| word == name)
+        });
         let shown = program
             .try_get_matches_from_mut(argv)
             .err()
@@ -358,7 +361,7 @@ fn report_usage_error(
     error: &clap::Error,
     argv: &[OsString],
     env: &Env,
-    streams: Streams,
+    streams: StandardStreams,
 ) -> ExitStatus {
     // The output flags couldn't be parsed, so the defaults apply.
     let no_color = false;
@@ -379,10 +382,10 @@ fn report_usage_error(
     };
     let mut console = Console::new(streams, layout, quiet, colour_notes);
 
-    let error =
-        unquoted_reason_error(error, argv).unwrap_or_else(|| help::explain(&Cli::whole(), error));
+    let error = unquoted_reason_error(error, argv)
+        .unwrap_or_else(|| help::explain(&Cli::full_command(), error));
     if is_check(argv) {
-        return check::unknown(&mut console, &error, State::Unknown);
+        return check::report_failure(&mut console, &error, CheckState::Unknown);
     }
 
     console.error(&error);
@@ -391,7 +394,7 @@ fn report_usage_error(
 
 /// Detects an error caused by a multi-word reason without quotes.
 fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
-    unquoted_reason::reason(&lossy_words(argv), |word| {
+    unquoted_reason::detect(&lossy_words(argv), |word| {
         [ContextKind::InvalidArg, ContextKind::InvalidValue]
             .into_iter()
             .filter_map(|kind| error.get(kind))
@@ -401,7 +404,7 @@ fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error
 
 /// Prints help to standard output if it was requested, and to standard error if arguments were
 /// missing.
-fn print_page(page: &clap::Error, was_requested: bool, mut streams: Streams) -> ExitStatus {
+fn print_page(page: &clap::Error, was_requested: bool, mut streams: StandardStreams) -> ExitStatus {
     let (out, terminal) = if was_requested {
         (&mut streams.stdout, streams.stdout_is_terminal)
     } else {
@@ -410,9 +413,9 @@ fn print_page(page: &clap::Error, was_requested: bool, mut streams: Streams) -> 
 
     let styled = page.render();
     let text = if terminal {
-        named_page(&styled.ansi().to_string())
+        with_program_name(&styled.ansi().to_string())
     } else {
-        named_page(&styled.to_string())
+        with_program_name(&styled.to_string())
     };
 
     match writeln!(out, "{}", text.trim_end()).and_then(|()| out.flush()) {
@@ -424,7 +427,7 @@ fn print_page(page: &clap::Error, was_requested: bool, mut streams: Streams) -> 
     }
 }
 
-fn layout(globals: &Globals, env: &Env, streams: &Streams, now: Instant) -> Layout {
+fn layout(globals: &GlobalArgs, env: &Env, streams: &StandardStreams, now: Instant) -> Layout {
     let output = &globals.output;
     Layout {
         format: output.format,

@@ -1,9 +1,9 @@
 //! Every kind of report, for docs/fields.md and the tests.
 
-use crate::output::format::Outline;
+use crate::output::format::ReportOutline;
 
 /// Every kind of report that whizbang prints.
-pub fn kinds() -> Vec<Outline> {
+pub fn kinds() -> Vec<ReportOutline> {
     vec![
         crate::commands::audit::export::KIND.outline(),
         crate::commands::audit::list::KIND.outline(),

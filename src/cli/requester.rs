@@ -7,7 +7,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches};
 
 use crate::base::instant::Instant;
-use crate::base::time_input::{Day, TypedTime};
+use crate::base::time_input::{LocalDay, TypedTime};
 use crate::changes::requests::no_runner;
 use crate::cli::args::Cli;
 use crate::cli::help;
@@ -15,7 +15,7 @@ use crate::domain::request::CommandParts;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::global::innermost_command;
 use crate::invocation::catalog;
-use crate::session::context::{Context, Route};
+use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Origin, Sourced};
 use crate::store::operator::requests;
 
@@ -50,7 +50,7 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
         Ok(_) if runners.alive == 0 && !is_dry_run && parts.path != "operation cancel" => {
             return Err(no_runner());
         }
-        Ok(request) => context.route = Route::ToRunner(request),
+        Ok(request) => context.route = ChangeRoute::ToRunner(request),
     }
 
     // Prompt as for production if the runner says that it is.
@@ -100,10 +100,10 @@ pub(super) fn parse_parts(
     argv: &[impl Into<OsString> + Clone],
     now: Instant,
 ) -> Result<CommandParts> {
-    let mut program = Cli::whole();
+    let mut program = Cli::full_command();
     let all_matches = program
         .try_get_matches_from_mut(argv.to_vec())
-        .map_err(|error| help::explain(&Cli::whole(), &error))?;
+        .map_err(|error| help::explain(&Cli::full_command(), &error))?;
     let (path, matches) = innermost_command(&all_matches);
     let command = path
         .split(' ')
@@ -153,8 +153,8 @@ fn flag_name(argument: &Arg) -> Option<String> {
 fn values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<String> {
     let value_name = argument.get_value_names().and_then(|names| names.first());
     let day = match value_name.map(|name| name.as_str()) {
-        Some("TIME") => Some(Day::Next),
-        Some("TIME|DURATION") => Some(Day::Last),
+        Some("TIME") => Some(LocalDay::Next),
+        Some("TIME|DURATION") => Some(LocalDay::Last),
         _ => None,
     };
     let Some(raw_values) = matches.get_raw(argument.get_id().as_str()) else {
@@ -165,9 +165,10 @@ fn values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<String> {
         .map(|value| {
             let value = value.to_string_lossy().into_owned();
             match (day, value.parse()) {
-                (Some(day), Ok(time @ TypedTime::Local(..))) => {
-                    time.on(day).at(now).map_or(value, |time| time.rfc3339())
-                }
+                (Some(day), Ok(time @ TypedTime::Local(..))) => time
+                    .with_default_day(day)
+                    .resolve(now)
+                    .map_or(value, |time| time.rfc3339()),
                 _ => value,
             }
         })

@@ -15,22 +15,22 @@ use super::requester::{parse_parts, to_request};
 use super::run_line;
 use crate::base::ids::parse_uuid;
 use crate::changes::requests::{interrupted_repair, report_earlier_attempt};
-use crate::commands::runner::Runner as RunnerArgs;
-use crate::domain::change::Action;
+use crate::commands::runner::RunnerArgs;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
-use crate::domain::request::{CommandParts, Reply, Submission};
+use crate::domain::request::{CommandParts, RunnerReply, RunnerSubmission};
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::catalog::{self, Effect};
+use crate::invocation::catalog::{self, CommandEffect};
 use crate::invocation::suggest::{command, program};
 use crate::output::format::{Format, Layout};
-use crate::output::terminal::{Console, Remark, Transcript};
-use crate::session::context::{Context, Requested, Route};
-use crate::session::fleet::STACK;
-use crate::session::launch::{Clock, Launch};
+use crate::output::terminal::{Console, RemarkKind, Transcript};
+use crate::session::context::{ChangeRoute, Context, RunnerRequest};
+use crate::session::fleet::STACK_SIZE;
+use crate::session::launch::{Launch, StartClock};
 use crate::settings::{Origin, Sourced};
-use crate::store::operator::bulk::{self, Operation};
-use crate::store::operator::requests::{Claimed, Runner};
+use crate::store::operator::bulk::{self, OperationProgress};
+use crate::store::operator::requests::{ClaimedRequest, RunnerRegistration};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a runner counts as alive after a heartbeat. `Store::poll_requests` hands its requests
@@ -78,7 +78,7 @@ pub(super) fn run(args: &RunnerArgs, launch: Launch, console: &mut Console) -> R
         Err(_) if !args.once => {
             // If this fails, the heartbeat expires a few seconds later.
             let launch = Launch {
-                clock: Clock::of(&launch.env)?,
+                clock: StartClock::from_env(&launch.env)?,
                 hard_limit: Some(RECONNECT_DELAY),
                 ..launch
             };
@@ -160,11 +160,15 @@ async fn serve(
 }
 
 /// Sends the first heartbeat without claiming a request. This also checks the schema and grants.
-async fn register(id: Uuid, args: &RunnerArgs, context: &mut Context<'_>) -> Result<Runner> {
+async fn register(
+    id: Uuid,
+    args: &RunnerArgs,
+    context: &mut Context<'_>,
+) -> Result<RunnerRegistration> {
     context
         .settings
         .sagas
-        .known("which sagas and repairs the runner supports")?;
+        .require("which sagas and repairs the runner supports")?;
 
     let capabilities = context
         .store
@@ -175,7 +179,7 @@ async fn register(id: Uuid, args: &RunnerArgs, context: &mut Context<'_>) -> Res
     } else {
         HEARTBEAT_LIFETIME
     };
-    let runner = Runner {
+    let runner = RunnerRegistration {
         id,
         service: capabilities.service,
         host: context.actor()?.host,
@@ -212,8 +216,8 @@ fn log_finished(threads: &mut RequestThreads, console: &mut Console) {
 /// Starts the thread of a request. A request that gets no reply, for whatever reason, is claimed
 /// again by a later poll.
 fn start(
-    request: Claimed,
-    runner: &Runner,
+    request: ClaimedRequest,
+    runner: &RunnerRegistration,
     launch: &Launch,
     context: &mut Context<'_>,
     threads: &mut RequestThreads,
@@ -225,7 +229,7 @@ fn start(
     launch.globals.connection.schemas = vec![runner.service.clone()];
 
     let spawned = thread::Builder::new()
-        .stack_size(STACK)
+        .stack_size(STACK_SIZE)
         .spawn(move || handle(&request, runner_id, launch, layout));
     match spawned {
         Ok(thread) => {
@@ -238,9 +242,9 @@ fn start(
 }
 
 /// Executes a request and stores its reply. Returns a line for the log.
-fn handle(request: &Claimed, runner_id: Uuid, mut launch: Launch, layout: Layout) -> String {
+fn handle(request: &ClaimedRequest, runner_id: Uuid, mut launch: Launch, layout: Layout) -> String {
     // JSON of another shape has no command, and is refused below.
-    let submission: Submission = serde_json::from_str(&request.command).unwrap_or_default();
+    let submission: RunnerSubmission = serde_json::from_str(&request.command).unwrap_or_default();
     let presentation = &submission.presentation;
     let layout = Layout {
         format: Format::from_str(&presentation.format, false).unwrap_or_default(),
@@ -254,12 +258,12 @@ fn handle(request: &Claimed, runner_id: Uuid, mut launch: Launch, layout: Layout
     };
 
     launch.globals.output.fail_if_empty = presentation.fail_if_empty;
-    presentation.connection.clone().adopt();
+    presentation.connection.clone().set_for_thread();
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
 
     let result = launch.run(&mut console, async |context| {
         let id = request.request_id;
-        context.route = Route::OnRunner(Box::new(Requested {
+        context.route = ChangeRoute::OnRunner(Box::new(RunnerRequest {
             id,
             confirmed: submission.confirmed.clone(),
             is_takeover: request.attempts > 1,
@@ -284,8 +288,8 @@ fn handle(request: &Claimed, runner_id: Uuid, mut launch: Launch, layout: Layout
 }
 
 async fn execute(
-    request: &Claimed,
-    submission: &Submission,
+    request: &ClaimedRequest,
+    submission: &RunnerSubmission,
     context: &mut Context<'_>,
 ) -> Result<Conclusion> {
     let id = request.request_id;
@@ -302,14 +306,14 @@ async fn execute(
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
     context.argv = redact_argv(&with_program(command.words()), &context.settings.redactor());
 
-    if catalog::effect(&command.path) == Effect::Continues {
+    if catalog::effect(&command.path) == CommandEffect::Continues {
         let (id, operation) = own_operation(request, &command, context).await?;
         if context.is_takeover() && command.path != "operation cancel" {
             if !operation.is_open() {
                 let is_plan_only = false;
                 return report_earlier_attempt(context, id, &operation, is_plan_only).await;
             }
-            if operation.action().is_some_and(Action::is_repair) {
+            if operation.action().is_some_and(ChangeAction::is_repair) {
                 return Err(interrupted_repair(id, &operation));
             }
         }
@@ -390,10 +394,10 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
 /// Requesters may continue only what they requested. Anyone else's plan has options that no runner
 /// has checked.
 async fn own_operation(
-    request: &Claimed,
+    request: &ClaimedRequest,
     command: &CommandParts,
     context: &mut Context<'_>,
-) -> Result<(Uuid, Operation)> {
+) -> Result<(Uuid, OperationProgress)> {
     let id = command
         .positionals
         .first()
@@ -422,30 +426,30 @@ async fn own_operation(
         .hint("ask whoever started it, or use a role with direct access"))
 }
 
-async fn read_operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<Operation>> {
+async fn read_operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     context
         .store
         .read(async |tx| bulk::operation(tx, id).await)
         .await
 }
 
-fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
+fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> RunnerReply {
     let transcript = match std::mem::take(&mut context.route) {
-        Route::OnRunner(requested) => requested.transcript,
-        Route::Direct | Route::ToRunner(_) => Transcript::default(),
+        ChangeRoute::OnRunner(requested) => requested.transcript,
+        ChangeRoute::Direct | ChangeRoute::ToRunner(_) => Transcript::default(),
     };
 
     let mut reply = match result {
-        Ok(conclusion) => Reply {
+        Ok(conclusion) => RunnerReply {
             exit_code: conclusion.status as u8,
-            made: conclusion.made,
-            ..Reply::default()
+            made: conclusion.operation_id,
+            ..RunnerReply::default()
         },
-        Err(error) => Reply {
+        Err(error) => RunnerReply {
             exit_code: error.status() as u8,
             error: Some(error.with_causes()),
             hints: error.hints().to_vec(),
-            ..Reply::default()
+            ..RunnerReply::default()
         },
     };
 
@@ -458,7 +462,7 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
     }
 
     for (remark, text) in transcript.remarks {
-        if remark == Remark::Warning {
+        if remark == RemarkKind::Warning {
             reply.warnings.push(text);
         } else {
             reply.notes.push(text);

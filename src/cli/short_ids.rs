@@ -11,12 +11,12 @@ use crate::base::ids::{ShortId, parse_uuid};
 use crate::cli::args::Cli;
 use crate::commands::saga::sources::{self, SagaFlags};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::{Globals, innermost_command};
+use crate::flags::global::{GlobalArgs, innermost_command};
 use crate::invocation::catalog;
 use crate::output::format::Format;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::messages::short_ids::{self, Candidate, IdSpace, MAX_CANDIDATES};
+use crate::store::service::messages::short_ids::{self, IdSpace, MAX_CANDIDATES, ShortIdCandidate};
 
 /// The time allowed for finding one id.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -36,7 +36,7 @@ pub(super) struct ShortIds {
 impl ShortIds {
     /// Finds the abbreviations, unless the command would change something without showing the whole
     /// ids first.
-    pub fn among(argv: &[OsString], on_terminal: bool) -> Self {
+    pub fn from_argv(argv: &[OsString], on_terminal: bool) -> Self {
         // Building the whole command tree takes a few milliseconds, so check the words first.
         let has_short_id = argv
             .iter()
@@ -45,7 +45,7 @@ impl ShortIds {
             return Self::default();
         }
 
-        let mut program = with_ids_as_text(Cli::whole());
+        let mut program = with_ids_as_text(Cli::full_command());
         let Ok(matches) = program.try_get_matches_from_mut(argv) else {
             return Self::default();
         };
@@ -54,7 +54,7 @@ impl ShortIds {
         let command = path
             .split(' ')
             .try_fold(&program, |parent, name| parent.find_subcommand(name));
-        let (Some(command), Ok(globals)) = (command, Globals::from_arg_matches(&matches)) else {
+        let (Some(command), Ok(globals)) = (command, GlobalArgs::from_arg_matches(&matches)) else {
             return Self::default();
         };
 
@@ -138,7 +138,7 @@ async fn search(
     spaces: &[IdSpace],
     word: &str,
     short: &ShortId,
-) -> Result<Vec<Candidate>> {
+) -> Result<Vec<ShortIdCandidate>> {
     let deadline = Instant::now() + TIMEOUT;
     let mut found = Vec::new();
     for &space in spaces {
@@ -172,7 +172,7 @@ async fn search_sagas(
     context: &mut Context<'_>,
     word: &str,
     short: &ShortId,
-) -> Result<Vec<Candidate>> {
+) -> Result<Vec<ShortIdCandidate>> {
     let definitions = SagaFlags::default().definitions(context, None).await?;
     let exact_matches = sources::find(context, &definitions, &word.into()).await?;
     if !exact_matches.sagas.is_empty() {
@@ -185,7 +185,7 @@ async fn search_sagas(
             && short.matches(id)
         {
             let kind = format!("saga: {}", definition.name);
-            found.push(Candidate { id, kind });
+            found.push(ShortIdCandidate { id, kind });
         }
     })
     .await?;
@@ -197,7 +197,7 @@ async fn search_sagas(
     Ok(found)
 }
 
-fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
+fn ambiguous(word: &str, candidates: &[ShortIdCandidate]) -> Error {
     let count = if candidates.len() < MAX_CANDIDATES {
         candidates.len().to_string()
     } else {
@@ -207,7 +207,7 @@ fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
     let mut error = Error::usage(format!(
         "'{word}' matches {count} ids; the last digits of an id vary the most"
     ));
-    for Candidate { id, kind } in candidates.iter().take(MAX_CANDIDATES) {
+    for ShortIdCandidate { id, kind } in candidates.iter().take(MAX_CANDIDATES) {
         error = error.hint(format!("{id} ({kind})"));
     }
     error

@@ -13,20 +13,22 @@ use crate::domain::histogram::ahead_name;
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
+use crate::output::format::{
+    Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Summary,
+};
 use crate::reporting::histogram::ratio;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::work_rows::backlog::{self, Scheduled, WaitReason};
+use crate::store::service::work_rows::backlog::{self, ScheduledGroup, WaitReason};
 
 #[derive(Args, Clone, Copy, Debug)]
-pub struct Backlog {}
+pub struct BacklogArgs {}
 
-impl Backlog {
+impl BacklogArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let read = async |tx: &mut ReadTx<'_>| {
             let service = tx.capabilities().service.clone();
-            let schedule = Schedule(backlog::scheduled(tx).await?);
+            let schedule = BacklogSchedule(backlog::scheduled(tx).await?);
             Ok(InService::new(service, schedule))
         };
         let services = context.store.read_each(read).await?;
@@ -56,16 +58,16 @@ impl Backlog {
 }
 
 /// Counts of scheduled rows, which the report slices by table, time and reason.
-pub struct Schedule(Vec<Scheduled>);
+pub struct BacklogSchedule(Vec<ScheduledGroup>);
 
 struct BacklogTableRow {
     table: WorkTable,
-    schedule: Schedule,
+    schedule: BacklogSchedule,
 }
 
 struct BacklogBucketRow {
     bucket: usize,
-    schedule: Schedule,
+    schedule: BacklogSchedule,
     /// The count of the fullest bucket, which scales the bars.
     max_count: i64,
 }
@@ -73,11 +75,11 @@ struct BacklogBucketRow {
 struct DelayRow {
     why: String,
     delay: Option<Duration>,
-    schedule: Schedule,
+    schedule: BacklogSchedule,
 }
 
-impl Schedule {
-    fn filter(&self, keep: impl Fn(&Scheduled) -> bool) -> Self {
+impl BacklogSchedule {
+    fn filter(&self, keep: impl Fn(&ScheduledGroup) -> bool) -> Self {
         Self(self.0.iter().filter(|row| keep(row)).cloned().collect())
     }
 
@@ -167,59 +169,59 @@ impl Schedule {
 }
 
 const TABLES: &[Field<BacklogTableRow>] = &[
-    Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
+    Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
     Column::new(
         "scheduled",
         "number of messages scheduled to run automatically",
     )
-    .right()
-    .shows(|row| row.schedule.timed().count().into()),
+    .align_right()
+    .with_cell(|row| row.schedule.timed().count().into()),
     Column::new("next", "when the first one is due")
-        .ahead()
-        .shows(|row| row.schedule.timed().earliest().into()),
+        .future_time()
+        .with_cell(|row| row.schedule.timed().earliest().into()),
     Column::new("latest", "when the last one is due")
-        .ahead()
-        .spare_last()
-        .shows(|row| row.schedule.timed().latest().into()),
+        .future_time()
+        .medium_priority()
+        .with_cell(|row| row.schedule.timed().latest().into()),
     Column::new("back_off", "number waiting to retry after a failure")
-        .right()
-        .shows(|row| row.schedule.waiting(WaitReason::BackOff).count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.waiting(WaitReason::BackOff).count().into()),
     Column::new("planned", "number scheduled by the service or an operator")
-        .right()
-        .shows(|row| row.schedule.waiting(WaitReason::Planned).count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.waiting(WaitReason::Planned).count().into()),
     Column::new(
         "parked",
         "number of parked messages, which won't run until unparked",
     )
-    .right()
-    .shows(|row| row.schedule.waiting(WaitReason::Parked).count().into()),
+    .align_right()
+    .with_cell(|row| row.schedule.waiting(WaitReason::Parked).count().into()),
     Column::new(
         "coalescing",
         "number of messages waiting to be grouped; no action needed",
     )
-    .right()
-    .spare()
-    .shows(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
+    .align_right()
+    .low_priority()
+    .with_cell(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
 ];
 
 const SPREAD: &[Field<BacklogBucketRow>] = &[
     Column::new("due_in", "time until the messages are due")
-        .shows(|row| ahead_name(row.bucket).into()),
+        .with_cell(|row| ahead_name(row.bucket).into()),
     Column::new("count", "number of messages due in this period")
-        .right()
-        .shows(|row| row.schedule.count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.count().into()),
     Column::new("bar", "the count, as a bar")
-        .drawn()
-        .shows(|row| Cell::Bar(ratio(row.schedule.count(), row.max_count))),
+        .table_only()
+        .with_cell(|row| Cell::Bar(ratio(row.schedule.count(), row.max_count))),
     Column::new("outbox", "number in the outbox")
-        .right()
-        .shows(|row| row.schedule.in_table(WorkTable::Outbox).count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.in_table(WorkTable::Outbox).count().into()),
     Column::new("inbox", "number in the inbox")
-        .right()
-        .shows(|row| row.schedule.in_table(WorkTable::Inbox).count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.in_table(WorkTable::Inbox).count().into()),
     Column::new("perspective", "number of perspective events")
-        .right()
-        .shows(|row| row.schedule.in_table(WorkTable::Perspective).count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.in_table(WorkTable::Perspective).count().into()),
 ];
 
 const DELAYS: &[Field<DelayRow>] = &[
@@ -227,25 +229,25 @@ const DELAYS: &[Field<DelayRow>] = &[
         "why",
         "backoff after a failed attempt, or scheduled by the service or an operator",
     )
-    .shows(|row| row.why.clone().into()),
+    .with_cell(|row| row.why.clone().into()),
     Column::new(
         "delay",
         "backoff delay: 30s times 2^attempts, at most 5m; null if the messages did not fail",
     )
-    .spare()
-    .shows(|row| row.delay.into()),
+    .low_priority()
+    .with_cell(|row| row.delay.into()),
     Column::new("count", "number of messages")
-        .right()
-        .shows(|row| row.schedule.count().into()),
+        .align_right()
+        .with_cell(|row| row.schedule.count().into()),
     Column::new("next", "when the first one is due")
-        .ahead()
-        .shows(|row| row.schedule.earliest().into()),
+        .future_time()
+        .with_cell(|row| row.schedule.earliest().into()),
     Column::new("latest", "when the last one is due")
-        .ahead()
-        .shows(|row| row.schedule.latest().into()),
+        .future_time()
+        .with_cell(|row| row.schedule.latest().into()),
 ];
 
-pub static KIND: Kind<InService<Schedule>> = Kind {
+pub static KIND: ReportKind<InService<BacklogSchedule>> = ReportKind {
     name: "backlog",
     version: 1,
     doc: "One service's messages that are scheduled for later",
@@ -255,35 +257,35 @@ pub static KIND: Kind<InService<Schedule>> = Kind {
             "scheduled",
             "number of messages scheduled to run automatically",
         )
-        .shows(|schedule| schedule.timed().count().into()),
+        .with_cell(|schedule| schedule.timed().count().into()),
         Column::new("next", "when the first one is due")
-            .ahead()
-            .shows(|schedule| schedule.timed().earliest().into()),
+            .future_time()
+            .with_cell(|schedule| schedule.timed().earliest().into()),
         Column::new("latest", "when the last one is due")
-            .ahead()
-            .shows(|schedule| schedule.timed().latest().into()),
+            .future_time()
+            .with_cell(|schedule| schedule.timed().latest().into()),
         Column::new(
             "parked",
             "number of parked messages, which won't run until unparked",
         )
-        .shows(|schedule| schedule.waiting(WaitReason::Parked).count().into()),
+        .with_cell(|schedule| schedule.waiting(WaitReason::Parked).count().into()),
         Column::new(
             "coalescing",
             "number of messages waiting to be grouped; no action needed",
         )
-        .shows(|schedule| schedule.waiting(WaitReason::Coalescing).count().into()),
+        .with_cell(|schedule| schedule.waiting(WaitReason::Coalescing).count().into()),
         Column::nested("tables", "breakdown by work table", &TABLES)
-            .shows(|schedule| Rows::of(TABLES, schedule.tables()).into()),
+            .with_cell(|schedule| NestedRows::new(TABLES, schedule.tables()).into()),
         Column::nested("spread", "breakdown by due time", &SPREAD)
-            .shows(|schedule| Rows::of(SPREAD, schedule.spread()).into()),
+            .with_cell(|schedule| NestedRows::new(SPREAD, schedule.spread()).into()),
         Column::nested(
             "delays",
             "breakdown by reason for waiting, excluding parked and coalescing messages",
             &DELAYS,
         )
-        .shows(|schedule| Rows::of(DELAYS, schedule.delays()).into()),
+        .with_cell(|schedule| NestedRows::new(DELAYS, schedule.delays()).into()),
     ],
     id: "service",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -7,27 +7,29 @@ use std::sync::Arc;
 use clap::{Args, ValueEnum};
 use uuid::Uuid;
 
-use super::message::show::of_operation;
+use super::message::show::messages_of_operation;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::base::time_input::parse_time;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::judgement::{Breaker, Case, Judge, Judgement, Limits, TriedRule};
+use crate::domain::judgement::{
+    CircuitBreaker, FailureCase, Judge, Judgement, JudgementLimits, TriedRule,
+};
 use crate::domain::tables::table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::ids::{IdArgs, status_of_shown};
-use crate::flags::named_value::NamedValue;
+use crate::flags::ids::{IdArgs, lookup_status};
+use crate::flags::named_value::NamedValueParser;
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
-use crate::reporting::next_steps::{self, Step};
+use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
 use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::filters::verdict_filter::{Subject, deaths, note_guarantees};
+use crate::store::service::filters::verdict_filter::{JudgedRow, deaths, note_guarantees};
 use crate::store::service::messages;
 
 /// How many characters of an error text are judged. Lists use the same limit.
@@ -36,7 +38,7 @@ const MAX_JUDGED_CHARS: usize = 4_000;
 const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 #[derive(Args, Clone, Debug)]
-pub struct Classify {
+pub struct ClassifyArgs {
     /// IDs of messages, dead letters, events or operations; `-` reads them from standard input, one
     /// per line
     #[arg(
@@ -49,7 +51,7 @@ pub struct Classify {
     #[arg(long)]
     stdin: bool,
     #[command(flatten)]
-    facts: ErrorFacts,
+    facts: ErrorFactsArgs,
     /// Time after which the message is no longer useful
     #[arg(long, value_name = "TIME", help_heading = "Additional context")]
     deadline: Option<String>,
@@ -69,13 +71,13 @@ pub struct Classify {
 // Facts about an error text on standard input. For a stored message they come from its row.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Additional context")]
-struct ErrorFacts {
+struct ErrorFactsArgs {
     /// Failure reason reported by the service, by name or number
     #[arg(
         long,
         value_name = "REASON",
         requires = "stdin",
-        value_parser = NamedValue::<FailureReason>::new(FailureReason::names()),
+        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
         hide_possible_values = true
     )]
     failure_reason: Option<FailureReason>,
@@ -103,7 +105,7 @@ enum BreakerState {
 
 struct ClassifiedMessage {
     location: MessageLocation,
-    classification: Classification,
+    classification: ClassificationRow,
 }
 
 /// Identifies the work row or dead letter that was judged.
@@ -128,18 +130,18 @@ impl MessageLocation {
     }
 
     /// Suggests the command that shows what happens to the message next.
-    fn next_step(&self) -> Step {
+    fn next_step(&self) -> NextStep {
         let (label, command) = match self {
             Self::WorkRow { id, .. } => ("see why it is blocked", command!("stream blocked {id}")),
             Self::DeadLetter { id, .. } => {
                 ("see what a replay would do", command!("dlq show {id}"))
             }
         };
-        (label, command.of(self.service()))
+        (label, command.for_service(self.service()))
     }
 }
 
-impl Classify {
+impl ClassifyArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.breaker_until.is_some()
             && self
@@ -151,7 +153,7 @@ impl Classify {
             ));
         }
 
-        context.settings.judge.known("how to classify errors")?;
+        context.settings.judge.require("how to classify errors")?;
 
         // Reject a malformed time before any work is done. Only the syntax matters here, so any
         // clock will do.
@@ -164,7 +166,10 @@ impl Classify {
         }
     }
 
-    fn deadline_and_breaker(&self, now: Instant) -> Result<(Option<Instant>, Option<Breaker>)> {
+    fn deadline_and_breaker(
+        &self,
+        now: Instant,
+    ) -> Result<(Option<Instant>, Option<CircuitBreaker>)> {
         let time = |flag: &str, text: &Option<String>| {
             text.as_deref()
                 .map(|text| parse_time(text, now))
@@ -175,9 +180,9 @@ impl Classify {
         let until = time("--breaker-until", &self.breaker_until)?;
         let breaker = match self.breaker {
             None if until.is_none() => None,
-            Some(BreakerState::Closed) => Some(Breaker::Closed),
-            Some(BreakerState::HalfOpen) => Some(Breaker::HalfOpen),
-            _ => Some(Breaker::Open(until)),
+            Some(BreakerState::Closed) => Some(CircuitBreaker::Closed),
+            Some(BreakerState::HalfOpen) => Some(CircuitBreaker::HalfOpen),
+            _ => Some(CircuitBreaker::Open(until)),
         };
 
         Ok((time("--deadline", &self.deadline)?, breaker))
@@ -200,16 +205,16 @@ impl Classify {
             .nth(MAX_JUDGED_CHARS)
             .map_or(text.len(), |(end, _)| end);
         let (deadline, breaker) = self.deadline_and_breaker(context.now())?;
-        let case = Case {
+        let case = FailureCase {
             message_type: self.facts.message_type.as_deref(),
             reason: self.facts.failure_reason,
             attempts: self.facts.attempts,
-            before: self.facts.seen_before.unwrap_or_default().into(),
+            earlier_attempts: self.facts.seen_before.unwrap_or_default().into(),
             deadline,
             breaker,
             // The user is asking about an error, so assume that something has failed.
-            dead: true,
-            ..Case::of(Some(&text[..end]), context.now())
+            is_dead_lettered: true,
+            ..FailureCase::from_error(Some(&text[..end]), context.now())
         };
 
         if case.error.is_none() && case.reason.is_none() {
@@ -223,7 +228,7 @@ impl Classify {
                 .note("classification only uses the first 4,000 characters of an error");
         }
 
-        let row = Classification::of(context.settings.judge.shown(), &case);
+        let row = ClassificationRow::new(context.settings.judge.or_default(), &case);
         context.emit(&KIND, &[row], &Summary::new())
     }
 
@@ -240,11 +245,11 @@ impl Classify {
         let mut rows = Vec::new();
         let mut seen = BTreeSet::new();
         let mut any_known = false;
-        let mut steps: Vec<Step> = Vec::new();
+        let mut steps: Vec<NextStep> = Vec::new();
 
         for id in named.ids {
             let Some(found) = self.classify_id(context, id).await? else {
-                unknown.push(other_ids::instead(context, id).await?);
+                unknown.push(other_ids::explain(context, id).await?);
                 continue;
             };
 
@@ -272,7 +277,7 @@ impl Classify {
             context.console.warn(warning);
         }
         next_steps::print(context.console, &steps);
-        Ok(status_of_shown(status, any_known, !unknown.is_empty()))
+        Ok(lookup_status(status, any_known, !unknown.is_empty()))
     }
 
     /// Classifies the message with this id, or else the messages of the operation with this id.
@@ -283,7 +288,7 @@ impl Classify {
     ) -> Result<Option<Vec<ClassifiedMessage>>> {
         let mut found = self.classify_message(context, id).await?;
         if found.is_none() {
-            for message_id in of_operation(context, id).await? {
+            for message_id in messages_of_operation(context, id).await? {
                 if let Some(more) = self.classify_message(context, message_id).await? {
                     found.get_or_insert_default().extend(more);
                 }
@@ -301,7 +306,7 @@ impl Classify {
         context: &mut Context<'_>,
         id: Uuid,
     ) -> Result<Option<Vec<ClassifiedMessage>>> {
-        let judge = Arc::clone(context.settings.judge.shown());
+        let judge = Arc::clone(context.settings.judge.or_default());
         let per_service = context
             .store
             .read_each(async |tx| self.classify_in_service(tx, &judge, id).await)
@@ -321,7 +326,7 @@ impl Classify {
         id: Uuid,
     ) -> Result<Option<Vec<ClassifiedMessage>>> {
         let trace = messages::trace(tx, id).await?;
-        if !trace.found() {
+        if !trace.is_found() {
             return Ok(None);
         }
 
@@ -358,14 +363,14 @@ impl Classify {
                 table: row.table.name(),
                 id: row.message_id,
             });
-            subjects.push(Subject::of_row(row, tx));
+            subjects.push(JudgedRow::from_work_row(row, tx));
         }
         for letter in dead {
             locations.push(MessageLocation::DeadLetter {
                 service: tx.capabilities().dead_letter_home().to_owned(),
                 id: letter.dead_letter_id,
             });
-            subjects.push(Subject::of_letter(letter, tx));
+            subjects.push(JudgedRow::from_dead_letter(letter, tx));
         }
         note_guarantees(tx, judge, &mut subjects).await?;
 
@@ -374,25 +379,25 @@ impl Classify {
 
         let mut classified = Vec::new();
         for (location, subject) in locations.into_iter().zip(subjects) {
-            let before = deaths.before(
+            let before = deaths.earlier_tries(
                 subject.table,
                 subject.message_id,
                 subject.dead_letter_id,
                 subject.case.signature,
             );
-            let case = Case {
-                before,
+            let case = FailureCase {
+                earlier_attempts: before,
                 deadline,
                 breaker,
                 ..subject.case
             };
-            let classification = Classification {
+            let classification = ClassificationRow {
                 service: Some(location.service().to_owned()),
                 table: Some(table_name(subject.table)),
                 message_id: Some(subject.message_id),
                 dead_letter_id: subject.dead_letter_id,
                 arrivals,
-                ..Classification::of(judge, &case)
+                ..ClassificationRow::new(judge, &case)
             };
             classified.push(ClassifiedMessage {
                 location,
@@ -404,14 +409,14 @@ impl Classify {
 }
 
 /// The verdict on one error, with the facts that it rests on.
-pub struct Classification {
+pub struct ClassificationRow {
     service: Option<String>,
     table: Option<String>,
     message_id: Option<Uuid>,
     dead_letter_id: Option<Uuid>,
     arrivals: Option<i32>,
     judgement: Option<Judgement>,
-    limits: Limits,
+    limits: JudgementLimits,
     rules: Vec<TriedRule>,
     message_type: Option<String>,
     reason: Option<FailureReason>,
@@ -422,12 +427,12 @@ pub struct Classification {
     attempts: Option<i32>,
     seen: Option<i64>,
     deadline: Option<Instant>,
-    breaker: Option<Breaker>,
+    breaker: Option<CircuitBreaker>,
 }
 
-impl Classification {
+impl ClassificationRow {
     /// Judges a case. The fields that describe a stored message stay empty.
-    fn of(judge: &Judge, case: &Case<'_>) -> Self {
+    fn new(judge: &Judge, case: &FailureCase<'_>) -> Self {
         Self {
             service: None,
             table: None,
@@ -436,7 +441,7 @@ impl Classification {
             arrivals: None,
             judgement: judge.judge(case),
             limits: judge.limits_for(case.message_type),
-            rules: judge.tried(case),
+            rules: judge.tried_rules(case),
             message_type: case.message_type.map(str::to_owned),
             reason: case.reason,
             status: case.status,
@@ -448,7 +453,7 @@ impl Classification {
             signature: case.signature.map(|signature| signature.to_string()),
             error: case.error.map(first_line).map(str::to_owned),
             attempts: case.attempts,
-            seen: case.seen(),
+            seen: case.same_error_count(),
             deadline: case.deadline,
             breaker: case.breaker,
         }
@@ -462,11 +467,11 @@ impl Classification {
     }
 }
 
-fn breaker_name(breaker: Breaker) -> &'static str {
+fn breaker_name(breaker: CircuitBreaker) -> &'static str {
     match breaker {
-        Breaker::Closed => "closed",
-        Breaker::HalfOpen => "half-open",
-        Breaker::Open(_) => "open",
+        CircuitBreaker::Closed => "closed",
+        CircuitBreaker::HalfOpen => "half-open",
+        CircuitBreaker::Open(_) => "open",
     }
 }
 
@@ -481,7 +486,7 @@ fn rule_explanation(tried: &TriedRule) -> &str {
     }
 }
 
-fn exceptions_cell(row: &Classification) -> Cell {
+fn exceptions_cell(row: &ClassificationRow) -> Cell {
     if row.exceptions.is_empty() {
         Cell::None
     } else {
@@ -489,11 +494,11 @@ fn exceptions_cell(row: &Classification) -> Cell {
     }
 }
 
-fn rules_cell(row: &Classification) -> Cell {
+fn rules_cell(row: &ClassificationRow) -> Cell {
     if row.rules.is_empty() {
         Cell::None
     } else {
-        Rows::of(TRIED_RULES, &row.rules).into()
+        NestedRows::new(TRIED_RULES, &row.rules).into()
     }
 }
 
@@ -502,72 +507,73 @@ const TRIED_RULES: &[Field<TriedRule>] = &[
         "rule",
         "rule name; rules are listed in evaluation order, up to the one that matched",
     )
-    .shows(|tried| tried.rule.clone().into()),
+    .with_cell(|tried| tried.rule.clone().into()),
     Column::new(
         "configured",
         "whether the rule comes from the configuration",
     )
-    .shows(|tried| tried.configured.into()),
+    .with_cell(|tried| tried.configured.into()),
     Column::new("verdict", "the rule's verdict; null if it did not match")
-        .shows(|tried| verdict_name_cell(tried.judgement.as_ref())),
+        .with_cell(|tried| verdict_name_cell(tried.judgement.as_ref())),
     Column::new(
         "about",
         "why the rule matched, or what it covers; for a configured rule, the condition that did \
          not match",
     )
-    .whole()
-    .shows(|tried| rule_explanation(tried).into()),
+    .no_truncate()
+    .with_cell(|tried| rule_explanation(tried).into()),
 ];
 
-pub static KIND: Kind<Classification> = Kind {
+pub static KIND: ReportKind<ClassificationRow> = ReportKind {
     name: "classification",
     version: 1,
     doc: "The verdict for one error from a work row, a dead letter or standard input",
     columns: &[
-        Column::service().shows(|row| row.service.clone().into()),
+        Column::service().with_cell(|row| row.service.clone().into()),
         Column::new(
             "verdict",
             "retry, compensate, quarantine, probe or page; null if nothing has failed",
         )
-        .shows(|row| verdict_name_cell(row.judgement.as_ref())),
-        Column::new("rule", "the rule that matched").shows(|row| rule_cell(row.judgement.as_ref())),
-        Column::new("why", "why the rule matched").shows(|row| row.why().into()),
+        .with_cell(|row| verdict_name_cell(row.judgement.as_ref())),
+        Column::new("rule", "the rule that matched")
+            .with_cell(|row| rule_cell(row.judgement.as_ref())),
+        Column::new("why", "why the rule matched").with_cell(|row| row.why().into()),
         Column::new(
             "table",
             "the row's work table, or the dead letter's source table",
         )
-        .shows(|row| row.table.clone().into()),
+        .with_cell(|row| row.table.clone().into()),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",
         )
-        .shows(|row| row.message_id.into()),
+        .with_cell(|row| row.message_id.into()),
         Column::new("dead_letter_id", "dead letter ID; null for a work row")
-            .shows(|row| row.dead_letter_id.into()),
+            .with_cell(|row| row.dead_letter_id.into()),
         Column::new(
             "message_type",
             "message type, or the perspective name for a projection",
         )
-        .shows(|row| row.message_type.clone().into()),
+        .with_cell(|row| row.message_type.clone().into()),
         Column::new("failure_reason", "failure reason reported by the service")
-            .shows(|row| row.reason.map(|reason| reason.to_string()).into()),
+            .with_cell(|row| row.reason.map(|reason| reason.to_string()).into()),
         Column::new("status", "the HTTP-like status in the error text")
-            .shows(|row| row.status.map(i32::from).into()),
+            .with_cell(|row| row.status.map(i32::from).into()),
         Column::new(
             "exceptions",
             "exception types in the error text, innermost first",
         )
-        .shows(exceptions_cell),
-        Column::new("signature", "error signature").shows(|row| row.signature.clone().into()),
-        Column::new("error", "first line of the error").shows(|row| row.error.clone().into()),
+        .with_cell(exceptions_cell),
+        Column::new("signature", "error signature").with_cell(|row| row.signature.clone().into()),
+        Column::new("error", "first line of the error").with_cell(|row| row.error.clone().into()),
         Column::new(
             "attempts",
             "number of attempts; for a projection, the number of failures, if tracked",
         )
-        .shows(|row| row.attempts.into()),
+        .with_cell(|row| row.attempts.into()),
         Column::new("attempts_enough", "maximum attempts for a transient error")
-            .shows(|row| row.limits.attempts.into()),
-        ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
+            .with_cell(|row| row.limits.attempts.into()),
+        ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new(
             "seen",
             "number of failures attributed to this error. Counts this row's attempts (a row keeps \
@@ -575,31 +581,32 @@ pub static KIND: Kind<Classification> = Kind {
              table and signature, even if whizbang replayed them and the service has since deleted \
              them",
         )
-        .shows(|row| row.seen.into()),
+        .with_cell(|row| row.seen.into()),
         Column::new(
             "seen_is_poison",
             "number of identical failures at which a message counts as poison",
         )
-        .shows(|row| row.limits.same_error.into()),
+        .with_cell(|row| row.limits.same_error.into()),
         Column::new(
             "after_retries",
             "what to do when a transient error is past its deadline",
         )
-        .shows(|row| row.limits.after_retries.name().into()),
+        .with_cell(|row| row.limits.after_retries.name().into()),
         Column::new(
             "observation_count",
             "number of times the message was received, if the service tracks it; duplicates are \
              not failures and don't affect the verdict",
         )
-        .shows(|row| row.arrivals.into()),
+        .with_cell(|row| row.arrivals.into()),
         Column::new("deadline", "the deadline, if specified")
-            .ahead()
-            .shows(|row| row.deadline.into()),
+            .future_time()
+            .with_cell(|row| row.deadline.into()),
         Column::new("breaker", "closed, half-open or open, if specified")
-            .shows(|row| row.breaker.map(breaker_name).into()),
-        Column::nested("rules", "the rules that were evaluated", &TRIED_RULES).shows(rules_cell),
+            .with_cell(|row| row.breaker.map(breaker_name).into()),
+        Column::nested("rules", "the rules that were evaluated", &TRIED_RULES)
+            .with_cell(rules_cell),
     ],
     id: "message_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

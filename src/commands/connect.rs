@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::domain::scope::Scope;
+use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::Globals;
+use crate::flags::global::GlobalArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Kind, Shape, Summary};
-use crate::output::terminal::{self, Console, Destination};
-use crate::settings::{Candidate, ConnectTarget, Env, NewProfile, discover};
-use crate::store::{Limits, Store};
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::terminal::{self, AtomicFile, Console};
+use crate::settings::{ConnectTarget, DiscoveredConnection, Env, NewProfile, discover};
+use crate::store::{Store, StoreTimeouts};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug)]
-pub struct Connect {
+pub struct ConnectArgs {
     /// Folder or file of the project or solution, or a JSON settings file
     #[arg(value_name = "PATH", default_value = ".")]
     path: PathBuf,
@@ -42,15 +42,20 @@ pub struct Connect {
 }
 
 /// A profile that has been saved.
-pub struct Saved {
+pub struct SavedProfile {
     profile: NewProfile,
     target: String,
     file: String,
     is_default: bool,
 }
 
-impl Connect {
-    pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
+impl ConnectArgs {
+    pub fn run(
+        &self,
+        console: &mut Console,
+        globals: &GlobalArgs,
+        env: &Env,
+    ) -> Result<ExitStatus> {
         let flags = &globals.connection;
         if flags.database_url.is_some() || flags.profile.is_some() {
             return Err(Error::usage(
@@ -58,12 +63,12 @@ impl Connect {
             )
             .hint("use `--name` to name the new profile"));
         }
-        if !self.yes && !console.interactive() {
+        if !self.yes && !console.is_interactive() {
             return Err(Error::usage("`connect` needs a terminal for its prompts")
                 .hint("pass `--name NAME --yes`"));
         }
 
-        console.layout().shown(&KIND)?;
+        console.layout().select_columns(&KIND)?;
 
         let connection = self.choose_connection(console, env)?;
         let mut profile = NewProfile {
@@ -87,9 +92,9 @@ impl Connect {
         console.note(&format!("connecting to {target}"));
 
         let scope = if flags.schemas.is_empty() {
-            Scope::Only
+            ServiceScope::Only
         } else {
-            Scope::Named(flags.schemas.clone())
+            ServiceScope::Named(flags.schemas.clone())
         };
         let services = list_services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
         profile.schema = Some(self.choose_schema(services)?);
@@ -102,7 +107,7 @@ impl Connect {
             command!("overview --profile {}", profile.name)
         };
 
-        let saved = Saved {
+        let saved = SavedProfile {
             profile,
             target: target.to_string(),
             file,
@@ -117,7 +122,7 @@ impl Connect {
         Ok(ExitStatus::Ok)
     }
 
-    fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<Candidate> {
+    fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<DiscoveredConnection> {
         let found = discover(&self.path, self.environment.as_deref(), env)?;
         let mut candidates = found.candidates;
         candidates.retain(|candidate| {
@@ -140,7 +145,7 @@ impl Connect {
             .map(|candidate| {
                 format!(
                     "{} in {} ({})",
-                    candidate.name, candidate.place, candidate.server
+                    candidate.name, candidate.location, candidate.server
                 )
             })
             .collect();
@@ -189,7 +194,7 @@ impl Connect {
         Ok(services.swap_remove(chosen))
     }
 
-    fn choose_environment(&self, connection: &Candidate) -> Result<Option<String>> {
+    fn choose_environment(&self, connection: &DiscoveredConnection) -> Result<Option<String>> {
         if let Some(environment) = &self.environment {
             return Ok(Some(environment.clone()));
         }
@@ -210,7 +215,8 @@ impl Connect {
 /// Prompts for a profile name until it gets one that the configuration accepts.
 fn prompt_for_name(profile: &mut NewProfile, console: &mut Console, env: &Env) -> Result<()> {
     loop {
-        profile.name = terminal::ask("Profile name", Some(&profile.connection.profile_name()))?;
+        profile.name =
+            terminal::prompt_line("Profile name", Some(&profile.connection.profile_name()))?;
         match profile.added_to_configuration(env) {
             Err(error) if error.status() == ExitStatus::Usage => console.warn(&error.to_string()),
             _ => return Ok(()),
@@ -220,7 +226,11 @@ fn prompt_for_name(profile: &mut NewProfile, console: &mut Console, env: &Env) -
 
 /// Connects, and returns the service that commands would use, or all of them if there is a choice.
 /// The list is never empty.
-fn list_services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<Vec<String>> {
+fn list_services(
+    target: &ConnectTarget,
+    scope: ServiceScope,
+    timeout: Duration,
+) -> Result<Vec<String>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -228,7 +238,7 @@ fn list_services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Res
             Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
         })?;
 
-    let limits = Limits {
+    let limits = StoreTimeouts {
         connect: timeout,
         statement: TIMEOUT,
         lock: TIMEOUT,
@@ -241,7 +251,7 @@ fn list_services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Res
             .await?;
         let has_choice = capabilities.service.is_empty()
             && capabilities.services.len() > 1
-            && *store.scope() == Scope::Only;
+            && *store.scope() == ServiceScope::Only;
         let services = if has_choice {
             Ok(capabilities.services)
         } else {
@@ -262,7 +272,7 @@ fn save(profile: &NewProfile, env: &Env) -> Result<(String, bool)> {
 
     // If this fails, creating the file reports why.
     let _ = path.parent().map(std::fs::create_dir_all);
-    let mut file = Destination::create(path, true)?;
+    let mut file = AtomicFile::create(path, true)?;
     if let Ok(existing) = path.metadata() {
         file.set_permissions(existing.permissions())?;
     }
@@ -272,31 +282,32 @@ fn save(profile: &NewProfile, env: &Env) -> Result<(String, bool)> {
     Ok((env.display(path), configuration.is_default))
 }
 
-pub static KIND: Kind<Saved> = Kind {
+pub static KIND: ReportKind<SavedProfile> = ReportKind {
     name: "profile",
     version: 1,
     doc: "The profile that `connect` saved",
     columns: &[
-        Column::new("profile", "its name").shows(|saved| saved.profile.name.clone().into()),
+        Column::new("profile", "its name").with_cell(|saved| saved.profile.name.clone().into()),
         Column::new("default", "whether commands use it without --profile")
-            .shows(|saved| saved.is_default.into()),
+            .with_cell(|saved| saved.is_default.into()),
         Column::new("target", "the user, server and database")
-            .shows(|saved| saved.target.clone().into()),
+            .with_cell(|saved| saved.target.clone().into()),
         Column::new("schema", "the service's schema")
-            .shows(|saved| saved.profile.schema.clone().into()),
+            .with_cell(|saved| saved.profile.schema.clone().into()),
         Column::new(
             "environment",
             "its environment; null if it is not production and none was specified",
         )
-        .shows(|saved| saved.profile.environment.clone().into()),
+        .with_cell(|saved| saved.profile.environment.clone().into()),
         Column::new(
             "source",
             "the file or variable that has the connection string",
         )
-        .shows(|saved| saved.profile.connection.place.clone().into()),
-        Column::new("saved_in", "the configuration file").shows(|saved| saved.file.clone().into()),
+        .with_cell(|saved| saved.profile.connection.location.clone().into()),
+        Column::new("saved_in", "the configuration file")
+            .with_cell(|saved| saved.file.clone().into()),
     ],
     id: "profile",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -6,12 +6,12 @@ use clap::Args;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::{command, named_page};
+use crate::invocation::suggest::{command, with_program_name};
 use crate::output::terminal::Console;
 use crate::settings::VARIABLES;
 
 #[derive(Args, Clone, Debug)]
-pub struct Man {
+pub struct ManArgs {
     /// Command to show, such as `dlq list` [default: the main page]
     #[arg(value_name = "COMMAND", conflicts_with = "dir")]
     command: Vec<String>,
@@ -20,7 +20,7 @@ pub struct Man {
     dir: Option<PathBuf>,
 }
 
-impl Man {
+impl ManArgs {
     /// Prints one page, or writes all pages to `--dir`.
     pub fn run(&self, console: &mut Console, program: clap::Command) -> Result<ExitStatus> {
         let name = page_name(&program, &self.command);
@@ -47,7 +47,7 @@ impl Man {
     }
 }
 
-fn write_pages(folder: &Path, pages: &[Page]) -> Result<()> {
+fn write_pages(folder: &Path, pages: &[ManPage]) -> Result<()> {
     let failure = |cause| {
         let message = format!("could not write the manual pages to {}", folder.display());
         Error::new(ExitStatus::Failed, message).because(cause)
@@ -72,7 +72,7 @@ fn page_name(program: &clap::Command, words: &[String]) -> Option<String> {
 }
 
 #[derive(Clone, Debug)]
-pub struct Page {
+pub struct ManPage {
     /// The file name, such as `whizbang-dlq-list.1`.
     pub name: String,
     /// The roff source.
@@ -80,7 +80,7 @@ pub struct Page {
 }
 
 /// Renders the pages of all commands, sorted by name.
-pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
+pub fn pages(mut program: clap::Command) -> Result<Vec<ManPage>> {
     program.build();
     let mut pages = Vec::new();
     render(&program, &mut pages)?;
@@ -95,7 +95,7 @@ pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
 }
 
 /// Renders the pages of a command's subcommands, then its own.
-fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
+fn render(command: &clap::Command, pages: &mut Vec<ManPage>) -> Result<()> {
     for subcommand in command
         .get_subcommands()
         .filter(|subcommand| !subcommand.is_hide_set())
@@ -109,8 +109,8 @@ fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
     let mut text = Vec::new();
     page.render(&mut text).map_err(|error| bug(error.into()))?;
 
-    let text = named_page(&String::from_utf8(text).map_err(|error| bug(error.into()))?);
-    pages.push(Page {
+    let text = with_program_name(&String::from_utf8(text).map_err(|error| bug(error.into()))?);
+    pages.push(ManPage {
         name: page.get_filename(),
         text,
     });

@@ -2,40 +2,40 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
+use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::park::{Parking, ResetFlag};
+use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::WorkFlags;
-use crate::flags::reason::ChangeFlags;
-use crate::flags::time::Moment;
+use crate::flags::filters::WorkFilterArgs;
+use crate::flags::reason::ChangeArgs;
+use crate::flags::time::FutureTime;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Park {
+pub struct ParkArgs {
     // Must come before the flattened flags, whose help heading carries over to later fields.
     /// Park until this time, such as +2h or 2026-01-31T08:00:00Z [default: until unparked]
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     #[command(flatten)]
-    selection: Selection<WorkFlags>,
+    selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
     reset: ResetFlag,
     #[command(flatten)]
-    guards: work_rows::Guards,
+    guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Park {
+impl ParkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.only(self.selection.table());
-        let until = Moment::new("--until", self.until, work_rows::RETRY_NOW)?;
-        let verb = Parking::new(until, self.retention, self.reset, self.guards);
+        self.guards.restrict_to(self.selection.table());
+        let until = FutureTime::new("--until", self.until, work_rows::RETRY_NOW_HINT)?;
+        let verb = ParkVerb::new(until, self.retention, self.reset, self.guards);
         self.selection.run(context, &verb, &self.change).await
     }
 }

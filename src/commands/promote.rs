@@ -4,33 +4,33 @@
 use clap::Args;
 
 use crate::base::text::contains_control;
-use crate::changes::selection::Selection;
-use crate::changes::verbs::dead_letters::Author;
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::promote::{Fate, PromoteOptions, Promoting};
-use crate::commands::message::report::Report;
+use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb, PromotedFate};
+use crate::commands::message::report::MessageReportArgs;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::failure_reason::FailureReason;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::filters::WorkFlags;
-use crate::flags::named_value::NamedValue;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::WorkFilterArgs;
+use crate::flags::named_value::NamedValueParser;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 // The filter is renamed, because here `--failure-reason` sets the reason of the new dead letters.
 #[command(mut_arg("failure_reasons", |arg| arg.long("failed-with")))]
-pub struct Promote {
+pub struct PromoteArgs {
     // Must come before the flattened flags, whose help heading carries over to later fields.
     /// Failure reason to record [default: the message's own reason, or max-attempts-exceeded]
     #[arg(
         long,
         value_name = "REASON",
-        value_parser = NamedValue::<FailureReason>::new(FailureReason::names()),
+        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
         hide_possible_values = true
     )]
     failure_reason: Option<FailureReason>,
@@ -59,16 +59,16 @@ pub struct Promote {
     #[arg(long, conflicts_with_all = ["plan_only", "dry_run"])]
     report: bool,
     #[command(flatten)]
-    selection: Selection<WorkFlags>,
+    selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
-    guards: work_rows::Guards,
+    guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Promote {
+impl PromoteArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.only(self.selection.table());
+        self.guards.restrict_to(self.selection.table());
         let options = self.options()?;
 
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
@@ -78,8 +78,8 @@ impl Promote {
             );
         }
 
-        let author = Author::of(context, Action::Promote, &self.change)?;
-        let verb = Promoting::new(author, options, self.guards);
+        let author = NoteAuthor::for_action(context, ChangeAction::Promote, &self.change)?;
+        let verb = PromoteVerb::new(author, options, self.guards);
 
         if self.report && !context.console.layout().is_for_people() {
             return Err(
@@ -99,9 +99,11 @@ impl Promote {
         };
 
         if self.report
-            && let Some(operation) = conclusion.made
+            && let Some(operation) = conclusion.operation_id
         {
-            let report = Report::of(operation, &self.change).run(context).await;
+            let report = MessageReportArgs::for_operation(operation, &self.change)
+                .run(context)
+                .await;
             report.map_err(|error| {
                 let message = format!(
                     "the messages were moved, but the report could not be created: {error}"
@@ -126,11 +128,11 @@ impl Promote {
         }
 
         let fate = if self.give_up {
-            Fate::GiveUp
+            PromotedFate::GiveUp
         } else if self.let_service_recover {
-            Fate::Service
+            PromotedFate::Service
         } else {
-            Fate::Hold
+            PromotedFate::Hold
         };
         Ok(PromoteOptions {
             failure_reason: self.failure_reason,

@@ -2,32 +2,32 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
+use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::release_lease::Releasing;
+use crate::changes::verbs::work_rows::release_lease::ReleaseLeaseVerb;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::WorkFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::WorkFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Release {
+pub struct ReleaseLeaseArgs {
     #[command(flatten)]
-    selection: Selection<WorkFlags>,
+    selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
-    guards: work_rows::Guards,
+    guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Release {
+impl ReleaseLeaseArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.only(self.selection.table());
-        let verb = Releasing::new(self.retention, self.guards);
+        self.guards.restrict_to(self.selection.table());
+        let verb = ReleaseLeaseVerb::new(self.retention, self.guards);
         self.selection.run(context, &verb, &self.change).await
     }
 }

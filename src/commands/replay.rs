@@ -2,22 +2,22 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
-use crate::changes::verbs::replay::{Options, Replaying};
-use crate::commands::operation::watch::Watch;
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::replay::{ReplayOptions, ReplayVerb};
+use crate::commands::operation::watch::OperationWatchArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::runbook::worst;
 use crate::error::{Error, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 // The ids may be those of dead letters or of their messages.
 #[derive(Args, Clone, Debug)]
-pub struct Replay {
+pub struct ReplayArgs {
     #[command(flatten)]
-    selection: Selection<DeadLetterFlags>,
+    selection: SelectionArgs<DeadLetterFilterArgs>,
     /// Hold a plan's dead letters until they are replayed, so the service doesn't requeue them
     /// first
     #[arg(long, help_heading = "Replay")]
@@ -26,23 +26,23 @@ pub struct Replay {
     #[arg(long, help_heading = "Replay", conflicts_with_all = ["plan_only", "dry_run"])]
     follow: bool,
     #[command(flatten)]
-    options: Options,
+    options: ReplayOptions,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Replay {
+impl ReplayArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.reserve {
             self.selection.reserve();
         }
 
-        let options = Options {
+        let options = ReplayOptions {
             table: self.selection.table(),
             skip_held: self.selection.is_filter_without_status(),
             ..self.options
         };
-        let replay = Replaying::new(options, &context.settings)?;
+        let replay = ReplayVerb::new(options, &context.settings)?;
 
         if self.follow && !context.console.layout().is_for_people() {
             return Err(
@@ -55,9 +55,11 @@ impl Replay {
 
         let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
         if self.follow
-            && let Some(operation) = conclusion.made
+            && let Some(operation) = conclusion.operation_id
         {
-            let outcome = Watch::first_try(operation).run(context).await?;
+            let outcome = OperationWatchArgs::first_try(operation)
+                .run(context)
+                .await?;
             conclusion.status = worst([conclusion.status, outcome]);
         }
 

@@ -2,44 +2,44 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
+use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
-use crate::changes::verbs::work_rows::retry::Retrying;
+use crate::changes::verbs::work_rows::retry::RetryVerb;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::WorkFlags;
-use crate::flags::reason::ChangeFlags;
-use crate::flags::time::Moment;
+use crate::flags::filters::WorkFilterArgs;
+use crate::flags::reason::ChangeArgs;
+use crate::flags::time::FutureTime;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Retry {
+pub struct RetryArgs {
     // Must come before the flattened flags, whose help heading carries over to later fields.
     /// Retry at this time, such as +2h or 2026-01-31T08:00:00Z [default: now]
     #[arg(long, value_name = "TIME")]
     at: Option<String>,
     #[command(flatten)]
-    selection: Selection<WorkFlags>,
+    selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
-    cap: CapFlags,
+    cap: AttemptLimitArgs,
     #[command(flatten)]
-    guards: work_rows::Guards,
+    guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Retry {
+impl RetryArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.only(self.selection.table());
-        let at = Moment::new("--at", self.at, work_rows::RETRY_NOW)?;
-        let verb = Retrying::new(at, self.cap, self.retention, self.guards, self.rerun);
+        self.guards.restrict_to(self.selection.table());
+        let at = FutureTime::new("--at", self.at, work_rows::RETRY_NOW_HINT)?;
+        let verb = RetryVerb::new(at, self.cap, self.retention, self.guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }
 }

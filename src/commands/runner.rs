@@ -8,7 +8,7 @@ use clap::Args;
 use crate::base::time_input::parse_duration;
 
 #[derive(Args, Clone, Debug)]
-pub struct Runner {
+pub struct RunnerArgs {
     /// Run pending requests and exit (for cron jobs)
     #[arg(long)]
     pub once: bool,

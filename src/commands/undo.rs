@@ -6,24 +6,24 @@ use uuid::Uuid;
 
 use super::operation::show::find;
 use crate::base::ids::parse_uuid;
-use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
-use crate::changes::verbs::undo::{Options, Undoing, check, items};
-use crate::changes::{self, Chosen};
+use crate::changes::verbs::undo::{UndoSettings, UndoVerb, check, item_count};
+use crate::changes::{self, SelectedItems};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{Members, Operation};
+use crate::store::operator::bulk::{MemberSelection, OperationProgress};
 use crate::store::operator::undo::{LastChange, last_change};
 
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
-pub struct Undo {
+pub struct UndoArgs {
     /// Operation to undo [default: your latest change that hasn't been undone]
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Option<Uuid>,
@@ -42,17 +42,17 @@ pub struct Undo {
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
-    obsolete: ObsoleteFlags,
+    obsolete: ObsoleteUndoArgs,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
 // Accepted so that old scripts keep working. An undo restores each row as it was, which needs no
 // override.
 #[derive(Args, Clone, Copy, Debug)]
-struct ObsoleteFlags {
+struct ObsoleteUndoArgs {
     /// No effect; the attempt count is kept by default
     #[arg(long, hide = true, conflicts_with = "reset_attempts")]
     keep_attempts: bool,
@@ -64,7 +64,7 @@ struct ObsoleteFlags {
     break_at_most_once: bool,
 }
 
-impl Undo {
+impl UndoArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let target = match self.id {
             Some(id) => LastChange {
@@ -85,8 +85,8 @@ impl Undo {
         })?;
         self.announce(context, target, &operation)?;
 
-        context.store.aim_at(&operation.service)?;
-        let verb = Undoing::new(Options {
+        context.store.narrow_to_service(&operation.service)?;
+        let verb = UndoVerb::new(UndoSettings {
             operation: id,
             action,
             method,
@@ -95,11 +95,11 @@ impl Undo {
             rerun: self.rerun,
             checks_earlier_letters: true,
         });
-        let members = Members::DoneBy {
+        let members = MemberSelection::DoneBy {
             operation: id,
             by_message: method.by_message(),
         };
-        let chosen = Chosen::new(members, json!({"operation": id}));
+        let chosen = SelectedItems::new(members, json!({"operation": id}));
 
         let mut conclusion =
             changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
@@ -116,13 +116,13 @@ impl Undo {
         &self,
         context: &mut Context<'_>,
         target: LastChange,
-        operation: &Operation,
+        operation: &OperationProgress,
     ) -> Result<()> {
         let LastChange { id, is_older } = target;
         let description = format!(
             "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
             action = operation.action,
-            done = items(operation.tally().done),
+            done = item_count(operation.tally().done),
             when = operation.ran_at.ago(context.now()),
             actor = operation.ran_by,
             reason = operation.reason,

@@ -2,38 +2,38 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
+use crate::changes::selection::SelectionArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
-use crate::changes::verbs::work_rows::unpark::Unparking;
+use crate::changes::verbs::work_rows::unpark::UnparkVerb;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::WorkFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::WorkFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Unpark {
+pub struct UnparkArgs {
     #[command(flatten)]
-    selection: Selection<WorkFlags>,
+    selection: SelectionArgs<WorkFilterArgs>,
     #[command(flatten)]
-    cap: CapFlags,
+    cap: AttemptLimitArgs,
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
-    guards: work_rows::Guards,
+    guards: work_rows::WorkRowGuardArgs,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Unpark {
+impl UnparkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.guards.only(self.selection.table());
-        let verb = Unparking::new(self.cap, self.retention, self.guards, self.rerun);
+        self.guards.restrict_to(self.selection.table());
+        let verb = UnparkVerb::new(self.cap, self.retention, self.guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }
 }

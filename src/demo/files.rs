@@ -6,7 +6,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
 use super::incident::{APPROVER, DATABASE, SCHEMA};
-use super::server::{Account, Server};
+use super::server::{LocalServer, ServerAccount};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, demo_config_path};
 
@@ -28,14 +28,14 @@ pub struct DemoPaths {
 impl DemoPaths {
     /// Uses `WHIZBANG_DEMO_DIR`, or else the state folder. The server's files go to `/var/lib` if
     /// its user cannot reach the state folder.
-    pub fn of(env: &Env) -> Result<Self> {
+    pub fn from_env(env: &Env) -> Result<Self> {
         let config = demo_config_path(env).ok_or_else(|| {
             Error::config("no home directory found").hint("set WHIZBANG_DEMO_DIR to a directory")
         })?;
         let config_folder = config.parent().map(PathBuf::from).unwrap_or_default();
 
         let is_explicit = env.var("WHIZBANG_DEMO_DIR").is_some();
-        let folder = if is_explicit || Account::for_server()?.can_reach(&config_folder) {
+        let folder = if is_explicit || ServerAccount::for_server()?.can_reach(&config_folder) {
             config_folder
         } else {
             PathBuf::from(FOLDER_FOR_ROOT)
@@ -45,7 +45,7 @@ impl DemoPaths {
     }
 
     /// Writes the configuration atomically, readable only by its owner.
-    pub fn write_config(&self, server: &Server) -> Result<()> {
+    pub fn write_config(&self, server: &LocalServer) -> Result<()> {
         let url = server.url(DATABASE);
         let approver = server.url_as(APPROVER, DATABASE);
         let text = format!(
@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn an_explicit_folder_holds_both_the_data_and_the_configuration() {
         let env = Env::empty().with("WHIZBANG_DEMO_DIR", "/somewhere/demo");
-        let paths = DemoPaths::of(&env).unwrap();
+        let paths = DemoPaths::from_env(&env).unwrap();
         assert_eq!(paths.folder, PathBuf::from("/somewhere/demo"));
         assert_eq!(paths.config, PathBuf::from("/somewhere/demo/config.toml"));
     }

@@ -7,10 +7,10 @@ use sqlx::postgres::{PgConnectOptions, PgConnection, PgSslMode};
 use sqlx::{ConnectOptions, Connection, Executor, FromRow};
 use uuid::Uuid;
 
-use super::server::Server;
+use super::server::LocalServer;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::operator::migrate;
-use crate::store::service::schema::whizbang_schema::Shape;
+use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 pub const DATABASE: &str = "shop";
 /// The name of both the service and its schema.
@@ -48,7 +48,7 @@ pub struct TourIds {
 
 /// Creates a fresh incident. An earlier one is replaced, with all its changes, only once the new
 /// one is complete.
-pub async fn create(server: &Server) -> Result<()> {
+pub async fn create(server: &LocalServer) -> Result<()> {
     let mut maintenance = connect(server, "postgres").await?;
     run(
         &mut maintenance,
@@ -87,7 +87,7 @@ async fn populate(mut connection: PgConnection) -> Result<()> {
         "CREATE SCHEMA orders; SET search_path = orders",
     )
     .await?;
-    migrate::apply_whizbang(&mut connection, Shape::NEWEST).await?;
+    migrate::apply_whizbang(&mut connection, SchemaShape::NEWEST).await?;
     migrate::apply(&mut connection).await?;
 
     run(&mut connection, "SET search_path = orders; BEGIN").await?;
@@ -103,7 +103,7 @@ async fn populate(mut connection: PgConnection) -> Result<()> {
 ///
 /// The loop runs in an abandoned session. It sends nothing, so the server never notices that the
 /// client is gone. It ends with the server or the database.
-pub async fn keep_alive(server: &Server) -> Result<()> {
+pub async fn keep_alive(server: &LocalServer) -> Result<()> {
     let mut observer = connect(server, DATABASE).await?;
     if has_heartbeats(&mut observer).await? {
         return Ok(());
@@ -133,7 +133,7 @@ async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
 }
 
 /// Whether a complete incident exists.
-pub async fn exists(server: &Server) -> Result<bool> {
+pub async fn exists(server: &LocalServer) -> Result<bool> {
     let mut maintenance = connect(server, "postgres").await?;
     sqlx::query_scalar("SELECT EXISTS (SELECT FROM pg_database WHERE datname = $1)")
         .bind(DATABASE)
@@ -143,7 +143,7 @@ pub async fn exists(server: &Server) -> Result<bool> {
 }
 
 /// Looks up the tour's ids. The incident must be untouched.
-pub async fn tour_ids(server: &Server) -> Result<TourIds> {
+pub async fn tour_ids(server: &LocalServer) -> Result<TourIds> {
     let mut connection = connect(server, DATABASE).await?;
     sqlx::query_as(include_str!("sql/tour_ids.sql"))
         .fetch_one(&mut connection)
@@ -151,7 +151,7 @@ pub async fn tour_ids(server: &Server) -> Result<TourIds> {
         .map_err(failure)
 }
 
-pub(super) async fn connect(server: &Server, database: &str) -> Result<PgConnection> {
+pub(super) async fn connect(server: &LocalServer, database: &str) -> Result<PgConnection> {
     PgConnectOptions::new_without_pgpass()
         .host("localhost")
         .socket(server.socket_dir())

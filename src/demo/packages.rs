@@ -13,7 +13,7 @@ use nix::unistd::Uid;
 use crate::error::{Error, ExitStatus, Result};
 
 /// Set this to `1` to allow installation without a prompt.
-pub const PERMISSION: &str = "WHIZBANG_INSTALL_POSTGRES";
+pub const INSTALL_VARIABLE: &str = "WHIZBANG_INSTALL_POSTGRES";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Package {
@@ -95,7 +95,7 @@ pub struct Installation {
 impl Installation {
     /// Builds the commands for the first package manager on `path` that this user may use. It runs
     /// nothing.
-    fn with(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
+    fn for_packages(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
         let is_on_path =
             |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
         let manager = MANAGERS
@@ -180,7 +180,7 @@ pub fn ensure<T>(
     agree: impl FnOnce(&Installation) -> Result<bool>,
 ) -> Result<T> {
     let path = env::var_os("PATH").unwrap_or_default();
-    let installation = Installation::with(&path, Uid::effective().is_root(), packages);
+    let installation = Installation::for_packages(&path, Uid::effective().is_root(), packages);
     ensure_with(installation, packages, find, agree)
 }
 
@@ -209,7 +209,7 @@ fn ensure_with<T>(
         return Err(error
             .hint(format!("install them: {installation}"))
             .hint(format!(
-                "set {PERMISSION}=1 to let whizbang run these commands"
+                "set {INSTALL_VARIABLE}=1 to let whizbang run these commands"
             )));
     }
 
@@ -222,9 +222,9 @@ fn ensure_with<T>(
     })
 }
 
-/// Whether [`PERMISSION`] allows every installation.
-pub fn allowed_beforehand() -> bool {
-    env::var_os(PERMISSION).is_some_and(|value| value == "1")
+/// Whether [`INSTALL_VARIABLE`] allows every installation.
+pub fn is_preapproved() -> bool {
+    env::var_os(INSTALL_VARIABLE).is_some_and(|value| value == "1")
 }
 
 #[cfg(test)]
@@ -265,7 +265,8 @@ mod tests {
         /// Runs with a `PATH` that excludes the real package manager.
         fn ensure(&self, is_root: bool, agree: bool) -> Result<()> {
             let packages = [Package::Server];
-            let installation = Installation::with(self.0.path().as_os_str(), is_root, &packages);
+            let installation =
+                Installation::for_packages(self.0.path().as_os_str(), is_root, &packages);
             let find = || Ok(self.0.path().join("initdb").is_file().then_some(()));
             ensure_with(installation, &packages, find, |_| Ok(agree))
         }

@@ -11,13 +11,13 @@ use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
 use super::incident::{self, DATABASE, SCHEMA};
-use super::server::Server;
+use super::server::LocalServer;
 use super::worker::Worker;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::store::service::schema::whizbang_schema::Shape;
+use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 const TRANSIENT: [FailureReason; 5] = [
     FailureReason::TRANSPORT_NOT_READY,
@@ -44,7 +44,7 @@ const LEASE: Duration = Duration::from_secs(10);
 
 /// Message counts by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
+pub struct WorkerTally {
     pub processed: i64,
     /// Processed messages that came back from the dead letters.
     pub replayed: i64,
@@ -72,14 +72,14 @@ impl ClaimedRow {
 
 /// How long to work.
 #[derive(Clone, Copy, Debug)]
-pub enum Until {
+pub enum WorkDuration {
     /// Until no message can run, but no longer than this.
     Idle(Duration),
     /// For this long, even if there is nothing to do.
     Over(Duration),
 }
 
-impl Until {
+impl WorkDuration {
     fn max_duration(self) -> Duration {
         let (Self::Idle(duration) | Self::Over(duration)) = self;
         duration
@@ -88,7 +88,11 @@ impl Until {
 
 /// Works as each registered instance until the time is up or `interrupted` returns true. Fails on
 /// an incident from another version.
-pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool) -> Result<Tally> {
+pub async fn work(
+    server: &LocalServer,
+    until: WorkDuration,
+    interrupted: impl Fn() -> bool,
+) -> Result<WorkerTally> {
     let started = Instant::now();
     let should_stop = || interrupted() || started.elapsed() >= until.max_duration();
 
@@ -103,12 +107,12 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
 }
 
 async fn run_rounds(
-    server: &Server,
-    until: Until,
+    server: &LocalServer,
+    until: WorkDuration,
     should_stop: impl Fn() -> bool,
-) -> Result<Tally> {
+) -> Result<WorkerTally> {
     let mut workers = connect_workers(server).await?;
-    let mut tally = Tally::default();
+    let mut tally = WorkerTally::default();
 
     while !should_stop() {
         let before = tally;
@@ -122,7 +126,7 @@ async fn run_rounds(
         }
 
         if tally == before {
-            if matches!(until, Until::Idle(_)) && !contended {
+            if matches!(until, WorkDuration::Idle(_)) && !contended {
                 break;
             }
             sleep(IDLE_SLEEP).await;
@@ -133,7 +137,7 @@ async fn run_rounds(
 }
 
 /// Connects one worker for each registered instance.
-async fn connect_workers(server: &Server) -> Result<Vec<Worker>> {
+async fn connect_workers(server: &LocalServer) -> Result<Vec<Worker>> {
     let mut connection = connect(server).await?;
     let registered: Vec<Uuid> =
         sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
@@ -146,11 +150,11 @@ async fn connect_workers(server: &Server) -> Result<Vec<Worker>> {
         let mut worker = Worker::new(
             connect(server).await?,
             instance,
-            Shape::NEWEST,
+            SchemaShape::NEWEST,
             "orders-1.42.0+8c1f2e7",
         );
         worker.lease = LEASE;
-        worker.most = BATCH_SIZE;
+        worker.batch_size = BATCH_SIZE;
         worker.run_length = BATCH_SIZE;
         workers.push(worker);
     }
@@ -158,7 +162,7 @@ async fn connect_workers(server: &Server) -> Result<Vec<Worker>> {
     Ok(workers)
 }
 
-async fn connect(server: &Server) -> Result<PgConnection> {
+async fn connect(server: &LocalServer) -> Result<PgConnection> {
     let mut connection = incident::connect(server, DATABASE).await?;
     debug_assert!(SESSION_SETTINGS.contains(SCHEMA));
     sqlx::raw_sql(SESSION_SETTINGS)
@@ -172,7 +176,7 @@ async fn connect(server: &Server) -> Result<PgConnection> {
 async fn run_round(
     worker: &mut Worker,
     should_stop: &impl Fn() -> bool,
-    tally: &mut Tally,
+    tally: &mut WorkerTally,
 ) -> sqlx::Result<()> {
     worker.recover_due(BATCH_SIZE).await?;
     for table in WorkTable::ALL {
@@ -191,7 +195,7 @@ async fn finish(
     worker: &mut Worker,
     table: WorkTable,
     ids: &[Uuid],
-    tally: &mut Tally,
+    tally: &mut WorkerTally,
 ) -> sqlx::Result<()> {
     let claimed: Vec<ClaimedRow> = sqlx::query_as(include_str!("sql/claimed.sql"))
         .bind(ids)

@@ -10,7 +10,7 @@ use sqlx::{Result, Row as _};
 use uuid::Uuid;
 
 use crate::domain::tables::WorkTable;
-use crate::store::service::schema::whizbang_schema::Shape;
+use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const MAX_ATTEMPTS: i32 = 10;
@@ -45,7 +45,7 @@ const RECOVER_FROM_E_ON: &str = r#"
 pub struct Worker {
     connection: PgConnection,
     instance: Uuid,
-    shape: Shape,
+    shape: SchemaShape,
     /// How long a claimed row stays leased.
     pub lease: Duration,
     /// The build of the service that is recorded in its dead letters.
@@ -53,12 +53,17 @@ pub struct Worker {
     /// Outbox rows claimed per stream, from era D on. Earlier eras claim every runnable row.
     pub run_length: i32,
     /// The batch size in rows, or in streams for projections.
-    pub most: i32,
+    pub batch_size: i32,
 }
 
 impl Worker {
     /// `instance` must already be registered.
-    pub fn new(connection: PgConnection, instance: Uuid, shape: Shape, generation: &str) -> Self {
+    pub fn new(
+        connection: PgConnection,
+        instance: Uuid,
+        shape: SchemaShape,
+        generation: &str,
+    ) -> Self {
         Self {
             connection,
             instance,
@@ -66,7 +71,7 @@ impl Worker {
             lease: Duration::from_secs(300),
             generation: generation.to_owned(),
             run_length: 1,
-            most: i32::MAX,
+            batch_size: i32::MAX,
         }
     }
 
@@ -86,7 +91,7 @@ impl Worker {
     pub async fn claim(&mut self, table: WorkTable) -> Result<Vec<Uuid>> {
         let (rank, live) = self.rank().await?;
         let sql = match table {
-            WorkTable::Outbox if self.shape >= Shape::D => {
+            WorkTable::Outbox if self.shape >= SchemaShape::D => {
                 "SELECT message_id FROM claim_orphaned_outbox(p_instance_id => $1, \
                     p_instance_rank => $2,
                     p_active_instance_count => $3, \
@@ -126,7 +131,7 @@ impl Worker {
             .bind(rank)
             .bind(live)
             .bind(self.lease.as_secs_f64())
-            .bind(self.most)
+            .bind(self.batch_size)
             .bind(self.run_length)
             .fetch_all(&mut self.connection)
             .await
@@ -178,7 +183,7 @@ impl Worker {
     /// Outside debug mode the rows are deleted. From era E on, the dead letters that they came from
     /// are settled too.
     pub async fn complete(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
-        let settles_dead_letters = self.shape >= Shape::E;
+        let settles_dead_letters = self.shape >= SchemaShape::E;
         let sql = match table {
             WorkTable::Outbox if settles_dead_letters => {
                 "SELECT message_id, complete_outbox_published(ARRAY[message_id]) FROM (
@@ -201,7 +206,7 @@ impl Worker {
                 "DELETE FROM wh_outbox WHERE message_id = ANY ($1) AND instance_id = $2 \
                  RETURNING message_id"
             }
-            WorkTable::Inbox if self.shape >= Shape::D => {
+            WorkTable::Inbox if self.shape >= SchemaShape::D => {
                 "DELETE FROM wh_inbox i USING wh_inbox_state s
                   WHERE i.message_id = ANY ($1) AND s.message_id = i.message_id \
                     AND s.instance_id = $2
@@ -251,14 +256,14 @@ impl Worker {
             WorkTable::Outbox => {
                 "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts >= $2"
             }
-            WorkTable::Inbox if self.shape >= Shape::D => {
+            WorkTable::Inbox if self.shape >= SchemaShape::D => {
                 "SELECT message_id FROM wh_inbox_state \
                  WHERE message_id = ANY ($1) AND attempts > $2"
             }
             WorkTable::Inbox => {
                 "SELECT message_id FROM wh_inbox WHERE message_id = ANY ($1) AND attempts > $2"
             }
-            WorkTable::Perspective if self.shape >= Shape::D => {
+            WorkTable::Perspective if self.shape >= SchemaShape::D => {
                 "SELECT event_work_id FROM wh_perspective_events \
                  WHERE event_work_id = ANY ($1) AND failures > $2"
             }
@@ -278,7 +283,7 @@ impl Worker {
     /// Runs the service's recovery. Returns each due dead letter and whether its message was
     /// restored.
     pub async fn recover_due(&mut self, limit: i32) -> Result<Vec<(Uuid, bool)>> {
-        let sql = if self.shape >= Shape::E {
+        let sql = if self.shape >= SchemaShape::E {
             RECOVER_FROM_E_ON
         } else {
             "SELECT recover_dead_letter($1)"
@@ -298,7 +303,7 @@ impl Worker {
             recovered.push((id, restored == Some(true)));
         }
 
-        if self.shape >= Shape::D {
+        if self.shape >= SchemaShape::D {
             sqlx::query("SELECT ring_doorbells()")
                 .execute(&mut self.connection)
                 .await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::check::State;
+use super::check::CheckState;
 use super::redact::Redactor;
 
 #[derive(Clone, Debug, Default)]
@@ -13,18 +13,18 @@ pub struct Alert {
     pub source: &'static str,
     /// The service or fleet, such as `orders on shop`.
     pub subject: String,
-    pub problems: Vec<Problem>,
+    pub problems: Vec<AlertProblem>,
     /// Tenants with their number of unrecovered dead letters.
     pub tenants: Vec<(String, i64)>,
     pub notes: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
-pub struct Problem {
+pub struct AlertProblem {
     /// The same in every run that finds this problem. `None` if it is reported only once, so that
     /// its absence from the next run doesn't mean that it has cleared.
     pub key: Option<String>,
-    pub state: State,
+    pub state: CheckState,
     /// How many things are affected, or 0 if that isn't counted.
     pub count: i64,
     pub text: String,
@@ -34,32 +34,36 @@ pub struct Problem {
 /// The alerts that a job has posted to its webhook so far.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq, Serialize)]
 #[serde(default)]
-pub struct Posted {
+pub struct PostedAlerts {
     /// The state and count of each open problem, against which the next run is compared.
     pub problems: BTreeMap<String, (String, i64)>,
     /// The webhook asked us to wait until then, in seconds since 1970.
     pub not_before: Option<i64>,
 }
 
-impl Posted {
+impl PostedAlerts {
     /// The state and count that were last recorded for a problem.
-    fn baseline(&self, problem: &Problem) -> Option<(State, i64)> {
+    fn baseline(&self, problem: &AlertProblem) -> Option<(CheckState, i64)> {
         let (state, count) = self.problems.get(problem.key.as_ref()?)?;
-        Some((State::from_word(state)?, *count))
+        Some((CheckState::from_word(state)?, *count))
     }
 
     /// Whether a problem is new, has a higher state, or has at least doubled its count.
-    fn is_worse(&self, problem: &Problem) -> bool {
+    fn is_worse(&self, problem: &AlertProblem) -> bool {
         self.baseline(problem).is_none_or(|(state, count)| {
             problem.state > state || problem.count >= count.max(1).saturating_mul(2)
         })
     }
 
     /// The baseline to record for a problem after a run that posts `event`.
-    fn next_baseline(&self, problem: &Problem, event: Option<Event>) -> (State, i64) {
+    fn next_baseline(
+        &self,
+        problem: &AlertProblem,
+        event: Option<AlertEvent>,
+    ) -> (CheckState, i64) {
         match self.baseline(problem) {
             // An unknown result is no improvement.
-            Some((state, count)) if problem.state == State::Unknown => {
+            Some((state, count)) if problem.state == CheckState::Unknown => {
                 (state.max(problem.state), count)
             }
             // Small changes don't move the baseline, so that slow growth is noticed eventually.
@@ -73,7 +77,7 @@ impl Posted {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Event {
+pub enum AlertEvent {
     Problem,
     Worse,
     Resolved,
@@ -89,7 +93,7 @@ impl Alert {
         }
     }
 
-    pub fn state(&self) -> State {
+    pub fn state(&self) -> CheckState {
         self.problems
             .iter()
             .map(|problem| problem.state)
@@ -101,10 +105,10 @@ impl Alert {
     ///
     /// An open alert is only posted again if there is a new problem, a higher state, or twice the
     /// count. Otherwise a backlog that keeps growing would post on every run.
-    pub fn news(&self, before: &Posted) -> (Option<Event>, Posted) {
+    pub fn compare_with(&self, before: &PostedAlerts) -> (Option<AlertEvent>, PostedAlerts) {
         let event = self.event_since(before);
 
-        let mut posted = Posted::default();
+        let mut posted = PostedAlerts::default();
         for problem in &self.problems {
             if let Some(key) = &problem.key {
                 let (state, count) = before.next_baseline(problem, event);
@@ -117,14 +121,14 @@ impl Alert {
         (event, posted)
     }
 
-    fn event_since(&self, before: &Posted) -> Option<Event> {
+    fn event_since(&self, before: &PostedAlerts) -> Option<AlertEvent> {
         let had_problems = !before.problems.is_empty();
         if self.problems.is_empty() {
-            had_problems.then_some(Event::Resolved)
+            had_problems.then_some(AlertEvent::Resolved)
         } else if !had_problems {
-            Some(Event::Problem)
+            Some(AlertEvent::Problem)
         } else if self.problems.iter().any(|problem| before.is_worse(problem)) {
-            Some(Event::Worse)
+            Some(AlertEvent::Worse)
         } else {
             None
         }
@@ -153,33 +157,33 @@ mod tests {
 
     #[test]
     fn a_problem_is_posted_when_it_appears_gets_worse_and_clears() {
-        use State::{Critical, Unknown, Warning};
-        type Problems = &'static [(&'static str, State, i64)];
+        use CheckState::{Critical, Unknown, Warning};
+        type Problems = &'static [(&'static str, CheckState, i64)];
 
-        let runs: [(Problems, Option<Event>); 15] = [
+        let runs: [(Problems, Option<AlertEvent>); 15] = [
             (&[], None),
-            (&[("a", Warning, 10)], Some(Event::Problem)),
+            (&[("a", Warning, 10)], Some(AlertEvent::Problem)),
             (&[("a", Warning, 15)], None),
-            (&[("a", Warning, 20)], Some(Event::Worse)),
-            (&[("a", Critical, 5)], Some(Event::Worse)),
+            (&[("a", Warning, 20)], Some(AlertEvent::Worse)),
+            (&[("a", Critical, 5)], Some(AlertEvent::Worse)),
             (&[("a", Unknown, 0)], None),
             (&[("a", Critical, 9)], None),
             (&[("a", Warning, 8)], None),
-            (&[("a", Critical, 9)], Some(Event::Worse)),
+            (&[("a", Critical, 9)], Some(AlertEvent::Worse)),
             (&[("a", Critical, 4)], None),
-            (&[("a", Critical, 9)], Some(Event::Worse)),
+            (&[("a", Critical, 9)], Some(AlertEvent::Worse)),
             (
                 &[("a", Critical, 20), ("b", Warning, 0)],
-                Some(Event::Worse),
+                Some(AlertEvent::Worse),
             ),
             (&[("b", Warning, 0)], None),
-            (&[], Some(Event::Resolved)),
+            (&[], Some(AlertEvent::Resolved)),
             (&[], None),
         ];
 
-        let mut posted = Posted::default();
+        let mut posted = PostedAlerts::default();
         for (number, (found, expected)) in runs.into_iter().enumerate() {
-            let problem = |&(key, state, count): &(&str, State, i64)| Problem {
+            let problem = |&(key, state, count): &(&str, CheckState, i64)| AlertProblem {
                 key: Some(key.to_owned()),
                 state,
                 count,
@@ -191,7 +195,7 @@ mod tests {
                 problems: found.iter().map(problem).collect(),
                 ..Alert::default()
             };
-            let (event, next) = alert.news(&posted);
+            let (event, next) = alert.compare_with(&posted);
             assert_eq!(event, expected, "run {number}");
             posted = next;
         }

@@ -2,7 +2,7 @@
 
 /// What a change needs before it may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Approval {
+pub enum ApprovalStatus {
     /// `--yes` was given, or a person is at the terminal and nothing would change.
     Given,
     /// The operator has to answer a prompt.
@@ -14,15 +14,15 @@ pub enum Approval {
 /// Decides which approval a change needs. `ready` counts the items that would change.
 ///
 /// Having nobody to ask never counts as approval.
-pub fn needed(yes: bool, interactive: bool, ready: u64) -> Approval {
+pub fn status(yes: bool, interactive: bool, ready: u64) -> ApprovalStatus {
     if yes {
-        Approval::Given
+        ApprovalStatus::Given
     } else if !interactive {
-        Approval::Missing
+        ApprovalStatus::Missing
     } else if ready == 0 {
-        Approval::Given
+        ApprovalStatus::Given
     } else {
-        Approval::Ask
+        ApprovalStatus::Ask
     }
 }
 
@@ -32,15 +32,15 @@ mod tests {
 
     #[test]
     fn an_unattended_change_needs_the_yes_flag() {
-        assert_eq!(needed(false, false, 1), Approval::Missing);
-        assert_eq!(needed(false, false, 0), Approval::Missing);
+        assert_eq!(status(false, false, 1), ApprovalStatus::Missing);
+        assert_eq!(status(false, false, 0), ApprovalStatus::Missing);
     }
 
     #[test]
     fn a_person_is_asked_only_when_something_would_change() {
-        assert_eq!(needed(false, true, 1), Approval::Ask);
-        assert_eq!(needed(false, true, 0), Approval::Given);
-        assert_eq!(needed(true, true, 1), Approval::Given);
-        assert_eq!(needed(true, false, 1), Approval::Given);
+        assert_eq!(status(false, true, 1), ApprovalStatus::Ask);
+        assert_eq!(status(false, true, 0), ApprovalStatus::Given);
+        assert_eq!(status(true, true, 1), ApprovalStatus::Given);
+        assert_eq!(status(true, false, 1), ApprovalStatus::Given);
     }
 }

@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 const GENESIS: &[u8] = b"whizbang operator audit";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Link<'a> {
+pub struct AuditLink<'a> {
     /// Starts at 1.
     pub sequence: i64,
     /// The exact text that was hashed.
@@ -19,7 +19,7 @@ pub struct Link<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Break {
+pub enum AuditChainBreak {
     #[error("the record is missing")]
     Missing,
     #[error("it doesn't link to the previous record")]
@@ -34,7 +34,7 @@ pub enum Break {
     Head,
 }
 
-impl Break {
+impl AuditChainBreak {
     /// A stable kebab-case code for scripts.
     pub fn code(self) -> &'static str {
         match self {
@@ -49,12 +49,12 @@ impl Break {
 
 /// The verified part of a chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Chain {
+pub struct AuditChain {
     sequence: i64,
     hash: Vec<u8>,
 }
 
-impl Default for Chain {
+impl Default for AuditChain {
     fn default() -> Self {
         Self {
             sequence: 0,
@@ -63,7 +63,7 @@ impl Default for Chain {
     }
 }
 
-impl Chain {
+impl AuditChain {
     /// Resumes verification after record `sequence`, which has this hash.
     pub fn after(sequence: i64, hash: &[u8]) -> Self {
         Self {
@@ -78,12 +78,12 @@ impl Chain {
     }
 
     /// Verifies the next record. The error has the number of the first broken record.
-    pub fn follow(&mut self, link: &Link<'_>) -> Result<(), (i64, Break)> {
+    pub fn verify_next(&mut self, link: &AuditLink<'_>) -> Result<(), (i64, AuditChainBreak)> {
         if link.sequence != self.sequence + 1 {
-            return Err((self.sequence + 1, Break::Missing));
+            return Err((self.sequence + 1, AuditChainBreak::Missing));
         }
         if link.previous_hash != self.hash {
-            return Err((link.sequence, Break::PreviousHash));
+            return Err((link.sequence, AuditChainBreak::PreviousHash));
         }
 
         let mut hasher = Sha256::new();
@@ -92,10 +92,10 @@ impl Chain {
         hasher.update(b"\n");
         hasher.update(link.body);
         if hasher.finalize()[..] != *link.hash {
-            return Err((link.sequence, Break::Hash));
+            return Err((link.sequence, AuditChainBreak::Hash));
         }
         if serde_json::from_str::<serde::de::IgnoredAny>(link.body).is_err() {
-            return Err((link.sequence, Break::Body));
+            return Err((link.sequence, AuditChainBreak::Body));
         }
 
         self.sequence = link.sequence;
@@ -105,11 +105,15 @@ impl Chain {
 
     /// Compares the last record with the chain's head. The error names the first missing or extra
     /// record.
-    pub fn finish(&self, head_sequence: i64, head_hash: &[u8]) -> Result<(), (i64, Break)> {
+    pub fn verify_head(
+        &self,
+        head_sequence: i64,
+        head_hash: &[u8],
+    ) -> Result<(), (i64, AuditChainBreak)> {
         match head_sequence {
-            head if head > self.sequence => Err((self.sequence + 1, Break::Missing)),
-            head if head < self.sequence => Err((head + 1, Break::Head)),
-            _ if head_hash != self.hash => Err((self.sequence, Break::Head)),
+            head if head > self.sequence => Err((self.sequence + 1, AuditChainBreak::Missing)),
+            head if head < self.sequence => Err((head + 1, AuditChainBreak::Head)),
+            _ if head_hash != self.hash => Err((self.sequence, AuditChainBreak::Head)),
             _ => Ok(()),
         }
     }
@@ -153,10 +157,10 @@ mod tests {
         records: &[ChainedRecord],
         head_sequence: i64,
         head_hash: &[u8],
-    ) -> Result<(), (i64, Break)> {
-        let mut chain = Chain::default();
+    ) -> Result<(), (i64, AuditChainBreak)> {
+        let mut chain = AuditChain::default();
         for record in records {
-            chain.follow(&Link {
+            chain.verify_next(&AuditLink {
                 sequence: record.sequence,
                 body: &record.body,
                 previous_hash: &record.previous_hash,
@@ -164,7 +168,7 @@ mod tests {
             })?;
         }
 
-        chain.finish(head_sequence, head_hash)
+        chain.verify_head(head_sequence, head_hash)
     }
 
     fn bodies() -> impl Strategy<Value = Vec<String>> {
@@ -179,7 +183,7 @@ mod tests {
     #[test]
     fn an_empty_chain_is_valid() {
         assert_eq!(verify(&[], 0, &Sha256::digest(GENESIS)), Ok(()));
-        assert_eq!(verify(&[], 3, &[0]), Err((1, Break::Missing)));
+        assert_eq!(verify(&[], 3, &[0]), Err((1, AuditChainBreak::Missing)));
     }
 
     proptest! {
@@ -199,7 +203,7 @@ mod tests {
 
             prop_assert_eq!(
                 verify(&records, head.sequence, &head.hash),
-                Err((records[at].sequence, Break::Hash))
+                Err((records[at].sequence, AuditChainBreak::Hash))
             );
         }
 
@@ -211,7 +215,7 @@ mod tests {
 
             prop_assert_eq!(
                 verify(&records, head.sequence, &head.hash),
-                Err((removed.sequence, Break::Missing))
+                Err((removed.sequence, AuditChainBreak::Missing))
             );
         }
 
@@ -228,8 +232,8 @@ mod tests {
             records[at] = chain(&forged)[at].clone();
 
             let expected = match records.get(at + 1) {
-                Some(next) => (next.sequence, Break::PreviousHash),
-                None => (head.sequence, Break::Head),
+                Some(next) => (next.sequence, AuditChainBreak::PreviousHash),
+                None => (head.sequence, AuditChainBreak::Head),
             };
             prop_assert_eq!(verify(&records, head.sequence, &head.hash), Err(expected));
         }

@@ -27,7 +27,7 @@ pub fn delay(attempts: i32) -> Duration {
 
 /// Why a row waits until its `scheduled_for`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wait {
+pub enum ScheduledWait {
     Due,
     Parked,
     BackOff {
@@ -44,24 +44,29 @@ pub enum Wait {
 ///
 /// No column holds the time of the failure, so it is worked out backwards from the rule; a time
 /// that an operator set within the same few minutes cannot be told apart from a back-off.
-pub fn explain(attempts: i32, failed: bool, scheduled_for: Option<Instant>, now: Instant) -> Wait {
+pub fn explain_wait(
+    attempts: i32,
+    failed: bool,
+    scheduled_for: Option<Instant>,
+    now: Instant,
+) -> ScheduledWait {
     let Some(scheduled_for) = scheduled_for.filter(|time| *time > now) else {
-        return Wait::Due;
+        return ScheduledWait::Due;
     };
     if scheduled_for == Instant::Infinity {
-        return Wait::Parked;
+        return ScheduledWait::Parked;
     }
 
     let delay = delay(attempts);
     let failed_at = scheduled_for.saturating_sub(delay);
     if failed && failed_at <= now {
-        Wait::BackOff { delay, failed_at }
+        ScheduledWait::BackOff { delay, failed_at }
     } else {
-        Wait::Planned
+        ScheduledWait::Planned
     }
 }
 
-impl Wait {
+impl ScheduledWait {
     /// Describes the wait: `backing off for 5m after attempt 4 failed 2m ago`.
     pub fn sentence(self, attempts: i32, now: Instant) -> String {
         match self {
@@ -81,7 +86,7 @@ impl Wait {
 
 /// Which column decides whether a worker gives a row up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Counter {
+pub enum RetryCounter {
     /// `attempts`: each claim adds one before the worker compares it with the cap.
     Attempts,
     /// `failures` of a projection item: each reported failure adds one, a claim none.
@@ -91,8 +96,8 @@ pub enum Counter {
 /// How many more tries a row gets before the claim that dead-letters it, with the service's cap.
 ///
 /// The outbox worker dead-letters a row when it claims it as attempt `cap`. The other workers do so
-/// at attempt `cap + 1`. [`Counter::Failures`] is assumed to follow the same "more than cap" rule.
-pub fn tries_left(table: WorkTable, counter: Counter, count: i32, cap: i32) -> i64 {
+/// at attempt `cap + 1`. [`RetryCounter::Failures`] is assumed to follow the same "more than cap" rule.
+pub fn tries_left(table: WorkTable, counter: RetryCounter, count: i32, cap: i32) -> i64 {
     (last_try(table, counter, cap) - i64::from(count)).max(0)
 }
 
@@ -101,9 +106,9 @@ pub fn tries_left(table: WorkTable, counter: Counter, count: i32, cap: i32) -> i
 ///
 /// It assumes that a worker claims the row as soon as it is due, that each try fails at once, and
 /// that the failure is reported. `None` for a parked row, which never fails by itself.
-pub fn dies_in(
+pub fn time_until_dead_lettered(
     table: WorkTable,
-    counter: Counter,
+    counter: RetryCounter,
     count: i32,
     cap: i32,
     scheduled_for: Option<Instant>,
@@ -128,12 +133,12 @@ pub fn dies_in(
 }
 
 /// The counter after the last try that still runs and fails.
-fn last_try(table: WorkTable, counter: Counter, cap: i32) -> i64 {
+fn last_try(table: WorkTable, counter: RetryCounter, cap: i32) -> i64 {
     let cap = i64::from(cap);
     match (counter, table) {
-        (Counter::Failures, _) => cap + 1,
-        (Counter::Attempts, WorkTable::Outbox) => cap - 1,
-        (Counter::Attempts, WorkTable::Inbox | WorkTable::Perspective) => cap,
+        (RetryCounter::Failures, _) => cap + 1,
+        (RetryCounter::Attempts, WorkTable::Outbox) => cap - 1,
+        (RetryCounter::Attempts, WorkTable::Inbox | WorkTable::Perspective) => cap,
     }
 }
 
@@ -158,22 +163,23 @@ mod tests {
 
     #[test]
     fn the_tenth_claim_dead_letters_an_outbox_row_and_the_eleventh_any_other() {
-        let left = |table, count| tries_left(table, Counter::Attempts, count, 10);
+        let left = |table, count| tries_left(table, RetryCounter::Attempts, count, 10);
         assert_eq!(left(WorkTable::Outbox, 8), 1);
         assert_eq!(left(WorkTable::Outbox, 9), 0);
         assert_eq!(left(WorkTable::Inbox, 9), 1);
         assert_eq!(left(WorkTable::Inbox, 10), 0);
         assert_eq!(left(WorkTable::Inbox, 4_000), 0);
         assert_eq!(
-            tries_left(WorkTable::Perspective, Counter::Failures, 10, 10),
+            tries_left(WorkTable::Perspective, RetryCounter::Failures, 10, 10),
             1
         );
     }
 
     #[test]
     fn a_row_is_dead_lettered_after_the_remaining_delays() {
-        let dies =
-            |table, count, scheduled| dies_in(table, Counter::Attempts, count, 10, scheduled, NOW);
+        let dies = |table, count, scheduled| {
+            time_until_dead_lettered(table, RetryCounter::Attempts, count, 10, scheduled, NOW)
+        };
 
         // At the cap, the next claim dead-letters the row as soon as it is due.
         assert_eq!(dies(WorkTable::Inbox, 10, None), Some(secs(0)));
@@ -202,16 +208,19 @@ mod tests {
     #[test]
     fn a_wait_is_called_a_backoff_only_if_the_backoff_could_have_set_it() {
         let at = |seconds| Some(NOW.saturating_add(secs(seconds)));
-        assert_eq!(explain(2, true, None, NOW), Wait::Due);
-        assert_eq!(explain(2, true, Some(NOW), NOW), Wait::Due);
-        assert_eq!(explain(2, true, Some(Instant::Infinity), NOW), Wait::Parked);
-        assert_eq!(explain(2, true, at(121), NOW), Wait::Planned);
-        assert_eq!(explain(0, false, at(10), NOW), Wait::Planned);
+        assert_eq!(explain_wait(2, true, None, NOW), ScheduledWait::Due);
+        assert_eq!(explain_wait(2, true, Some(NOW), NOW), ScheduledWait::Due);
+        assert_eq!(
+            explain_wait(2, true, Some(Instant::Infinity), NOW),
+            ScheduledWait::Parked
+        );
+        assert_eq!(explain_wait(2, true, at(121), NOW), ScheduledWait::Planned);
+        assert_eq!(explain_wait(0, false, at(10), NOW), ScheduledWait::Planned);
 
-        let wait = explain(4, true, at(180), NOW);
+        let wait = explain_wait(4, true, at(180), NOW);
         assert_eq!(
             wait,
-            Wait::BackOff {
+            ScheduledWait::BackOff {
                 delay: secs(300),
                 failed_at: NOW.saturating_sub(secs(120))
             }
@@ -228,12 +237,12 @@ mod tests {
             let at = Some(Instant::from_pg_micros(at));
             let now = Instant::from_pg_micros(now);
             for table in WorkTable::ALL {
-                for counter in [Counter::Attempts, Counter::Failures] {
+                for counter in [RetryCounter::Attempts, RetryCounter::Failures] {
                     let _ = tries_left(table, counter, count, cap);
-                    let _ = dies_in(table, counter, count, cap, at, now);
+                    let _ = time_until_dead_lettered(table, counter, count, cap, at, now);
                 }
             }
-            let _ = explain(count, true, at, now).sentence(count, now);
+            let _ = explain_wait(count, true, at, now).sentence(count, now);
         }
 
         #[test]
@@ -242,7 +251,7 @@ mod tests {
                 let last_attempt = if table == WorkTable::Outbox { cap - 1 } else { cap };
                 let total: Duration = (count + 1..=last_attempt).map(delay).sum();
                 prop_assert_eq!(
-                    dies_in(table, Counter::Attempts, count, cap, None, NOW),
+                    time_until_dead_lettered(table, RetryCounter::Attempts, count, cap, None, NOW),
                     Some(total)
                 );
             }

@@ -59,7 +59,7 @@ pub struct Campaign {
 
 /// Dead letters with one error, as the service's campaigns see them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cohort {
+pub struct HeldCohort {
     /// The service's fingerprint of the error.
     pub fingerprint: String,
     /// `None` if the service holds the dead letters without a campaign.
@@ -70,7 +70,7 @@ pub struct Cohort {
     pub error: Option<String>,
 }
 
-impl Cohort {
+impl HeldCohort {
     /// Whether the service is requeuing these dead letters, or is about to.
     pub fn is_running(&self) -> bool {
         match self.campaign.as_ref().map(|campaign| campaign.verdict) {

@@ -8,7 +8,7 @@ use uuid::Uuid;
     Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray,
 )]
 #[strum(serialize_all = "kebab-case")]
-pub enum Action {
+pub enum ChangeAction {
     /// Moves a work row to the dead letters.
     Promote,
     /// Sets `scheduled_for` to infinity or to a distant time.
@@ -69,7 +69,7 @@ pub enum Action {
     Migrate,
 }
 
-impl Action {
+impl ChangeAction {
     /// Whether it repairs a single saga.
     pub const fn is_repair(self) -> bool {
         matches!(self, Self::Compensate | Self::Complete)
@@ -129,7 +129,7 @@ impl Action {
     pub const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
 
     /// The past tense, for reports.
-    pub const fn past(self) -> &'static str {
+    pub const fn past_tense(self) -> &'static str {
         match self {
             Self::Promote => "promoted",
             Self::Park => "parked",
@@ -165,7 +165,7 @@ pub struct Objection {
     /// The flag that overrides it; `None` when nothing does.
     pub flag: Option<&'static str>,
     /// Whether a person at a terminal may override it by answering yes to the prompt.
-    pub ask: bool,
+    pub can_be_confirmed: bool,
     /// A dead letter whose inclusion in the same change removes the reason.
     pub lapses_with: Option<Uuid>,
 }
@@ -177,7 +177,7 @@ impl Objection {
             code,
             message: message.into(),
             flag: None,
-            ask: false,
+            can_be_confirmed: false,
             lapses_with: None,
         }
     }
@@ -205,20 +205,20 @@ impl Objection {
         message: impl Into<String>,
     ) -> Self {
         Self {
-            ask: true,
+            can_be_confirmed: true,
             ..Self::unless(flag, code, message)
         }
     }
 
     /// Whether none of `overrides` overrides it.
-    pub fn stands(&self, overrides: &[&'static str]) -> bool {
+    pub fn applies_despite(&self, overrides: &[&'static str]) -> bool {
         self.flag.is_none_or(|flag| !overrides.contains(&flag))
     }
 }
 
 /// The row that an item of a change refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Target {
+pub struct ItemTarget {
     /// `outbox`, `inbox`, `perspective`, `broker`, or the stored text if it is none of these.
     pub source_table: String,
     /// The message id (event_work_id for a perspective event).
@@ -233,11 +233,11 @@ pub const NOT_FOUND: &str = "not-found";
 
 /// One item of a plan: a row, the objections to changing it, and the intended effect.
 #[derive(Clone, Debug)]
-pub struct Planned<F> {
+pub struct PlannedItem<F> {
     /// The id as the operator gave it.
-    pub named: Uuid,
+    pub requested_id: Uuid,
     /// The row; `None` when the id names none, or several.
-    pub target: Option<Target>,
+    pub target: Option<ItemTarget>,
     pub objections: Vec<Objection>,
     /// Sentences to show before the change.
     pub warnings: Vec<String>,
@@ -247,10 +247,10 @@ pub struct Planned<F> {
     pub facts: Option<F>,
 }
 
-impl<F> Planned<F> {
-    pub fn map_facts<G>(self, convert: impl FnOnce(F) -> G) -> Planned<G> {
-        Planned {
-            named: self.named,
+impl<F> PlannedItem<F> {
+    pub fn map_facts<G>(self, convert: impl FnOnce(F) -> G) -> PlannedItem<G> {
+        PlannedItem {
+            requested_id: self.requested_id,
             target: self.target,
             objections: self.objections,
             warnings: self.warnings,
@@ -275,7 +275,7 @@ impl<F> Planned<F> {
 
     /// An id whose row cannot be read, and so cannot be checked. `why` names the column and its
     /// problem.
-    pub fn unreadable(named: Uuid, target: Target, why: &str) -> Self {
+    pub fn unreadable(named: Uuid, target: ItemTarget, why: &str) -> Self {
         let objection = Objection::new("unreadable", format!("the row could not be read: {why}"));
         Self {
             target: Some(target),
@@ -285,7 +285,7 @@ impl<F> Planned<F> {
 
     fn no_row(named: Uuid, objection: Objection) -> Self {
         Self {
-            named,
+            requested_id: named,
             target: None,
             objections: vec![objection],
             warnings: Vec::new(),
@@ -295,40 +295,40 @@ impl<F> Planned<F> {
     }
 
     /// The objections that none of `overrides` overrides.
-    pub fn standing<'a>(
+    pub fn remaining_objections<'a>(
         &'a self,
         overrides: &'a [&'static str],
     ) -> impl Iterator<Item = &'a Objection> {
         self.objections
             .iter()
-            .filter(|objection| objection.stands(overrides))
+            .filter(|objection| objection.applies_despite(overrides))
     }
 
     /// The objections that one of `overrides` overrides.
-    pub fn overridden<'a>(
+    pub fn overridden_objections<'a>(
         &'a self,
         overrides: &'a [&'static str],
     ) -> impl Iterator<Item = &'a Objection> {
         self.objections
             .iter()
-            .filter(|objection| !objection.stands(overrides))
+            .filter(|objection| !objection.applies_despite(overrides))
     }
 
     /// The objections to report.
     ///
     /// If some cannot be overridden, only those are returned: a flag for the others would not help.
-    pub fn decisive(&self, overrides: &[&'static str]) -> Vec<&Objection> {
+    pub fn decisive_objections(&self, overrides: &[&'static str]) -> Vec<&Objection> {
         let (fixed, overridable): (Vec<_>, Vec<_>) = self
             .objections
             .iter()
-            .filter(|objection| objection.stands(overrides))
+            .filter(|objection| objection.applies_despite(overrides))
             .partition(|objection| objection.flag.is_none());
         if fixed.is_empty() { overridable } else { fixed }
     }
 
     /// Whether the item would be changed.
-    pub fn ready(&self, overrides: &[&'static str]) -> bool {
-        self.facts.is_some() && self.standing(overrides).next().is_none()
+    pub fn is_ready(&self, overrides: &[&'static str]) -> bool {
+        self.facts.is_some() && self.remaining_objections(overrides).next().is_none()
     }
 }
 
@@ -353,11 +353,11 @@ impl ItemResult {
 
 /// The result for one item, as it is recorded and shown.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct ItemOutcome {
     /// The id as the operator gave it, escaped if it is malformed.
-    pub named: String,
+    pub requested_id: String,
     /// The row; `None` when the id names none, or several.
-    pub target: Option<Target>,
+    pub target: Option<ItemTarget>,
     pub result: ItemResult,
     /// A stable code for how the item was changed, or why it was not.
     pub code: Option<String>,
@@ -368,11 +368,11 @@ pub struct Outcome {
     pub after: Value,
 }
 
-impl Outcome {
+impl ItemOutcome {
     /// The outcome of an item that is not a row.
     pub fn new(named: impl Into<String>, result: ItemResult, message: impl Into<String>) -> Self {
         Self {
-            named: named.into(),
+            requested_id: named.into(),
             target: None,
             result,
             code: None,
@@ -385,7 +385,7 @@ impl Outcome {
 
 /// Totals of an operation; they always add up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
+pub struct ItemTally {
     pub done: u64,
     pub skipped: u64,
     pub failed: u64,
@@ -393,8 +393,8 @@ pub struct Tally {
     pub pending: u64,
 }
 
-impl Tally {
-    pub fn of(outcomes: &[Outcome]) -> Self {
+impl ItemTally {
+    pub fn from_outcomes(outcomes: &[ItemOutcome]) -> Self {
         let count = |result| {
             outcomes
                 .iter()
@@ -433,7 +433,7 @@ pub struct Actor {
     pub os_user: String,
     pub host: String,
     /// The runbook's operation, if this is one of its steps.
-    pub within: Option<Uuid>,
+    pub parent_operation: Option<Uuid>,
     /// The profile's environment. Abbreviations of `production` are spelled out.
     pub environment: Option<String>,
 }

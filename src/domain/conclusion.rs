@@ -9,9 +9,9 @@ use crate::error::ExitStatus;
 pub struct Conclusion {
     pub status: ExitStatus,
     /// The operation, if it changed anything.
-    pub made: Option<Uuid>,
+    pub operation_id: Option<Uuid>,
     /// What a dry run found.
-    pub previewed: Option<Previewed>,
+    pub previewed: Option<PreviewCounts>,
     /// What `--notify` would post.
     pub alert: Option<Box<Alert>>,
 }
@@ -20,18 +20,18 @@ impl From<ExitStatus> for Conclusion {
     fn from(status: ExitStatus) -> Self {
         Self {
             status,
-            made: None,
+            operation_id: None,
             previewed: None,
             alert: None,
         }
     }
 }
 
-impl From<Previewed> for Conclusion {
-    fn from(previewed: Previewed) -> Self {
+impl From<PreviewCounts> for Conclusion {
+    fn from(previewed: PreviewCounts) -> Self {
         Self {
             status: ExitStatus::Ok,
-            made: None,
+            operation_id: None,
             previewed: Some(previewed),
             alert: None,
         }
@@ -55,7 +55,7 @@ impl Conclusion {
 
 /// The numbers of a dry run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Previewed {
+pub struct PreviewCounts {
     /// Items that would be changed, including those that there was no time to judge.
     pub ready: u64,
     /// Items that exist but would be left alone.
@@ -66,7 +66,7 @@ pub struct Previewed {
     pub last_change: Option<Uuid>,
 }
 
-impl Previewed {
+impl PreviewCounts {
     /// The command's subject doesn't exist in this service.
     pub const NOT_HERE: Self = Self {
         unknown: 1,

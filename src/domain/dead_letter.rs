@@ -61,7 +61,7 @@ pub struct RecoveryRules {
 
 /// What happens to a dead letter next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum NextRecovery {
     /// The service recovers it by itself: at its next scan, or at this time.
     Service(Option<Instant>),
     /// Held until an operator acts.
@@ -92,8 +92,8 @@ impl DeadLetter {
     }
 
     /// What happens to it next, by the rules of its service.
-    pub fn next(&self, rules: RecoveryRules) -> Next {
-        Next::of(
+    pub fn next(&self, rules: RecoveryRules) -> NextRecovery {
+        NextRecovery::from_columns(
             self.recovery_status,
             self.disposition,
             self.recovered_at.is_some(),
@@ -104,9 +104,9 @@ impl DeadLetter {
     }
 }
 
-impl Next {
+impl NextRecovery {
     /// Like [`DeadLetter::next`], from the individual columns.
-    pub fn of(
+    pub fn from_columns(
         status: RecoveryStatus,
         disposition: Disposition,
         recovered: bool,
@@ -138,14 +138,14 @@ impl Next {
 
     /// Whether the service will or may recover the message: at a scan, after a deploy, in a
     /// campaign, or by finishing an interrupted recovery.
-    pub fn comes_back(self) -> bool {
+    pub fn may_be_recovered(self) -> bool {
         matches!(
             self,
             Self::Service(_) | Self::HeldUntilDeploy | Self::HeldUntilCampaign | Self::Interrupted
         )
     }
 
-    /// `will` or `may`, depending on how certain [`comes_back`](Self::comes_back) is.
+    /// `will` or `may`, depending on how certain [`may_be_recovered`](Self::may_be_recovered) is.
     pub fn certainty(self) -> &'static str {
         if matches!(self, Self::HeldUntilCampaign | Self::Interrupted) {
             "may"
@@ -170,7 +170,7 @@ impl Next {
     }
 
     /// The name for people.
-    pub fn shown(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Self::HeldUntilDeploy => "held until deploy",
             Self::HeldUntilCampaign => "held until campaign",

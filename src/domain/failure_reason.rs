@@ -1,6 +1,6 @@
 //! The service's failure reasons (facts §2). See `recovery_policy` for how it reacts to each.
 
-use super::named_codes::{Names, numbered};
+use super::named_codes::{CodeNames, numbered};
 
 /// A `failure_reason`. Numbers without a name (9, and whatever a newer service adds) are kept as
 /// they are.
@@ -15,7 +15,7 @@ impl<'de> serde::Deserialize<'de> for FailureReason {
     }
 }
 
-static NAMES: Names = Names {
+static NAMES: CodeNames = CodeNames {
     what: "failure reason",
     prefix: "reason",
     entries: &[
@@ -57,7 +57,7 @@ numbered!(FailureReason, NAMES);
 
 impl FailureReason {
     /// Reasons that blame an unavailable or overloaded dependency rather than the message.
-    pub const OF_OUTAGES: [Self; 3] = [
+    pub const OUTAGES: [Self; 3] = [
         Self::THROTTLED,
         Self::TRANSPORT_EXCEPTION,
         Self::TRANSPORT_NOT_READY,

@@ -13,7 +13,7 @@ use super::status::RecoveryStatus;
 use super::tables::{SourceTable, WorkTable};
 use crate::base::glob::Glob;
 use crate::base::json_path::WhereClause;
-use crate::base::time_bound::Bound;
+use crate::base::time_bound::TimeBound;
 
 /// Conditions on dead letters and on work rows. A row has to meet all of them. A condition with
 /// several values is met by any one of them, and a condition without values by every row.
@@ -35,13 +35,13 @@ pub struct MessageFilter {
     /// PostgreSQL regular expressions.
     pub error_matches: Vec<String>,
     /// Compared with `failures` instead for projections that have that column.
-    pub attempts: Attempts,
+    pub attempts: AttemptBounds,
     /// Only rows that were never claimed.
     pub never_attempted: bool,
     /// Compared with the time a row was dead-lettered or stored.
-    pub older_than: Option<Bound>,
+    pub older_than: Option<TimeBound>,
     /// Compared with the same time as `older_than`.
-    pub newer_than: Option<Bound>,
+    pub newer_than: Option<TimeBound>,
     /// Conditions on metadata, scope or body. For a perspective event they apply to its event.
     pub conditions: Vec<WhereClause>,
 }
@@ -68,7 +68,7 @@ impl MessageFilter {
     }
 
     /// Whether there is a condition that the database cannot judge.
-    pub fn is_judged(&self) -> bool {
+    pub fn has_client_side_conditions(&self) -> bool {
         !self.signatures.is_empty() || !self.verdicts.is_empty()
     }
 
@@ -101,11 +101,11 @@ impl MessageFilter {
     }
 
     /// Says how local times were interpreted. Empty until the bounds are resolved.
-    pub fn local_times(&self) -> Vec<String> {
+    pub fn local_time_notes(&self) -> Vec<String> {
         [&self.older_than, &self.newer_than]
             .into_iter()
             .flatten()
-            .filter_map(Bound::local_time_note)
+            .filter_map(TimeBound::local_time_note)
             .collect()
     }
 
@@ -124,7 +124,7 @@ impl MessageFilter {
     }
 
     pub fn counts_attempts(&self) -> bool {
-        self.never_attempted || self.attempts != Attempts::default()
+        self.never_attempted || self.attempts != AttemptBounds::default()
     }
 }
 
@@ -160,12 +160,12 @@ pub struct WorkFilter {
 
 /// Inclusive bounds on the number of attempts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Attempts {
+pub struct AttemptBounds {
     pub least: Option<i32>,
     pub most: Option<i32>,
 }
 
-impl FromStr for Attempts {
+impl FromStr for AttemptBounds {
     type Err = String;
 
     /// `10`, `=10`, `>=10`, `>10`, `<=10` or `<10`.
@@ -201,7 +201,7 @@ mod tests {
     #[test]
     fn attempts_are_compared_as_they_are_written() {
         let parse = |text: &str| {
-            text.parse::<Attempts>()
+            text.parse::<AttemptBounds>()
                 .map(|attempts| (attempts.least, attempts.most))
         };
         assert_eq!(parse("10"), Ok((Some(10), Some(10))));

@@ -11,7 +11,7 @@ use crate::base::instant::Instant;
 pub const STATES: [&str; 3] = ["open", "closed", "resolved"];
 
 #[derive(Clone, Debug)]
-pub struct Finding {
+pub struct InvariantFinding {
     pub finding_id: Uuid,
     /// The service's schema.
     pub service: String,
@@ -48,7 +48,7 @@ pub struct Finding {
     pub needs_approval: bool,
 }
 
-impl Finding {
+impl InvariantFinding {
     /// Whether the last conclusive check saw it and nobody has resolved it.
     pub fn is_open(&self) -> bool {
         self.state == STATES[0]

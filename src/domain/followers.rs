@@ -16,7 +16,7 @@ pub struct QueuedRow {
     /// Rows of different perspectives do not wait for each other.
     pub perspective_name: Option<String>,
     /// Its position in the queue. Rows that share one do not wait for each other.
-    pub place: i64,
+    pub position: i64,
     /// The row is not finished.
     pub waiting: bool,
     /// The row keeps later rows from being claimed.
@@ -64,7 +64,7 @@ pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
     };
 
     // Rows that share a position are claimed in the order of their ids.
-    let order = |row: &QueuedRow| (row.place, row.message_id);
+    let order = |row: &QueuedRow| (row.position, row.message_id);
     let mut rows: Vec<_> = queue
         .iter()
         .filter(|row| row.shares_queue_with(own) && row.waiting && order(row) > order(own))
@@ -79,7 +79,7 @@ pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
 /// Counts the followers of row `id`, or returns `None` if it is missing.
 ///
 /// `queue` holds every row of the stream. `removed` holds the rows that the same change removes.
-pub fn behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
+pub fn count_behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
     let own = queue.iter().find(|row| row.message_id == id)?;
     let others: Vec<&QueuedRow> = queue
         .iter()
@@ -89,32 +89,33 @@ pub fn behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> Option
     let followers: Vec<&QueuedRow> = others
         .iter()
         .copied()
-        .filter(|row| row.waiting && row.place > own.place)
+        .filter(|row| row.waiting && row.position > own.position)
         .collect();
     let earlier_blockers = others
         .iter()
-        .filter(|row| row.blocks && row.place < own.place)
+        .filter(|row| row.blocks && row.position < own.position)
         .count();
 
     // Another blocker only matters if it delays a follower, which may be the blocker itself.
-    let last_follower = followers.iter().map(|row| row.place).max();
+    let last_follower = followers.iter().map(|row| row.position).max();
     let other_blockers: Vec<&QueuedRow> = others
         .iter()
         .copied()
         .filter(|row| row.blocks)
         .filter(|row| {
-            last_follower.is_some_and(|last| row.place < last || (row.waiting && row.place == last))
+            last_follower
+                .is_some_and(|last| row.position < last || (row.waiting && row.position == last))
         })
         .collect();
 
     // Whatever is behind the first other blocker keeps waiting for that one.
     let next_blocker = other_blockers
         .iter()
-        .min_by_key(|row| (row.place, row.message_id));
+        .min_by_key(|row| (row.position, row.message_id));
     let freed = followers
         .iter()
         .filter(|row| row.due && !row.blocks)
-        .filter(|row| next_blocker.is_none_or(|blocker| row.place <= blocker.place))
+        .filter(|row| next_blocker.is_none_or(|blocker| row.position <= blocker.position))
         .count();
 
     Some(RowsBehind {
@@ -139,7 +140,7 @@ mod tests {
             message_id: Uuid::from_u128(number),
             stream_id: Uuid::nil(),
             perspective_name: None,
-            place: number as i64,
+            position: number as i64,
             waiting: true,
             blocks,
             until: blocks.then_some(Instant::Infinity),
@@ -156,7 +157,7 @@ mod tests {
     }
 
     fn rows_behind(queue: &[QueuedRow], number: u128) -> RowsBehind {
-        behind(queue, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
+        count_behind(queue, Uuid::from_u128(number), &BTreeSet::new()).unwrap()
     }
 
     #[test]
@@ -221,7 +222,7 @@ mod tests {
             ..RowsBehind::default()
         };
         assert_eq!(
-            [1, 2].map(|id| behind(&queue, Uuid::from_u128(id), &removed)),
+            [1, 2].map(|id| count_behind(&queue, Uuid::from_u128(id), &removed)),
             [Some(free); 2]
         );
     }
@@ -240,7 +241,7 @@ mod tests {
     #[test]
     fn rows_at_the_same_position_or_in_other_queues_do_not_wait() {
         let twin = QueuedRow {
-            place: 1,
+            position: 1,
             ..row(2, false)
         };
         let elsewhere = QueuedRow {
@@ -255,6 +256,6 @@ mod tests {
             rows_behind(&[row(1, true), twin, elsewhere, finished], 1).rows,
             0
         );
-        assert_eq!(behind(&[], Uuid::nil(), &BTreeSet::new()), None);
+        assert_eq!(count_behind(&[], Uuid::nil(), &BTreeSet::new()), None);
     }
 }

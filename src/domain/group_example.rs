@@ -4,13 +4,13 @@ use std::fmt;
 
 /// The text of a group's first item, which may hold details that the other items don't share.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Example {
+pub struct GroupExample {
     pub text: String,
     /// Whether every item of the group has exactly this text.
     pub is_shared: bool,
 }
 
-impl Example {
+impl GroupExample {
     pub fn new(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
@@ -24,7 +24,7 @@ impl Example {
     }
 }
 
-impl fmt::Display for Example {
+impl fmt::Display for GroupExample {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_shared {
             f.write_str(&self.text)

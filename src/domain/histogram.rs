@@ -8,7 +8,7 @@ use crate::base::instant::Instant;
 
 /// Rows that share a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Group {
+pub struct HistogramGroup {
     /// `None` for rows without a value.
     pub key: Option<String>,
     /// Explains an opaque key, such as the message behind an error signature.
@@ -22,9 +22,9 @@ pub struct Group {
 
 /// The groups of one service, all of them or the first ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Histogram {
+pub struct RowHistogram {
     /// The groups, in the order in which they are shown.
-    pub groups: Vec<Group>,
+    pub groups: Vec<HistogramGroup>,
     /// How many groups there are, shown or not.
     pub group_count: i64,
     /// How many rows there are in all groups.
@@ -32,7 +32,7 @@ pub struct Histogram {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum HistogramOrder {
     /// The largest group comes first. Ties are sorted by key.
     MostFirst,
     /// The smallest key comes first. Keys are compared as numbers.
@@ -43,13 +43,13 @@ pub enum Order {
 
 /// Accumulates groups by key.
 #[derive(Clone, Debug, Default)]
-pub struct Tally {
-    groups: BTreeMap<Option<String>, Group>,
+pub struct HistogramBuilder {
+    groups: BTreeMap<Option<String>, HistogramGroup>,
 }
 
-impl Tally {
+impl HistogramBuilder {
     /// Adds a group to the one with the same key.
-    pub fn add(&mut self, group: Group) {
+    pub fn add(&mut self, group: HistogramGroup) {
         let Some(existing) = self.groups.get_mut(&group.key) else {
             self.groups.insert(group.key.clone(), group);
             return;
@@ -66,20 +66,21 @@ impl Tally {
     }
 
     /// Sorts the groups and keeps the first `limit`.
-    pub fn histogram(self, order: Order, limit: usize) -> Histogram {
-        let mut groups: Vec<Group> = self.groups.into_values().collect();
-        let number = |group: &Group| group.key.as_deref().and_then(|key| key.parse::<i64>().ok());
+    pub fn build(self, order: HistogramOrder, limit: usize) -> RowHistogram {
+        let mut groups: Vec<HistogramGroup> = self.groups.into_values().collect();
+        let number =
+            |group: &HistogramGroup| group.key.as_deref().and_then(|key| key.parse::<i64>().ok());
         match order {
-            Order::MostFirst => groups.sort_by_key(|group| Reverse(group.count)),
-            Order::Ascending => groups.sort_by_key(number),
-            Order::Descending => groups.sort_by_key(|group| Reverse(number(group))),
+            HistogramOrder::MostFirst => groups.sort_by_key(|group| Reverse(group.count)),
+            HistogramOrder::Ascending => groups.sort_by_key(number),
+            HistogramOrder::Descending => groups.sort_by_key(|group| Reverse(number(group))),
         }
 
         let total = groups.iter().map(|group| group.count).sum();
         let group_count = i64::try_from(groups.len()).unwrap_or(i64::MAX);
         groups.truncate(limit);
 
-        Histogram {
+        RowHistogram {
             groups,
             group_count,
             total,
@@ -87,8 +88,8 @@ impl Tally {
     }
 }
 
-impl Extend<Group> for Tally {
-    fn extend<T: IntoIterator<Item = Group>>(&mut self, groups: T) {
+impl Extend<HistogramGroup> for HistogramBuilder {
+    fn extend<T: IntoIterator<Item = HistogramGroup>>(&mut self, groups: T) {
         for group in groups {
             self.add(group);
         }
@@ -119,7 +120,7 @@ pub fn age_bounds(now: Instant) -> Vec<Instant> {
 /// Names an age bucket. `bucket` comes from `width_bucket`: the number of [`age_bounds`] at or
 /// before the row's time.
 ///
-/// [`Order::Descending`] puts the youngest first.
+/// [`HistogramOrder::Descending`] puts the youngest first.
 pub fn age_name(bucket: usize) -> &'static str {
     AGE_BUCKETS
         .len()
@@ -149,14 +150,14 @@ mod tests {
 
     const NOW: Instant = Instant::from_unix_micros(1_800_000_000_000_000);
 
-    fn group(key: &str, count: i64, seconds_ago: u64) -> Group {
+    fn group(key: &str, count: i64, seconds_ago: u64) -> HistogramGroup {
         let time = Some(NOW.saturating_sub(Duration::from_secs(seconds_ago)));
-        Group {
+        HistogramGroup {
             key: Some(key.to_owned()),
             count,
             oldest: time,
             newest: time,
-            ..Group::default()
+            ..HistogramGroup::default()
         }
     }
 
@@ -167,12 +168,12 @@ mod tests {
 
     #[test]
     fn groups_with_the_same_key_are_merged() {
-        let mut tally = Tally::default();
+        let mut tally = HistogramBuilder::default();
         tally.add(group("a", 2, 10));
         tally.add(group("b", 4, 5));
         tally.add(group("a", 1, 99));
 
-        let histogram = tally.histogram(Order::MostFirst, 1);
+        let histogram = tally.build(HistogramOrder::MostFirst, 1);
         assert_eq!(histogram.total, 7);
         assert_eq!(histogram.group_count, 2);
         assert_eq!(histogram.groups.len(), 1);
@@ -181,11 +182,11 @@ mod tests {
 
     #[test]
     fn merging_keeps_the_oldest_and_the_newest() {
-        let mut tally = Tally::default();
+        let mut tally = HistogramBuilder::default();
         tally.add(group("a", 2, 10));
         tally.add(group("a", 1, 99));
 
-        let group = &tally.histogram(Order::MostFirst, 9).groups[0];
+        let group = &tally.build(HistogramOrder::MostFirst, 9).groups[0];
         assert_eq!(
             group.newest.unwrap().since(group.oldest.unwrap()),
             Some(Duration::from_secs(89))
@@ -195,19 +196,19 @@ mod tests {
     #[test]
     fn numeric_keys_sort_numerically() {
         let keys = |order| {
-            let mut tally = Tally::default();
+            let mut tally = HistogramBuilder::default();
             for key in ["10", "9", "2"] {
                 tally.add(group(key, 1, 0));
             }
 
-            let groups = tally.histogram(order, 9).groups;
+            let groups = tally.build(order, 9).groups;
             groups
                 .into_iter()
                 .filter_map(|group| group.key)
                 .collect::<Vec<_>>()
         };
-        assert_eq!(keys(Order::Ascending), ["2", "9", "10"]);
-        assert_eq!(keys(Order::Descending), ["10", "9", "2"]);
+        assert_eq!(keys(HistogramOrder::Ascending), ["2", "9", "10"]);
+        assert_eq!(keys(HistogramOrder::Descending), ["10", "9", "2"]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use uuid::Uuid;
 
-use super::dead_letter::{DeadLetter, Next, RecoveryRules};
+use super::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
 use super::tables::SourceTable;
 use crate::base::duration::exact;
@@ -53,37 +53,39 @@ impl DeadLetter {
     /// Describes what the service will do with this dead letter.
     ///
     /// `next` comes from [`DeadLetter::next`]. Commands name `service` if the read covers several.
-    pub fn outlook(&self, next: Next, service: Option<&str>) -> String {
+    pub fn outlook(&self, next: NextRecovery, service: Option<&str>) -> String {
         match next {
-            Next::Done => "nothing; it was recovered".to_owned(),
-            Next::GivenUp => "nothing; it was given up".to_owned(),
-            Next::Held => {
+            NextRecovery::Done => "nothing; it was recovered".to_owned(),
+            NextRecovery::GivenUp => "nothing; it was given up".to_owned(),
+            NextRecovery::Held => {
                 "nothing; it is held until an operator acts, even after a deploy".to_owned()
             }
-            Next::HeldUntilDeploy => format!(
+            NextRecovery::HeldUntilDeploy => format!(
                 "held until the next deploy makes it due again; then {}",
                 self.policy_sentence()
             ),
-            Next::HeldUntilCampaign => {
+            NextRecovery::HeldUntilCampaign => {
                 "held until an operator or a canary campaign acts, even after a deploy".to_owned()
             }
-            Next::Interrupted => format!(
+            NextRecovery::Interrupted => format!(
                 "nothing; its recovery never finished, and the service only requeues pending dead \
                  letters (run {} to make it pending again)",
-                command!("dlq retry-by-service {}", self.dead_letter_id).of(service)
+                command!("dlq retry-by-service {}", self.dead_letter_id).for_service(service)
             ),
-            Next::InQueue => {
+            NextRecovery::InQueue => {
                 "nothing; the message was requeued, and this dead letter will be settled once the \
                  service has handled it"
                     .to_owned()
             }
-            Next::Service(_) => self.policy_sentence(),
-            Next::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => format!(
-                "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't \
+            NextRecovery::Service(_) => self.policy_sentence(),
+            NextRecovery::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => {
+                format!(
+                    "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't \
                  either, the dead letter stays in the recovering state",
-                self.source_table
-            ),
-            Next::Unknown => {
+                    self.source_table
+                )
+            }
+            NextRecovery::Unknown => {
                 format!("unknown: whizbang has no rule for {}", self.recovery_status)
             }
         }

@@ -1,7 +1,7 @@
 //! The indexes that our queries need, and whether existing indexes cover them.
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Index {
+pub struct ExistingIndex {
     /// Its table, without the schema.
     pub table: String,
     /// Its key columns, in their order.
@@ -10,7 +10,7 @@ pub struct Index {
     pub predicate: Option<String>,
 }
 
-impl Index {
+impl ExistingIndex {
     fn starts_with(&self, columns: &[&str]) -> bool {
         !columns.is_empty()
             && self
@@ -27,73 +27,74 @@ pub struct RecommendedIndex {
     /// Its leading columns.
     pub columns: &'static [&'static str],
     /// Alternative leading columns.
-    pub instead: &'static [&'static str],
+    pub alternative_columns: &'static [&'static str],
     /// The queries read only unprocessed rows, so a partial index is enough.
-    pub waiting: bool,
+    pub unprocessed_only: bool,
     /// Which commands are slow without it.
     pub commands: &'static str,
 }
 
 /// The recommended indexes besides primary keys. Each applies only if its table has all the
 /// columns.
-pub const WANTED: [RecommendedIndex; 7] = [
+pub const RECOMMENDED_INDEXES: [RecommendedIndex; 7] = [
     RecommendedIndex {
         table: "wh_outbox",
         columns: &["stream_id", "created_at"],
-        instead: &[],
-        waiting: true,
+        alternative_columns: &[],
+        unprocessed_only: true,
         commands: "stream show, counting followers",
     },
     RecommendedIndex {
         table: "wh_inbox",
         columns: &["stream_id", "received_at"],
-        instead: &[],
-        waiting: true,
+        alternative_columns: &[],
+        unprocessed_only: true,
         commands: "stream show",
     },
     RecommendedIndex {
         table: "wh_inbox_state",
         columns: &["stream_id", "received_at"],
-        instead: &[],
-        waiting: true,
+        alternative_columns: &[],
+        unprocessed_only: true,
         commands: "stream show",
     },
     RecommendedIndex {
         table: "wh_perspective_events",
         columns: &["failures"],
-        instead: &[],
-        waiting: true,
+        alternative_columns: &[],
+        unprocessed_only: true,
         commands: "poison list",
     },
     RecommendedIndex {
         table: "wh_perspective_events",
         columns: &["attempts"],
-        instead: &[],
-        waiting: true,
+        alternative_columns: &[],
+        unprocessed_only: true,
         commands: "poison list",
     },
     RecommendedIndex {
         table: "wh_dead_letters",
         columns: &["source_id"],
-        instead: &["source_table", "source_id"],
-        waiting: false,
+        alternative_columns: &["source_table", "source_id"],
+        unprocessed_only: false,
         commands: "message show, replay by message id",
     },
     RecommendedIndex {
         table: "wh_schedule_runs",
         columns: &["occurrence_id"],
-        instead: &[],
-        waiting: false,
+        alternative_columns: &[],
+        unprocessed_only: false,
         commands: "message show, stream blocked",
     },
 ];
 
 impl RecommendedIndex {
-    pub fn served_by(&self, index: &Index) -> bool {
-        let has_columns = index.starts_with(self.columns) || index.starts_with(self.instead);
+    pub fn served_by(&self, index: &ExistingIndex) -> bool {
+        let has_columns =
+            index.starts_with(self.columns) || index.starts_with(self.alternative_columns);
         // An index on scheduled rows alone leaves out most of a stream.
         let has_rows = index.predicate.as_ref().is_none_or(|predicate| {
-            self.waiting
+            self.unprocessed_only
                 && predicate.contains("processed_at IS NULL")
                 && !predicate.contains("scheduled_for IS NOT NULL")
         });
@@ -104,7 +105,7 @@ impl RecommendedIndex {
     /// The statement that creates the index without stopping the service. `relation` is the quoted,
     /// schema-qualified table name.
     pub fn statement(&self, relation: &str) -> String {
-        let condition = if self.waiting {
+        let condition = if self.unprocessed_only {
             " WHERE processed_at IS NULL"
         } else {
             ""
@@ -121,9 +122,9 @@ impl RecommendedIndex {
 mod tests {
     use super::*;
 
-    fn index(columns: &[&str], predicate: Option<&str>) -> Index {
+    fn index(columns: &[&str], predicate: Option<&str>) -> ExistingIndex {
         let columns = columns.iter().map(|&column| column.to_owned()).collect();
-        Index {
+        ExistingIndex {
             table: "wh_outbox".to_owned(),
             columns,
             predicate: predicate.map(str::to_owned),
@@ -132,7 +133,7 @@ mod tests {
 
     #[test]
     fn an_index_on_scheduled_rows_does_not_find_a_whole_stream() {
-        let [outbox, ..] = WANTED;
+        let [outbox, ..] = RECOMMENDED_INDEXES;
         assert!(outbox.served_by(&index(&["stream_id", "created_at"], None)));
         assert!(outbox.served_by(&index(
             &["stream_id", "created_at", "message_id"],
@@ -147,7 +148,7 @@ mod tests {
 
     #[test]
     fn the_statement_does_not_lock_the_table() {
-        let [outbox, ..] = WANTED;
+        let [outbox, ..] = RECOMMENDED_INDEXES;
         assert_eq!(
             outbox.statement("o.wh_outbox"),
             "CREATE INDEX CONCURRENTLY ON o.wh_outbox (stream_id, created_at) \

@@ -15,14 +15,14 @@ const MAX_KEY_BYTES: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Severity {
+pub enum InvariantSeverity {
     /// Needs attention.
     Warning,
     /// Needs action now.
     Critical,
 }
 
-impl Severity {
+impl InvariantSeverity {
     pub const ALL: [Self; 2] = [Self::Warning, Self::Critical];
 
     pub fn name(self) -> &'static str {
@@ -69,15 +69,15 @@ macro_rules! impl_display_and_from_str {
         }
     )+};
 }
-impl_display_and_from_str!(Severity, RepairPolicy);
+impl_display_and_from_str!(InvariantSeverity, RepairPolicy);
 
 /// A rule that holds when its query returns no rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invariant {
     /// Used in findings, flags and locks.
     pub name: String,
-    pub query: Query,
-    pub severity: Severity,
+    pub query: InvariantQuery,
+    pub severity: InvariantSeverity,
     pub repair: RepairPolicy,
     /// The kind of saga whose ids the query returns.
     pub saga: Option<String>,
@@ -85,9 +85,9 @@ pub struct Invariant {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Query {
+pub enum InvariantQuery {
     /// A built-in query on the service's own tables.
-    BuiltIn(BuiltIn),
+    BuiltIn(BuiltInInvariant),
     /// A SELECT from the configuration.
     Configured(String),
 }
@@ -96,17 +96,17 @@ impl Invariant {
     /// A stable word for where the invariant is defined.
     pub fn origin(&self) -> &'static str {
         match self.query {
-            Query::BuiltIn(_) => "built-in",
-            Query::Configured(_) => "configuration",
+            InvariantQuery::BuiltIn(_) => "built-in",
+            InvariantQuery::Configured(_) => "configuration",
         }
     }
 }
 
-impl From<BuiltIn> for Invariant {
-    fn from(built_in: BuiltIn) -> Self {
+impl From<BuiltInInvariant> for Invariant {
+    fn from(built_in: BuiltInInvariant) -> Self {
         Self {
             name: built_in.name().to_owned(),
-            query: Query::BuiltIn(built_in),
+            query: InvariantQuery::BuiltIn(built_in),
             severity: built_in.severity(),
             repair: RepairPolicy::Human,
             saga: None,
@@ -116,7 +116,7 @@ impl From<BuiltIn> for Invariant {
 }
 
 /// Explains why a configured name is invalid, or returns `None` if it is valid.
-pub fn bad_name(name: &str) -> Option<&'static str> {
+pub fn name_error(name: &str) -> Option<&'static str> {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     if name.is_empty() || name.len() > 100 || name.starts_with('-') || !name.chars().all(plain) {
         return Some(
@@ -125,7 +125,7 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
         );
     }
 
-    BuiltIn::ALL
+    BuiltInInvariant::ALL
         .iter()
         .any(|built_in| built_in.name() == name)
         .then_some("this name is reserved for a built-in invariant")
@@ -134,7 +134,7 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
 /// An invariant of the service's own tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum BuiltIn {
+pub enum BuiltInInvariant {
     /// Era D: an inbox row without a state row can never be claimed (facts §1.3).
     InboxWithoutState,
     /// A dead letter is marked as recovered, but its message is not waiting and there is no sign
@@ -160,7 +160,7 @@ pub enum BuiltIn {
     InboxAboutToBeDeleted,
 }
 
-impl BuiltIn {
+impl BuiltInInvariant {
     /// In display order.
     pub const ALL: [Self; 10] = [
         Self::InboxWithoutState,
@@ -179,18 +179,18 @@ impl BuiltIn {
         self.into()
     }
 
-    pub const fn severity(self) -> Severity {
+    pub const fn severity(self) -> InvariantSeverity {
         match self {
             Self::DeadLetterInTwoPlaces
             | Self::LeaseOfGoneInstance
             | Self::ParkedPastUntil
-            | Self::PastCapWithoutError => Severity::Warning,
+            | Self::PastCapWithoutError => InvariantSeverity::Warning,
             Self::InboxWithoutState
             | Self::RecoveredButNowhere
             | Self::PerspectiveEventWithoutEvent
             | Self::TwoUnrecoveredIncarnations
             | Self::StreamBlockedForEver
-            | Self::InboxAboutToBeDeleted => Severity::Critical,
+            | Self::InboxAboutToBeDeleted => InvariantSeverity::Critical,
         }
     }
 
@@ -253,13 +253,16 @@ impl BuiltIn {
             Self::InboxAboutToBeDeleted => ("promote", "keeps it permanently"),
         };
 
-        format!("{} {effect}", command!("{command} {key}").of(service))
+        format!(
+            "{} {effect}",
+            command!("{command} {key}").for_service(service)
+        )
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Verdict {
+pub enum InvariantVerdict {
     /// Its query returned nothing.
     Holds,
     /// Its query returned something.
@@ -270,7 +273,7 @@ pub enum Verdict {
     NotApplicable,
 }
 
-impl Verdict {
+impl InvariantVerdict {
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -312,11 +315,11 @@ pub fn violations(
             details: json!(row),
         });
     }
-    merged(found)
+    merge_by_key(found)
 }
 
 /// Merges violations with the same key. The error is a sentence fragment about an invalid key.
-pub fn merged(violations: Vec<Violation>) -> Result<Vec<Violation>, String> {
+pub fn merge_by_key(violations: Vec<Violation>) -> Result<Vec<Violation>, String> {
     let mut by_key: BTreeMap<String, Vec<Violation>> = BTreeMap::new();
     for violation in violations {
         if violation.key.len() > MAX_KEY_BYTES {
@@ -430,9 +433,9 @@ mod tests {
             "ä",
             &"x".repeat(101),
         ] {
-            assert!(bad_name(name).is_some(), "{name}");
+            assert!(name_error(name).is_some(), "{name}");
         }
 
-        assert_eq!(bad_name("no-double_capture.v2"), None);
+        assert_eq!(name_error("no-double_capture.v2"), None);
     }
 }

@@ -14,7 +14,7 @@ use crate::base::text::first_line;
 /// How long a service remembers a receipt by default (facts §1.12).
 const RECEIPT_RETENTION: Duration = Duration::from_secs(30 * 86_400);
 
-pub struct Event {
+pub struct JourneyEvent {
     pub event_id: Uuid,
     pub event_type: String,
     pub created_at: Instant,
@@ -23,11 +23,11 @@ pub struct Event {
 }
 
 /// The rows that one service has for the messages.
-pub struct Evidence {
+pub struct JourneyEvidence {
     pub service: String,
     pub dead_letter_home: String,
     pub now: Instant,
-    pub events: Vec<Event>,
+    pub events: Vec<JourneyEvent>,
     /// When deduplication first saw each message; `None` where the service keeps no such record.
     pub receipts: Option<Vec<(Uuid, Instant)>>,
     pub work: Vec<WorkRow>,
@@ -38,7 +38,7 @@ pub struct Evidence {
 
 /// What happened. Steps of the same time are shown in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Stage {
+pub enum JourneyStage {
     Made,
     /// The service has the event, but nothing shows whether it created it.
     Stored,
@@ -50,7 +50,7 @@ pub enum Stage {
     Recovered,
 }
 
-impl Stage {
+impl JourneyStage {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Made => "made",
@@ -66,13 +66,13 @@ impl Stage {
 }
 
 #[derive(Clone, Debug)]
-pub struct Step {
+pub struct JourneyStep {
     pub profile: String,
     pub service: String,
-    pub stage: Stage,
+    pub stage: JourneyStage,
     pub message_id: Uuid,
     /// Whether this is the requested message, rather than one that shares its correlation id.
-    pub is_asked: bool,
+    pub is_requested: bool,
     pub message_type: Option<String>,
     pub dead_letter_id: Option<Uuid>,
     pub detail: Option<String>,
@@ -82,7 +82,7 @@ pub struct Step {
     position: Instant,
 }
 
-impl Step {
+impl JourneyStep {
     fn with_detail(self, detail: impl Into<String>) -> Self {
         Self {
             detail: Some(detail.into()),
@@ -103,19 +103,23 @@ pub fn is_failing(row: &WorkRow) -> bool {
 }
 
 /// The steps of the messages, oldest first. Each service comes with the name of its profile.
-pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], requested: Uuid) -> Vec<Step> {
+pub fn steps(
+    services: &[(String, JourneyEvidence)],
+    messages: &[Uuid],
+    requested: Uuid,
+) -> Vec<JourneyStep> {
     let types: BTreeMap<Uuid, &str> = services.iter().flat_map(|(_, rows)| rows.types()).collect();
     let mut steps = Vec::new();
     let mut shared_steps = BTreeSet::new();
 
     for &id in messages {
-        let visits: Vec<Visit<'_>> = services
+        let visits: Vec<ServiceVisit<'_>> = services
             .iter()
-            .map(|(profile, rows)| Visit {
+            .map(|(profile, rows)| ServiceVisit {
                 profile,
                 rows,
                 id,
-                is_asked: id == requested,
+                is_requested: id == requested,
                 message_type: types.get(&id).copied(),
             })
             .collect();
@@ -149,7 +153,10 @@ pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], requested: Uuid
 }
 
 /// When the message first reached a service other than `visits[sender]`, and under which profile.
-fn first_arrival_elsewhere<'a>(visits: &[Visit<'a>], sender: usize) -> Option<(Instant, &'a str)> {
+fn first_arrival_elsewhere<'a>(
+    visits: &[ServiceVisit<'a>],
+    sender: usize,
+) -> Option<(Instant, &'a str)> {
     visits
         .iter()
         .enumerate()
@@ -162,7 +169,7 @@ fn earliest<const N: usize>(times: [Option<Instant>; N]) -> Option<Instant> {
     times.into_iter().flatten().min()
 }
 
-impl Evidence {
+impl JourneyEvidence {
     fn types(&self) -> impl Iterator<Item = (Uuid, &str)> {
         let dead = self
             .dead
@@ -184,22 +191,22 @@ impl Evidence {
 }
 
 /// One message in one service.
-struct Visit<'a> {
+struct ServiceVisit<'a> {
     profile: &'a str,
-    rows: &'a Evidence,
+    rows: &'a JourneyEvidence,
     id: Uuid,
-    is_asked: bool,
+    is_requested: bool,
     message_type: Option<&'a str>,
 }
 
-impl Visit<'_> {
-    fn step(&self, stage: Stage, time: Instant) -> Step {
-        Step {
+impl ServiceVisit<'_> {
+    fn step(&self, stage: JourneyStage, time: Instant) -> JourneyStep {
+        JourneyStep {
             profile: self.profile.to_owned(),
             service: self.rows.service.clone(),
             stage,
             message_id: self.id,
-            is_asked: self.is_asked,
+            is_requested: self.is_requested,
             message_type: self.message_type.map(str::to_owned),
             dead_letter_id: None,
             detail: None,
@@ -284,7 +291,7 @@ impl Visit<'_> {
             || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
     }
 
-    fn origin(&self, is_sender: bool) -> Option<Step> {
+    fn origin(&self, is_sender: bool) -> Option<JourneyStep> {
         let first = earliest([self.stored_at(), self.queued_by()])?;
         if self.arrived_by().is_some_and(|arrived| arrived <= first) {
             return None;
@@ -292,73 +299,76 @@ impl Visit<'_> {
 
         if self.first_dead_lettered_from("wh_outbox") == Some(first) {
             // A dead letter does not record when its work row was created.
-            return Some(self.step(Stage::Made, first).untimed());
+            return Some(self.step(JourneyStage::Made, first).untimed());
         }
 
         Some(if is_sender || self.queued_by().is_some() {
-            self.step(Stage::Made, first)
+            self.step(JourneyStage::Made, first)
         } else {
-            self.step(Stage::Stored, first)
+            self.step(JourneyStage::Stored, first)
                 .with_detail("can't tell whether it originated here")
         })
     }
 
     /// A published row is deleted, except in debug mode. Then only its arrival elsewhere shows that
     /// it was published.
-    fn publication(&self, arrival: Option<(Instant, &str)>) -> Option<Step> {
+    fn publication(&self, arrival: Option<(Instant, &str)>) -> Option<JourneyStep> {
         let kept = self
             .row(WorkTable::Outbox)
             .filter(|row| row.coalesce_group.is_none());
         if let Some(time) = kept.and_then(|row| row.processed_at) {
-            return Some(self.step(Stage::Published, time));
+            return Some(self.step(JourneyStage::Published, time));
         }
 
         let (time, profile) = arrival?;
         Some(
-            self.step(Stage::Published, time)
+            self.step(JourneyStage::Published, time)
                 .untimed()
                 .with_detail(format!("it reached {profile}")),
         )
     }
 
-    fn receipt(&self) -> Option<Step> {
+    fn receipt(&self) -> Option<JourneyStep> {
         let first = earliest([
             self.received_at(),
             self.first_dead_lettered_from("wh_inbox"),
         ])?;
 
-        Some(Step {
+        Some(JourneyStep {
             time: self.received_at().filter(|time| *time == first),
             detail: self
                 .row(WorkTable::Inbox)
                 .map(|row| format!("in the inbox: {}", row.state(self.rows.now).name())),
-            ..self.step(Stage::Received, first)
+            ..self.step(JourneyStage::Received, first)
         })
     }
 
     /// The steps for the message's current state. No row says when that state began, so they come
     /// last.
-    fn pending(&self) -> Vec<Step> {
+    fn pending(&self) -> Vec<JourneyStep> {
         let mut steps = Vec::new();
         for row in &self.rows.work {
             if row.event_id.unwrap_or(row.message_id) != self.id {
                 continue;
             }
 
-            let step = |stage: Stage| self.step(stage, Instant::Infinity).untimed();
+            let step = |stage: JourneyStage| self.step(stage, Instant::Infinity).untimed();
             let queue = row.perspective_name.as_deref().unwrap_or(row.table.name());
             let state = row.state(self.rows.now).name();
             if is_failing(row) {
                 let error = summarize_error(row.error.as_deref());
-                steps.push(step(Stage::Failing).with_detail(format!("{queue}, {state}: {error}")));
+                steps.push(
+                    step(JourneyStage::Failing).with_detail(format!("{queue}, {state}: {error}")),
+                );
             } else if row.table == WorkTable::Outbox && row.processed_at.is_none() {
-                steps.push(step(Stage::Waits).with_detail(format!("in the outbox: {state}")));
+                steps
+                    .push(step(JourneyStage::Waits).with_detail(format!("in the outbox: {state}")));
             }
         }
         steps
     }
 
-    fn dead_letter_steps(&self) -> Vec<Step> {
+    fn dead_letter_steps(&self) -> Vec<JourneyStep> {
         let mut steps = Vec::new();
         for row in &self.rows.dead {
             let letter = &row.letter;
@@ -366,7 +376,7 @@ impl Visit<'_> {
                 continue;
             }
 
-            let step = |stage: Stage, time: Instant| Step {
+            let step = |stage: JourneyStage, time: Instant| JourneyStep {
                 service: self.rows.dead_letter_home.clone(),
                 dead_letter_id: Some(letter.dead_letter_id),
                 ..self.step(stage, time)
@@ -376,7 +386,7 @@ impl Visit<'_> {
                 .as_deref()
                 .unwrap_or(letter.source_table.trim_start_matches("wh_"));
             let detail = format!("{queue}: {}", summarize_error(letter.error_text.as_deref()));
-            steps.push(step(Stage::Died, letter.dead_lettered_at).with_detail(detail));
+            steps.push(step(JourneyStage::Died, letter.dead_lettered_at).with_detail(detail));
 
             if let Some(recovered_at) = letter.recovered_at {
                 // The service also marks a discarded dead letter as recovered. Only the note tells
@@ -385,9 +395,9 @@ impl Visit<'_> {
                     .operator_notes
                     .as_deref()
                     .and_then(|notes| notes.lines().next_back());
-                steps.push(Step {
+                steps.push(JourneyStep {
                     detail: last_note.map(|note| format!("last note: {note}")),
-                    ..step(Stage::Recovered, recovered_at)
+                    ..step(JourneyStage::Recovered, recovered_at)
                 });
             }
         }

@@ -6,7 +6,7 @@ use std::fmt;
 
 /// The names of one integer column.
 #[derive(Debug)]
-pub(super) struct Names {
+pub(super) struct CodeNames {
     /// What a value is called in an error: `failure reason`.
     pub(super) what: &'static str,
     /// The prefix for unnamed numbers: `reason` gives `reason-42`.
@@ -15,7 +15,7 @@ pub(super) struct Names {
     pub(super) entries: &'static [(i32, &'static str)],
 }
 
-impl Names {
+impl CodeNames {
     pub(super) fn name_of(&self, number: i32) -> Option<&'static str> {
         self.entries
             .iter()
@@ -70,7 +70,7 @@ pub struct UnknownName {
     names: Vec<&'static str>,
 }
 
-/// Implements the conversions for a newtype over a named integer. `$names` is its [`Names`].
+/// Implements the conversions for a newtype over a named integer. `$names` is its [`CodeNames`].
 macro_rules! numbered {
     ($type:ident, $names:expr) => {
         impl $type {

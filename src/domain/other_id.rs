@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::tables::WorkTable;
 use crate::base::instant::Instant;
-use crate::invocation::suggest::{Command, command};
+use crate::invocation::suggest::{SuggestedCommand, command};
 
 /// What an id can refer to, other than a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub enum OtherId {
 }
 
 /// The message for an id that is found nowhere. Only columns with an index are searched.
-pub fn nowhere(id: Uuid) -> String {
+pub fn not_found_message(id: Uuid) -> String {
     format!(
         "no message or dead letter has this id (searched dead letters, outbox, inbox, projections, \
          events, streams and the audit log); run {} to search message contents too",
@@ -61,7 +61,7 @@ impl OtherId {
     }
 
     /// The commands that accept this id. Empty if [`sentence`](Self::sentence) has to explain more.
-    pub fn commands(&self, id: Uuid) -> Vec<Command> {
+    pub fn commands(&self, id: Uuid) -> Vec<SuggestedCommand> {
         match self {
             Self::Message { .. } | Self::Event { .. } => vec![command!("message show {id}")],
             Self::Recorded { message } => vec![command!("message show {message}")],
@@ -79,7 +79,7 @@ impl OtherId {
 
     /// Says in one sentence what `id` refers to in `service`, and what to do instead.
     pub fn sentence(&self, id: Uuid, service: &str) -> String {
-        let in_service = |command: Command| command.of(service);
+        let in_service = |command: SuggestedCommand| command.for_service(service);
         match self {
             Self::Message { tables } => {
                 let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();

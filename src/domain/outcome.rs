@@ -4,7 +4,7 @@ use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Fate {
+pub enum MessageFate {
     /// It was dead-lettered again, and nobody has replayed the new dead letter.
     DeadAgain,
     /// The service declined to recover it: its dead letter is held, given up, or was closed by
@@ -23,7 +23,7 @@ pub enum Fate {
     MaybeDeleted,
 }
 
-impl Fate {
+impl MessageFate {
     /// Worst first.
     pub const ALL: [Self; 7] = [
         Self::DeadAgain,
@@ -36,12 +36,12 @@ impl Fate {
     ];
 
     /// Whether the outcome is still open.
-    pub const fn waits(self) -> bool {
+    pub const fn is_pending(self) -> bool {
         matches!(self, Self::Waiting | Self::Failing)
     }
 
     /// Whether it failed again.
-    pub const fn refailed(self) -> bool {
+    pub const fn failed_again(self) -> bool {
         matches!(self, Self::DeadAgain | Self::Refused | Self::Failing)
     }
 
@@ -63,7 +63,7 @@ impl Fate {
     }
 }
 
-impl fmt::Display for Fate {
+impl fmt::Display for MessageFate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
@@ -76,15 +76,15 @@ pub struct OutcomeEvidence {
     pub dead: bool,
     /// Set if a recovery was requested and has not happened yet. The value says whether it still
     /// can.
-    pub asked: Option<bool>,
+    pub requested_recovery: Option<bool>,
     /// Its row is in the work table.
-    pub is_there: bool,
+    pub has_work_row: bool,
     /// That row is not finished.
     pub waits: bool,
     /// That row has failed since.
     pub failed: bool,
     /// What proves that it ran, besides the row.
-    pub evidence: Option<Evidence>,
+    pub evidence: Option<FateEvidence>,
     /// The service has settled the dead letter that it came back from.
     pub settled: bool,
     /// It may have been deleted unhandled.
@@ -96,44 +96,44 @@ impl OutcomeEvidence {
     ///
     /// A new dead letter outranks everything. A work row outranks other traces, which may be from
     /// an earlier run.
-    pub fn fate(self) -> (Fate, Option<Evidence>) {
+    pub fn fate(self) -> (MessageFate, Option<FateEvidence>) {
         if self.dead {
-            return (Fate::DeadAgain, Some(Evidence::DeadLetter));
+            return (MessageFate::DeadAgain, Some(FateEvidence::DeadLetter));
         }
 
-        if let Some(can_be_recovered) = self.asked
-            && !self.is_there
+        if let Some(can_be_recovered) = self.requested_recovery
+            && !self.has_work_row
         {
             let fate = if can_be_recovered {
-                Fate::Waiting
+                MessageFate::Waiting
             } else {
-                Fate::Refused
+                MessageFate::Refused
             };
-            return (fate, Some(Evidence::DeadLetter));
+            return (fate, Some(FateEvidence::DeadLetter));
         }
 
         if self.waits && self.failed {
-            (Fate::Failing, Some(Evidence::Row))
+            (MessageFate::Failing, Some(FateEvidence::Row))
         } else if self.waits {
-            (Fate::Waiting, Some(Evidence::Row))
-        } else if self.is_there {
-            (Fate::Processed, Some(Evidence::Row))
+            (MessageFate::Waiting, Some(FateEvidence::Row))
+        } else if self.has_work_row {
+            (MessageFate::Processed, Some(FateEvidence::Row))
         } else if self.evidence.is_some() {
-            (Fate::Processed, self.evidence)
+            (MessageFate::Processed, self.evidence)
         } else if self.settled {
-            (Fate::Settled, Some(Evidence::DeadLetter))
+            (MessageFate::Settled, Some(FateEvidence::DeadLetter))
         } else if self.may_be_deleted {
-            (Fate::MaybeDeleted, None)
+            (MessageFate::MaybeDeleted, None)
         } else {
-            (Fate::Settled, None)
+            (MessageFate::Settled, None)
         }
     }
 }
 
-/// The evidence for a [`Fate`].
+/// The evidence for a [`MessageFate`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Evidence {
+pub enum FateEvidence {
     /// A new dead letter, or the one that was replayed.
     DeadLetter,
     /// Its row in the work table.
@@ -146,7 +146,7 @@ pub enum Evidence {
     Cursor,
 }
 
-impl Evidence {
+impl FateEvidence {
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -160,61 +160,82 @@ mod tests {
     fn the_latest_evidence_wins() {
         let all = OutcomeEvidence {
             dead: true,
-            asked: None,
-            is_there: true,
+            requested_recovery: None,
+            has_work_row: true,
             waits: true,
             failed: true,
-            evidence: Some(Evidence::Event),
+            evidence: Some(FateEvidence::Event),
             settled: true,
             may_be_deleted: true,
         };
-        assert_eq!(all.fate(), (Fate::DeadAgain, Some(Evidence::DeadLetter)));
+        assert_eq!(
+            all.fate(),
+            (MessageFate::DeadAgain, Some(FateEvidence::DeadLetter))
+        );
 
         let observed = OutcomeEvidence { dead: false, ..all };
-        assert_eq!(observed.fate(), (Fate::Failing, Some(Evidence::Row)));
+        assert_eq!(
+            observed.fate(),
+            (MessageFate::Failing, Some(FateEvidence::Row))
+        );
 
         let observed = OutcomeEvidence {
             failed: false,
             ..observed
         };
-        assert_eq!(observed.fate(), (Fate::Waiting, Some(Evidence::Row)));
+        assert_eq!(
+            observed.fate(),
+            (MessageFate::Waiting, Some(FateEvidence::Row))
+        );
 
         let observed = OutcomeEvidence {
             waits: false,
             ..observed
         };
-        assert_eq!(observed.fate(), (Fate::Processed, Some(Evidence::Row)));
+        assert_eq!(
+            observed.fate(),
+            (MessageFate::Processed, Some(FateEvidence::Row))
+        );
 
         let observed = OutcomeEvidence {
-            is_there: false,
+            has_work_row: false,
             ..observed
         };
-        assert_eq!(observed.fate(), (Fate::Processed, Some(Evidence::Event)));
+        assert_eq!(
+            observed.fate(),
+            (MessageFate::Processed, Some(FateEvidence::Event))
+        );
 
         let observed = OutcomeEvidence {
             evidence: None,
             ..observed
         };
-        assert_eq!(observed.fate(), (Fate::Settled, Some(Evidence::DeadLetter)));
+        assert_eq!(
+            observed.fate(),
+            (MessageFate::Settled, Some(FateEvidence::DeadLetter))
+        );
 
         let observed = OutcomeEvidence {
             settled: false,
             ..observed
         };
-        assert_eq!(observed.fate(), (Fate::MaybeDeleted, None));
-        assert_eq!(OutcomeEvidence::default().fate(), (Fate::Settled, None));
+        assert_eq!(observed.fate(), (MessageFate::MaybeDeleted, None));
+        assert_eq!(
+            OutcomeEvidence::default().fate(),
+            (MessageFate::Settled, None)
+        );
 
         let requested = |can_be_recovered| OutcomeEvidence {
-            asked: Some(can_be_recovered),
+            requested_recovery: Some(can_be_recovered),
             ..OutcomeEvidence::default()
         };
         assert_eq!(
             requested(true).fate(),
-            (Fate::Waiting, Some(Evidence::DeadLetter))
+            (MessageFate::Waiting, Some(FateEvidence::DeadLetter))
         );
         assert_eq!(
             requested(false).fate(),
-            (Fate::Refused, Some(Evidence::DeadLetter))
+            (MessageFate::Refused, Some(FateEvidence::DeadLetter))
         );
     }
 }

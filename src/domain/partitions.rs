@@ -5,7 +5,7 @@ const DEFAULT_COUNT: i32 = 10_000;
 
 /// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits.
 /// Any other count needs at least five pairs.
-pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
+pub fn infer_count(streams: &[(i32, i32)]) -> Option<i32> {
     let fits = |count: i32| {
         streams
             .iter()
@@ -53,16 +53,16 @@ mod tests {
 
     #[test]
     fn the_count_is_inferred_from_streams() {
-        assert_eq!(count(&partitioned(10_000)), Some(10_000));
-        assert_eq!(count(&partitioned(64)), Some(64));
-        assert_eq!(count(&partitioned(2_048)), Some(2_048));
-        assert_eq!(count(&[]), Some(10_000));
+        assert_eq!(infer_count(&partitioned(10_000)), Some(10_000));
+        assert_eq!(infer_count(&partitioned(64)), Some(64));
+        assert_eq!(infer_count(&partitioned(2_048)), Some(2_048));
+        assert_eq!(infer_count(&[]), Some(10_000));
     }
 
     #[test]
     fn inconsistent_partitions_give_no_count() {
         let mut odd = partitioned(64);
         odd[0].1 += 1;
-        assert_eq!(count(&odd), None);
+        assert_eq!(infer_count(&odd), None);
     }
 }

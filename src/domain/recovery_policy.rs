@@ -39,13 +39,13 @@ const HOUR: u64 = 60 * MINUTE;
 /// What becomes of a dead letter whose recoveries are used up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum EndState {
+pub enum RecoveryEndState {
     /// Held for review.
     Held,
     GivenUp,
 }
 
-impl EndState {
+impl RecoveryEndState {
     /// What the service does, as the rest of a sentence.
     const fn phrase(self) -> &'static str {
         match self {
@@ -63,19 +63,19 @@ pub struct RecoveryPolicy {
     pub max_attempts: i32,
     /// The pause between recoveries.
     pub cooldown: Duration,
-    pub end: EndState,
+    pub end: RecoveryEndState,
 }
 
 /// The policy for `reason`; numbers without a name have that of `FailureReason::UNKNOWN`.
 pub fn policy(reason: FailureReason) -> RecoveryPolicy {
     let (max_attempts, cooldown, end) = match reason {
         FailureReason::THROTTLED | FailureReason::TRANSPORT_NOT_READY => {
-            (3, 30 * MINUTE, EndState::GivenUp)
+            (3, 30 * MINUTE, RecoveryEndState::GivenUp)
         }
-        FailureReason::TRANSPORT_EXCEPTION => (3, HOUR, EndState::GivenUp),
-        FailureReason::BROKER_DEAD_LETTER => (3, HOUR, EndState::Held),
-        FailureReason::LEASE_EXPIRED => (5, 0, EndState::GivenUp),
-        FailureReason::MAX_ATTEMPTS_EXCEEDED => (1, 6 * HOUR, EndState::Held),
+        FailureReason::TRANSPORT_EXCEPTION => (3, HOUR, RecoveryEndState::GivenUp),
+        FailureReason::BROKER_DEAD_LETTER => (3, HOUR, RecoveryEndState::Held),
+        FailureReason::LEASE_EXPIRED => (5, 0, RecoveryEndState::GivenUp),
+        FailureReason::MAX_ATTEMPTS_EXCEEDED => (1, 6 * HOUR, RecoveryEndState::Held),
         FailureReason::EVENT_STORAGE_FAILURE
         | FailureReason::VALIDATION_ERROR
         | FailureReason::SERIALIZATION_ERROR
@@ -84,12 +84,12 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
         | FailureReason::STREAM_SEALED
         | FailureReason::STREAM_ARCHIVED
         | FailureReason::RECEPTOR_DENIED
-        | FailureReason::RECEPTOR_QUARANTINED => (0, 0, EndState::Held),
+        | FailureReason::RECEPTOR_QUARANTINED => (0, 0, RecoveryEndState::Held),
         FailureReason::OUTBOX_STORE_FAILED | FailureReason::INBOX_STORE_FAILED => {
-            (5, MINUTE, EndState::Held)
+            (5, MINUTE, RecoveryEndState::Held)
         }
-        FailureReason::AWAITING_RESTORE => (3, MINUTE, EndState::Held),
-        _ => (1, HOUR, EndState::Held),
+        FailureReason::AWAITING_RESTORE => (3, MINUTE, RecoveryEndState::Held),
+        _ => (1, HOUR, RecoveryEndState::Held),
     };
 
     RecoveryPolicy {
@@ -100,7 +100,7 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
 }
 
 /// The recovery limits, indexed by reason. The last entry also applies to all higher numbers.
-pub fn recoveries() -> Vec<i32> {
+pub fn max_attempts_by_reason() -> Vec<i32> {
     (0..=FailureReason::UNKNOWN.as_i32())
         .map(|reason| policy(FailureReason::from_i32(reason)).max_attempts)
         .collect()
@@ -139,8 +139,8 @@ impl PolicyStep {
         match self {
             Self::Recover { .. } => "recover",
             Self::End { policy } => match policy.end {
-                EndState::Held => "hold",
-                EndState::GivenUp => "give-up",
+                RecoveryEndState::Held => "hold",
+                RecoveryEndState::GivenUp => "give-up",
             },
         }
     }
@@ -206,7 +206,7 @@ mod tests {
         }
     }
 
-    fn policy_in_minutes(reason: i32) -> (i32, u64, EndState) {
+    fn policy_in_minutes(reason: i32) -> (i32, u64, RecoveryEndState) {
         let policy = policy(FailureReason::from_i32(reason));
         (
             policy.max_attempts,
@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn every_reason_has_its_documented_policy() {
-        use EndState::{GivenUp, Held};
+        use RecoveryEndState::{GivenUp, Held};
 
         for (reason, expected) in [
             (8, (3, 30, GivenUp)),

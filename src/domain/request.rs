@@ -38,7 +38,7 @@ impl CommandParts {
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Submission {
+pub struct RunnerSubmission {
     /// See [`CommandParts::words`].
     pub words: Vec<String>,
     /// The command's standard input.
@@ -46,13 +46,13 @@ pub struct Submission {
     /// The name that the requester claims. Only their database role is known for certain.
     pub actor: Option<String>,
     /// `None` if there was no prompt.
-    pub confirmed: Option<Confirmed>,
-    pub presentation: Presentation,
+    pub confirmed: Option<ConfirmedPreview>,
+    pub presentation: ReplyPresentation,
 }
 
 /// What the requester saw before saying yes. It can only narrow the change.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub struct Confirmed {
+pub struct ConfirmedPreview {
     /// Each id with its work table, if a filter selected it there. An id can be in two tables.
     pub shown: Vec<(Option<WorkTable>, Uuid)>,
     /// Those of `shown` that would not have been changed.
@@ -64,7 +64,7 @@ pub struct Confirmed {
 /// How to format the result for the requester.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Presentation {
+pub struct ReplyPresentation {
     pub format: String,
     pub columns: Option<Vec<String>>,
     pub width: Option<u16>,
@@ -79,7 +79,7 @@ pub struct Presentation {
 /// What the command printed on the runner, and how it ended.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Reply {
+pub struct RunnerReply {
     pub exit_code: u8,
     pub output: String,
     pub warnings: Vec<String>,

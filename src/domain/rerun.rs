@@ -15,7 +15,7 @@ pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 /// How the message becomes runnable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Route {
+pub enum RerunRoute {
     /// whizbang replays it.
     Replay,
     /// The service recovers it and appends it to its stream.
@@ -27,17 +27,17 @@ pub enum Route {
 /// What the service's tables say about a message and its stream. The default is that they say
 /// nothing.
 #[derive(Clone, Debug, Default)]
-pub struct Evidence {
+pub struct RerunEvidence {
     /// `None` if the dead letter's source table is unknown.
     pub table: Option<WorkTable>,
     pub is_event: bool,
     /// Its event is in the event store.
     pub is_stored: bool,
-    pub stream: Stream,
+    pub stream: StreamLifecycle,
     /// Whether the service has completed the message. `None` if it keeps no record that would tell
     /// (facts §1.18).
     pub completed: Option<bool>,
-    pub successor: Option<Successor>,
+    pub successor: Option<SupersedingEvent>,
     /// It is a projection item whose event has lost its body (facts §6.37).
     pub body_gone: bool,
     /// It was dead-lettered to wait for its stream to be restored from the archive.
@@ -46,45 +46,45 @@ pub struct Evidence {
 
 /// The lifecycle of a stream (facts §1.17).
 #[derive(Clone, Debug, Default)]
-pub struct Stream {
-    pub purge: Option<Purge>,
+pub struct StreamLifecycle {
+    pub purge: Option<StreamPurge>,
     pub sealed_at: Option<Instant>,
     /// `None` if the schema or the role's grants don't tell.
     pub archived: Option<bool>,
-    pub restore: Option<Restore>,
+    pub restore: Option<StreamRestore>,
 }
 
 /// An operator has erased the stream with the library's own tool.
 #[derive(Clone, Copy, Debug)]
-pub struct Purge {
+pub struct StreamPurge {
     pub stream_id: Uuid,
     pub at: Instant,
 }
 
 /// An unfinished request to restore an archived stream.
 #[derive(Clone, Debug)]
-pub enum Restore {
+pub enum StreamRestore {
     Running,
     Failed { error: Option<String> },
 }
 
 /// A newer event that supersedes the message (facts §1.20).
 #[derive(Clone, Copy, Debug)]
-pub struct Successor {
+pub struct SupersedingEvent {
     pub event_id: Uuid,
     /// It is still waiting in the message's work table.
     pub waits: bool,
 }
 
 /// The reasons not to run the message, most serious first.
-pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
+pub fn objections(evidence: &RerunEvidence, route: RerunRoute) -> Vec<Objection> {
     if let Some(purge) = evidence.stream.purge {
         return vec![purged(purge)];
     }
 
     // A row that is restored in place doesn't pass through the service's store, and fails no worse
     // than it did before.
-    let futile = if route == Route::InPlace {
+    let futile = if route == RerunRoute::InPlace {
         None
     } else {
         closed_stream(evidence).or_else(|| body_gone(evidence))
@@ -97,7 +97,7 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
 }
 
 /// Objects to bringing back anything of a purged stream, even as a dead letter.
-pub fn purged(Purge { stream_id, at }: Purge) -> Objection {
+pub fn purged(StreamPurge { stream_id, at }: StreamPurge) -> Objection {
     let message = format!(
         "its stream was purged at {}; run {} to delete the remaining data",
         at.rfc3339(),
@@ -110,7 +110,7 @@ pub fn purged(Purge { stream_id, at }: Purge) -> Objection {
 ///
 /// Only a replay is refused when we can't tell. The other routes would then refuse nearly every
 /// command, because commands leave no trace after they run.
-pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Objection> {
+pub fn out_of_order(later: LaterRan, evidence: &str, route: RerunRoute) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
             let message = format!("newer messages in its stream have already run: {evidence}");
@@ -120,7 +120,7 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Obj
                 message,
             ))
         }
-        LaterRan::Unknown if route == Route::Replay => {
+        LaterRan::Unknown if route == RerunRoute::Replay => {
             let message = format!("newer messages in its stream may have already run: {evidence}");
             Some(Objection::unless_confirmed(
                 ALLOW_OUT_OF_ORDER,
@@ -142,7 +142,7 @@ pub fn refused_row_remains() -> Objection {
 
 /// Objects if the service would dead-letter the message again, because its stream is sealed or
 /// archived.
-fn closed_stream(evidence: &Evidence) -> Option<Objection> {
+fn closed_stream(evidence: &RerunEvidence) -> Option<Objection> {
     let stream = &evidence.stream;
     let is_appended = match evidence.table? {
         WorkTable::Outbox => evidence.is_event || evidence.awaits_restore,
@@ -167,15 +167,15 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
     Some(archived_stream(stream))
 }
 
-fn archived_stream(stream: &Stream) -> Objection {
+fn archived_stream(stream: &StreamLifecycle) -> Objection {
     let restore_it = "restore the stream from the service's C# code first";
     match &stream.restore {
-        Some(Restore::Running) => Objection::new(
+        Some(StreamRestore::Running) => Objection::new(
             "awaits-restore",
             "its stream is being restored from the archive; the service will recover the message \
              afterwards",
         ),
-        Some(Restore::Failed { error }) => {
+        Some(StreamRestore::Failed { error }) => {
             let error = error.as_deref().unwrap_or("no error was recorded");
             let message =
                 format!("restoring its stream from the archive failed ({error}); {restore_it}");
@@ -192,7 +192,7 @@ fn archived_stream(stream: &Stream) -> Objection {
     }
 }
 
-fn body_gone(evidence: &Evidence) -> Option<Objection> {
+fn body_gone(evidence: &RerunEvidence) -> Option<Objection> {
     if !evidence.body_gone {
         return None;
     }
@@ -202,7 +202,7 @@ fn body_gone(evidence: &Evidence) -> Option<Objection> {
     Some(Objection::new("event-body-missing", message))
 }
 
-fn completed(evidence: &Evidence) -> Option<Objection> {
+fn completed(evidence: &RerunEvidence) -> Option<Objection> {
     if evidence.completed != Some(true) {
         return None;
     }
@@ -214,12 +214,12 @@ fn completed(evidence: &Evidence) -> Option<Objection> {
     Some(Objection::unless(AGAIN, "already-handled", message))
 }
 
-fn superseded(evidence: &Evidence, route: Route) -> Option<Objection> {
-    let Successor { event_id, waits } = evidence.successor?;
+fn superseded(evidence: &RerunEvidence, route: RerunRoute) -> Option<Objection> {
+    let SupersedingEvent { event_id, waits } = evidence.successor?;
     let keeps_position = match route {
-        Route::InPlace => true,
-        Route::Replay => evidence.table == Some(WorkTable::Outbox) && evidence.is_stored,
-        Route::Recovery => false,
+        RerunRoute::InPlace => true,
+        RerunRoute::Replay => evidence.table == Some(WorkTable::Outbox) && evidence.is_stored,
+        RerunRoute::Recovery => false,
     };
     if waits && keeps_position {
         return None;

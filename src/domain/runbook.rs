@@ -20,18 +20,18 @@ pub struct Runbook {
     /// Whether its changes are made without asking.
     pub yes: bool,
     /// The steps in order. There is at least one, and their names are unique.
-    pub steps: Vec<Step>,
+    pub steps: Vec<RunbookStep>,
 }
 
 #[derive(Clone, Debug)]
-pub struct Step {
+pub struct RunbookStep {
     /// Used in conditions and reports.
     pub name: String,
     /// The words of the command, without whizbang's name.
     pub run: Vec<String>,
     pub access: StepAccess,
     /// The step runs only if all of these hold.
-    pub when: Vec<Condition>,
+    pub when: Vec<StepCondition>,
     /// Exit codes besides 0 that count as success.
     pub allow: BTreeSet<u8>,
     /// Whether skipped items count as success.
@@ -52,7 +52,7 @@ pub struct StepAccess {
     pub lacks_yes: bool,
 }
 
-impl Step {
+impl RunbookStep {
     /// Whether this result counts as success.
     pub fn allows(&self, output: &StepOutput) -> bool {
         output.exit == 0
@@ -63,14 +63,14 @@ impl Step {
 
 /// A condition on the result of an earlier step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Condition {
+pub struct StepCondition {
     pub step: String,
     /// The accepted exit codes. Empty accepts any.
     pub exit: BTreeSet<u8>,
     /// How many rows it reported.
-    pub rows: Option<Comparison>,
+    pub rows: Option<ConditionComparison>,
     /// Comparisons with numbers in the step's summary, by key.
-    pub summary: BTreeMap<String, Comparison>,
+    pub summary: BTreeMap<String, ConditionComparison>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -96,9 +96,9 @@ impl StepOutput {
     }
 }
 
-impl Condition {
+impl StepCondition {
     /// Keeps only what a dry run can predict: the number of items, but not their outcome.
-    pub fn of_preview(&self) -> Self {
+    pub fn for_preview(&self) -> Self {
         let mut summary = self.summary.clone();
         summary.retain(|key, _| key == "matched");
 
@@ -170,13 +170,13 @@ impl Condition {
 
 /// A comparison with a whole number: `>0`, `<=10`, `!=3`, `=5` or `5`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Comparison {
+pub struct ConditionComparison {
     /// How a value may compare with `number`.
     accepted: &'static [Ordering],
     number: i64,
 }
 
-impl Comparison {
+impl ConditionComparison {
     pub fn holds(self, number: i64) -> bool {
         self.accepted.contains(&number.cmp(&self.number))
     }
@@ -189,7 +189,7 @@ impl Comparison {
     }
 }
 
-impl FromStr for Comparison {
+impl FromStr for ConditionComparison {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -249,7 +249,7 @@ impl fmt::Display for StepResult {
 ///
 /// The codes of `check` have other meanings, and foreign codes (a signal) have none, so both become
 /// a general failure.
-pub fn exit_of(step: &Step, output: &StepOutput) -> ExitStatus {
+pub fn step_exit_status(step: &RunbookStep, output: &StepOutput) -> ExitStatus {
     if step.allows(output) {
         return ExitStatus::Ok;
     }
@@ -300,8 +300,8 @@ mod tests {
 
     use super::*;
 
-    fn step(run: &[&str], allow: &[u8]) -> Step {
-        Step {
+    fn step(run: &[&str], allow: &[u8]) -> RunbookStep {
+        RunbookStep {
             name: "a".to_owned(),
             run: run.iter().map(|word| (*word).to_owned()).collect(),
             access: StepAccess::default(),
@@ -313,8 +313,8 @@ mod tests {
         }
     }
 
-    fn condition(exit: &[u8], rows: Option<&str>, summary: &[(&str, &str)]) -> Condition {
-        Condition {
+    fn condition(exit: &[u8], rows: Option<&str>, summary: &[(&str, &str)]) -> StepCondition {
+        StepCondition {
             step: "a".to_owned(),
             exit: exit.iter().copied().collect(),
             rows: rows.map(|text| text.parse().unwrap()),
@@ -337,13 +337,13 @@ mod tests {
             ("== 5", false, true, false),
             (" 5 ", false, true, false),
         ] {
-            let comparison: Comparison = text.parse().unwrap();
+            let comparison: ConditionComparison = text.parse().unwrap();
             let results = [4, 5, 6].map(|number| comparison.holds(number));
             assert_eq!(results, [less, equal, greater], "{text}");
         }
 
         for text in ["", ">", "5.0", "=>5", "a", "5 6", "<>5"] {
-            assert!(text.parse::<Comparison>().is_err(), "{text}");
+            assert!(text.parse::<ConditionComparison>().is_err(), "{text}");
         }
     }
 
@@ -424,7 +424,7 @@ mod tests {
                 ..StepOutput::default()
             };
             assert_eq!(
-                exit_of(&step(&[run], allow), &output),
+                step_exit_status(&step(&[run], allow), &output),
                 expected,
                 "{run} {exit}"
             );
@@ -433,7 +433,7 @@ mod tests {
 
     #[test]
     fn allow_skipped_excuses_skipped_items_and_nothing_else() {
-        let step = Step {
+        let step = RunbookStep {
             allow_skipped: true,
             ..step(&["replay"], &[])
         };

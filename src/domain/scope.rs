@@ -3,7 +3,7 @@
 use crate::error::{Error, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Scope {
+pub enum ServiceScope {
     /// The only schema that has wh_outbox. It is an error if there are several.
     Only,
     Named(Vec<String>),
@@ -11,13 +11,13 @@ pub enum Scope {
     All,
 }
 
-impl Scope {
-    pub fn one(schema: String) -> Self {
+impl ServiceScope {
+    pub fn for_schema(schema: String) -> Self {
         Self::Named(vec![schema])
     }
 
     /// Whether rows need a column that says which service they belong to.
-    pub fn several(&self) -> bool {
+    pub fn covers_several(&self) -> bool {
         match self {
             Self::Only => false,
             Self::Named(schemas) => schemas.len() > 1,

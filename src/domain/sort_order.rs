@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use clap::ValueEnum;
 use uuid::Uuid;
 
-use crate::base::cursor::Position;
+use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 
@@ -33,13 +33,13 @@ pub enum CandidateOrder {
 
 /// A position in a list sorted by time. All positions of one list use the same variant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TimePlace<K> {
+pub enum TimePosition<K> {
     Newest(Reverse<K>),
     Oldest(K),
 }
 
-impl<K> TimePlace<K> {
-    pub fn of(order: TimeOrder, key: K) -> Self {
+impl<K> TimePosition<K> {
+    pub fn new(order: TimeOrder, key: K) -> Self {
         match order {
             TimeOrder::Newest => Self::Newest(Reverse(key)),
             TimeOrder::Oldest => Self::Oldest(key),
@@ -61,7 +61,7 @@ impl<K> TimePlace<K> {
 }
 
 /// For "oldest first", a marker precedes the parts of the key.
-impl<K: Position> Position for TimePlace<K> {
+impl<K: CursorKey> CursorKey for TimePosition<K> {
     fn parts(&self) -> Vec<String> {
         let mut parts = self.key().parts();
         if self.order() == TimeOrder::Oldest {
@@ -80,7 +80,7 @@ impl<K: Position> Position for TimePlace<K> {
 
 const OLDEST: &str = "oldest";
 
-impl Position for Uuid {
+impl CursorKey for Uuid {
     fn parts(&self) -> Vec<String> {
         vec![self.to_string()]
     }
@@ -100,7 +100,7 @@ pub struct DeadLetterPosition {
     pub id: Uuid,
 }
 
-impl Position for DeadLetterPosition {
+impl CursorKey for DeadLetterPosition {
     fn parts(&self) -> Vec<String> {
         match self.dead_lettered_at {
             Some(time) => (time, self.id).parts(),
@@ -109,7 +109,7 @@ impl Position for DeadLetterPosition {
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        if let Some((time, id)) = Position::from_parts(parts) {
+        if let Some((time, id)) = CursorKey::from_parts(parts) {
             return Some(Self {
                 dead_lettered_at: Some(time),
                 id,
@@ -123,7 +123,7 @@ impl Position for DeadLetterPosition {
     }
 }
 
-impl Position for (Instant, Uuid) {
+impl CursorKey for (Instant, Uuid) {
     fn parts(&self) -> Vec<String> {
         let (time, id) = self;
         vec![time.to_pg_micros().to_string(), id.to_string()]
@@ -141,14 +141,14 @@ impl Position for (Instant, Uuid) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::cursor::Cursor;
+    use crate::base::cursor::PageCursor;
 
     #[test]
     fn a_position_keeps_its_order_in_a_cursor() {
         let key = (Instant::from_pg_micros(-5), Uuid::now_v7());
         for order in [TimeOrder::Newest, TimeOrder::Oldest] {
-            let position = TimePlace::of(order, key);
-            let cursor: Cursor = Cursor::encode(&position, "orders~svc")
+            let position = TimePosition::new(order, key);
+            let cursor: PageCursor = PageCursor::encode(&position, "orders~svc")
                 .to_string()
                 .parse()
                 .unwrap();
@@ -160,7 +160,13 @@ mod tests {
     fn the_first_row_of_either_order_has_the_smallest_position() {
         let early = Uuid::from_u128(1);
         let late = Uuid::from_u128(2);
-        assert!(TimePlace::of(TimeOrder::Newest, late) < TimePlace::of(TimeOrder::Newest, early));
-        assert!(TimePlace::of(TimeOrder::Oldest, early) < TimePlace::of(TimeOrder::Oldest, late));
+        assert!(
+            TimePosition::new(TimeOrder::Newest, late)
+                < TimePosition::new(TimeOrder::Newest, early)
+        );
+        assert!(
+            TimePosition::new(TimeOrder::Oldest, early)
+                < TimePosition::new(TimeOrder::Oldest, late)
+        );
     }
 }

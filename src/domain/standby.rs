@@ -8,13 +8,13 @@ use std::time::Duration;
 pub const MAX_LAG_SECONDS: &str = "30";
 
 #[derive(Clone, Copy, Debug)]
-pub struct Standby {
+pub struct StandbyLag {
     /// An upper bound, or `None` if the standby has replayed no transaction since it started.
     pub lag_seconds: Option<i64>,
     pub paused: bool,
 }
 
-impl Standby {
+impl StandbyLag {
     pub fn is_current(self) -> bool {
         match (self.lag_seconds, MAX_LAG_SECONDS.parse()) {
             (Some(lag), Ok(max)) => !self.paused && lag <= max,
@@ -23,7 +23,7 @@ impl Standby {
     }
 }
 
-impl fmt::Display for Standby {
+impl fmt::Display for StandbyLag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if self.paused {
             "this standby has paused WAL replay and "

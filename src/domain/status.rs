@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use super::named_codes::{Names, numbered};
+use super::named_codes::{CodeNames, numbered};
 
 /// The `status` bit field of a work row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -80,7 +80,7 @@ impl Serialize for MessageStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecoveryStatus(i32);
 
-static RECOVERY_NAMES: Names = Names {
+static RECOVERY_NAMES: CodeNames = CodeNames {
     what: "recovery status",
     prefix: "status",
     entries: &[
@@ -120,7 +120,7 @@ impl RecoveryStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Disposition(i32);
 
-static DISPOSITION_NAMES: Names = Names {
+static DISPOSITION_NAMES: CodeNames = CodeNames {
     what: "disposition",
     prefix: "disposition",
     entries: &[

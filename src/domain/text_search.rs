@@ -16,7 +16,7 @@ pub struct SearchText {
 
 /// What `find` searches for.
 #[derive(Clone, Debug)]
-pub struct Search {
+pub struct ContentSearch {
     /// All words together.
     pub phrase: SearchText,
     /// A message that lacks the phrase still matches if it has all of these. Never empty.
@@ -24,7 +24,7 @@ pub struct Search {
     pub tenant: Option<String>,
 }
 
-impl Search {
+impl ContentSearch {
     /// Returns `None` if there is nothing to search for.
     pub fn new(words: &[String], tenant: Option<String>) -> Option<Self> {
         let words = if words.is_empty() {
@@ -79,7 +79,7 @@ const EVENT: &str = "event";
 
 /// A document of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Document {
+pub enum MessageDocument {
     /// The envelope, whose `p` is the payload.
     Envelope,
     /// The payload itself, as the event store keeps it.
@@ -164,7 +164,7 @@ impl SearchText {
     }
 
     /// Finds the first match in a document, preferring values that match in full.
-    pub fn place(&self, document: Document, value: &Value) -> Option<TextMatch> {
+    pub fn find_match(&self, document: MessageDocument, value: &Value) -> Option<TextMatch> {
         let mut leaves = Vec::new();
         self.collect_matches(value, &mut Vec::new(), &mut leaves);
 
@@ -227,10 +227,10 @@ struct MatchingLeaf {
 }
 
 impl MatchingLeaf {
-    fn into_match(self, document: Document) -> Option<TextMatch> {
+    fn into_match(self, document: MessageDocument) -> Option<TextMatch> {
         // A dead letter's event is in the event store, which `--where` does not search.
-        let is_in_event =
-            document == Document::Envelope && self.path.first().is_some_and(|key| key == EVENT);
+        let is_in_event = document == MessageDocument::Envelope
+            && self.path.first().is_some_and(|key| key == EVENT);
 
         Some(TextMatch {
             path: path_text(&where_path(document, self.path)?),
@@ -253,18 +253,18 @@ fn is_id_or_time(text: &str) -> bool {
 }
 
 /// The path in `--where` syntax, or `None` if it only duplicates another place.
-fn where_path(document: Document, path: Vec<String>) -> Option<Vec<String>> {
+fn where_path(document: MessageDocument, path: Vec<String>) -> Option<Vec<String>> {
     let keys: Vec<&str> = path.iter().map(String::as_str).collect();
     let (root, rest) = match (document, keys.as_slice()) {
-        (Document::Envelope, ["p", ..]) => ("payload", &path[1..]),
-        (Document::Envelope, ["h", _, "sc", "v", "Sc", ..]) => ("scope", &path[5..]),
+        (MessageDocument::Envelope, ["p", ..]) => ("payload", &path[1..]),
+        (MessageDocument::Envelope, ["h", _, "sc", "v", "Sc", ..]) => ("scope", &path[5..]),
         // The message, stream and service ids are either columns already or not useful.
-        (Document::Envelope, ["id" | "sid", ..]) => return None,
-        (Document::Envelope, [EVENT, ..]) => return Some(path),
-        (Document::Envelope, _) => ("body", &path[..]),
-        (Document::Payload, _) => ("payload", &path[..]),
-        (Document::Metadata, _) => ("metadata", &path[..]),
-        (Document::Scope, _) => ("scope", &path[..]),
+        (MessageDocument::Envelope, ["id" | "sid", ..]) => return None,
+        (MessageDocument::Envelope, [EVENT, ..]) => return Some(path),
+        (MessageDocument::Envelope, _) => ("body", &path[..]),
+        (MessageDocument::Payload, _) => ("payload", &path[..]),
+        (MessageDocument::Metadata, _) => ("metadata", &path[..]),
+        (MessageDocument::Scope, _) => ("scope", &path[..]),
     };
 
     Some([&[root.to_owned()], rest].concat())
@@ -303,7 +303,7 @@ mod tests {
             "p": {"note": "for order 4711", "orderNumber": 4711, "items": [{"sku": "A-1"}]},
         });
         let place = |text: &str| {
-            let found = search_text(text).place(Document::Envelope, &envelope)?;
+            let found = search_text(text).find_match(MessageDocument::Envelope, &envelope)?;
             Some((found.path, found.value))
         };
         let found =
@@ -316,7 +316,7 @@ mod tests {
 
         let of_projection = json!({"event": {"orderNumber": 4711}});
         let at = search_text("4711")
-            .place(Document::Envelope, &of_projection)
+            .find_match(MessageDocument::Envelope, &of_projection)
             .unwrap();
         assert_eq!((at.path.as_str(), at.value), ("event.orderNumber", None));
     }

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::backoff::{Counter, tries_left};
+use super::backoff::{RetryCounter, tries_left};
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
 use super::tables::WorkTable;
@@ -90,11 +90,11 @@ impl WorkRow {
     }
 
     /// Which column [`tries`](Self::tries) is.
-    pub fn counter(&self) -> Counter {
+    pub fn counter(&self) -> RetryCounter {
         if self.failures.is_some() {
-            Counter::Failures
+            RetryCounter::Failures
         } else {
-            Counter::Attempts
+            RetryCounter::Attempts
         }
     }
 
@@ -105,7 +105,7 @@ impl WorkRow {
     }
 
     /// Whether the row is parked without an end time.
-    pub fn parked(&self) -> bool {
+    pub fn is_parked(&self) -> bool {
         self.scheduled_for == Some(Instant::Infinity)
     }
 
@@ -113,7 +113,7 @@ impl WorkRow {
         match self.scheduled_for {
             _ if self.processed_at.is_some() => WorkState::Done,
             _ if self.coalesce_group.is_some() => WorkState::Coalescing,
-            _ if self.leased(now) => WorkState::Leased,
+            _ if self.is_leased(now) => WorkState::Leased,
             Some(Instant::Infinity) => WorkState::Parked,
             Some(time) if time > now && self.status.is_failed() => WorkState::Retrying,
             Some(time) if time > now => WorkState::Scheduled,
@@ -123,7 +123,7 @@ impl WorkRow {
 
     /// Whether the row has an unexpired lease. A lease without an expiry lasts indefinitely
     /// (facts §4).
-    pub fn leased(&self, now: Instant) -> bool {
+    pub fn is_leased(&self, now: Instant) -> bool {
         self.instance_id.is_some() && self.lease_expiry.is_none_or(|expiry| expiry >= now)
     }
 }

@@ -7,13 +7,13 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::at_least::at_least;
-use super::named_value::NamedValue;
-use super::time::bound;
+use super::named_value::NamedValueParser;
+use super::time::parse_bound;
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::base::ids::parse_uuid;
 use crate::base::json_path::WhereClause;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::filter::{Attempts, DeadLetterFilter, MessageFilter, WorkFilter};
+use crate::domain::filter::{AttemptBounds, DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{Judge, Verdict};
 use crate::domain::signature::ErrorGroupKey;
 use crate::domain::status::RecoveryStatus;
@@ -27,13 +27,13 @@ use crate::settings::Settings;
 // with OR.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
-pub struct MessageFlags {
+pub struct MessageFilterArgs {
     /// Last failure reason, by name or number; separate several with commas
     #[arg(
         long = "failure-reason",
         value_name = "REASON",
         value_delimiter = ',',
-        value_parser = NamedValue::<FailureReason>::new(FailureReason::names()),
+        value_parser = NamedValueParser::<FailureReason>::new(FailureReason::names()),
         hide_possible_values = true
     )]
     failure_reasons: Vec<FailureReason>,
@@ -66,8 +66,8 @@ pub struct MessageFlags {
     #[arg(long, value_name = "REGEX")]
     error_matches: Vec<String>,
     /// Number of attempts (failures for projections), such as `>=10`
-    #[arg(long, value_name = "N", value_parser = str::parse::<Attempts>)]
-    attempts: Option<Attempts>,
+    #[arg(long, value_name = "N", value_parser = str::parse::<AttemptBounds>)]
+    attempts: Option<AttemptBounds>,
     /// Only messages that no instance has attempted yet
     #[arg(long)]
     never_attempted: bool,
@@ -111,8 +111,8 @@ fn add_value<T: Into<Value>>(given: &mut Conditions, flag: &str, value: Option<T
     }
 }
 
-impl MessageFlags {
-    fn given(&self) -> Conditions {
+impl MessageFilterArgs {
+    fn conditions_by_flag(&self) -> Conditions {
         let mut given = Conditions::new();
         add_values(&mut given, "failure-reason", &self.failure_reasons);
         add_values(&mut given, "type", &self.message_types);
@@ -218,7 +218,7 @@ impl MessageFlags {
             message_types: self
                 .message_types
                 .iter()
-                .flat_map(Glob::with_last_parts)
+                .flat_map(Glob::with_qualified_variants)
                 .collect(),
             destinations: self.destinations,
             perspectives: self.perspectives,
@@ -230,8 +230,8 @@ impl MessageFlags {
             error_matches: self.error_matches,
             attempts: self.attempts.unwrap_or_default(),
             never_attempted: self.never_attempted,
-            older_than: bound("--older-than", self.older_than)?,
-            newer_than: bound("--newer-than", self.newer_than)?,
+            older_than: parse_bound("--older-than", self.older_than)?,
+            newer_than: parse_bound("--newer-than", self.newer_than)?,
             conditions: with_tenant(self.conditions, self.tenant),
         })
     }
@@ -239,18 +239,18 @@ impl MessageFlags {
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
-pub struct DeadLetterFlags {
+pub struct DeadLetterFilterArgs {
     /// Source table
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
-    pub messages: MessageFlags,
+    pub messages: MessageFilterArgs,
     /// Status: pending, recovering, held, recovered, given-up, held-by-operator, undecided (open
     /// and not held by an operator) or needs-decision (undecided, and the service won't retry it)
     #[arg(
         long = "status",
         value_name = "STATUS",
-        value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()),
+        value_parser = NamedValueParser::<RecoveryStatus>::new(RecoveryStatus::names()),
         hide_possible_values = true
     )]
     statuses: Vec<RecoveryStatus>,
@@ -301,16 +301,16 @@ fn format_condition(flag: &str, value: &Value) -> String {
     }
 }
 
-impl DeadLetterFlags {
+impl DeadLetterFilterArgs {
     /// Formats all flags but those in `except`, for a suggested command on the same dead letters.
-    pub fn typed(&self, except: &[&str]) -> String {
+    pub fn format_flags(&self, except: &[&str]) -> String {
         let tables = self.tables.iter().map(|table| table.name()).collect();
-        format_flags(tables, &self.given(), except)
+        format_flags(tables, &self.conditions_by_flag(), except)
     }
 
     /// All conditions except the table.
-    pub fn given(&self) -> Conditions {
-        let mut given = self.messages.given();
+    pub fn conditions_by_flag(&self) -> Conditions {
+        let mut given = self.messages.conditions_by_flag();
         add_values(&mut given, "status", &self.statuses);
         add_values(&mut given, "generation", &self.generations);
         given
@@ -319,7 +319,7 @@ impl DeadLetterFlags {
     /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
         let catch_alls = self.messages.catch_alls();
-        self.given()
+        self.conditions_by_flag()
             .keys()
             .any(|flag| !catch_alls.contains(&flag.as_str()))
     }
@@ -337,12 +337,12 @@ impl DeadLetterFlags {
 // Filters for unprocessed work rows.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
-pub struct WorkFlags {
+pub struct WorkFilterArgs {
     /// Work table
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     pub tables: Vec<WorkTable>,
     #[command(flatten)]
-    pub messages: MessageFlags,
+    pub messages: MessageFilterArgs,
     /// Inbox handler name; supports * and ? wildcards
     #[arg(long = "handler", value_name = "GLOB")]
     handlers: Vec<Glob>,
@@ -354,16 +354,16 @@ pub struct WorkFlags {
     failed_only: bool,
 }
 
-impl WorkFlags {
+impl WorkFilterArgs {
     /// Formats all flags but those in `except`, for a suggested command on the same rows.
-    pub fn typed(&self, except: &[&str]) -> String {
+    pub fn format_flags(&self, except: &[&str]) -> String {
         let tables = self.tables.iter().map(|table| table.name()).collect();
-        format_flags(tables, &self.given(), except)
+        format_flags(tables, &self.conditions_by_flag(), except)
     }
 
     /// All conditions except the table.
-    pub fn given(&self) -> Conditions {
-        let mut given = self.messages.given();
+    pub fn conditions_by_flag(&self) -> Conditions {
+        let mut given = self.messages.conditions_by_flag();
         add_values(&mut given, "handler", &self.handlers);
         add_value(&mut given, "min-attempts", self.min_attempts);
         add_value(&mut given, "failed-only", self.failed_only.then_some(true));
@@ -380,7 +380,7 @@ impl WorkFlags {
             catch_alls.push("min-attempts");
         }
 
-        self.given()
+        self.conditions_by_flag()
             .keys()
             .any(|flag| !catch_alls.contains(&flag.as_str()))
     }
@@ -404,10 +404,10 @@ impl WorkFlags {
 /// unreadable, because it may contain rules.
 pub fn judge_for(verdicts: &[Verdict], settings: &Settings) -> Result<Arc<Judge>> {
     let judge = match verdicts {
-        [] => settings.judge.shown(),
+        [] => settings.judge.or_default(),
         _ => settings
             .judge
-            .known("how to classify errors")
+            .require("how to classify errors")
             .map_err(|error| error.hint("or run the command without `--verdict`"))?,
     };
     Ok(Arc::clone(judge))

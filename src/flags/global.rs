@@ -3,21 +3,21 @@
 use clap::{ArgMatches, Args};
 
 use crate::output::format::Format;
-use crate::settings::SettingsFlags;
+use crate::settings::ConnectionArgs;
 
 #[derive(Args, Clone, Debug)]
-pub struct Globals {
+pub struct GlobalArgs {
     /// Output options.
     #[command(flatten)]
-    pub output: OutputFlags,
+    pub output: OutputArgs,
     /// Which database and which service.
     #[command(flatten)]
-    pub connection: SettingsFlags,
+    pub connection: ConnectionArgs,
 }
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Output")]
-pub struct OutputFlags {
+pub struct OutputArgs {
     /// Output format
     #[arg(
         short = 'o',

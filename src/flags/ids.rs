@@ -10,7 +10,7 @@ use crate::base::ids::ShortId;
 use crate::base::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
-use crate::input::ids::{IdList, Malformed};
+use crate::input::ids::{IdList, MalformedEntry};
 use crate::input::records::unreadable;
 use crate::invocation::suggest::{command, quote};
 use crate::output::terminal::Console;
@@ -32,7 +32,7 @@ pub struct IdArgs {
 /// and 6 if none are.
 ///
 /// The report's own `status` is kept if all ids are known, or if `--fail-if-empty` made it 4.
-pub fn status_of_shown(status: ExitStatus, any_known: bool, any_unknown: bool) -> ExitStatus {
+pub fn lookup_status(status: ExitStatus, any_known: bool, any_unknown: bool) -> ExitStatus {
     if status != ExitStatus::Ok || !any_unknown {
         status
     } else if any_known {
@@ -57,11 +57,11 @@ impl IdArgs {
         let mut list = IdList::default();
         let mut read_a_stream = false;
         for id in &self.ids {
-            if let Some((name, text)) = text_of(id, console)? {
+            if let Some((name, text)) = open_id_source(id, console)? {
                 list.read(name, text)?;
                 read_a_stream = true;
             } else {
-                list.take(None, id);
+                list.add_text(None, id);
             }
         }
 
@@ -94,7 +94,7 @@ impl IdArgs {
 }
 
 /// The error for input without any valid id. It names the first malformed one.
-fn no_valid_id(first: &Malformed) -> Error {
+fn no_valid_id(first: &MalformedEntry) -> Error {
     let word = &first.word;
     let location = match first.line {
         Some(line) if word.is_empty() => {
@@ -116,12 +116,12 @@ fn no_valid_id(first: &Malformed) -> Error {
 }
 
 /// Opens standard input for `-` or a file for `@FILE`, along with a name for error messages.
-pub fn text_of<'c>(
+pub fn open_id_source<'c>(
     argument: &'c str,
     console: &'c mut Console,
 ) -> Result<Option<(&'c str, Box<dyn Read + 'c>)>> {
     if argument == "-" {
-        if console.interactive() {
+        if console.is_interactive() {
             console.note("type or paste the ids, one per line, then press Ctrl-D on an empty line");
         }
         return Ok(Some(("standard input", Box::new(console.stdin()))));
@@ -135,7 +135,7 @@ pub fn text_of<'c>(
     Ok(Some((path, Box::new(file))))
 }
 
-fn warn_of_lines(malformed: &[Malformed], console: &mut Console) {
+fn warn_of_lines(malformed: &[MalformedEntry], console: &mut Console) {
     let mut lines = malformed
         .iter()
         .filter_map(|input| Some((input.line?, &input.word)));
@@ -155,7 +155,7 @@ fn warn_of_lines(malformed: &[Malformed], console: &mut Console) {
 }
 
 /// Identifies malformed input by its text, or by its line if it has no text.
-fn display_name(input: Malformed) -> String {
+fn display_name(input: MalformedEntry) -> String {
     match input.line {
         Some(line) if input.word.is_empty() => format!("line {line}"),
         _ => escape_terminal(&input.word).into_owned(),

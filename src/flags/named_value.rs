@@ -10,12 +10,12 @@ use clap::{Arg, Command};
 
 /// Parses a `T`, and offers `names` for completion.
 #[derive(Clone, Debug)]
-pub struct NamedValue<T> {
+pub struct NamedValueParser<T> {
     names: Vec<&'static str>,
     value: PhantomData<fn() -> T>,
 }
 
-impl<T> NamedValue<T> {
+impl<T> NamedValueParser<T> {
     pub fn new(names: impl Iterator<Item = &'static str>) -> Self {
         Self {
             names: names.collect(),
@@ -24,7 +24,7 @@ impl<T> NamedValue<T> {
     }
 }
 
-impl<T> TypedValueParser for NamedValue<T>
+impl<T> TypedValueParser for NamedValueParser<T>
 where
     T: FromStr<Err: Display + Send + Sync + 'static + std::error::Error>
         + Clone

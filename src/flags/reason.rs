@@ -7,7 +7,7 @@ use crate::error::{Error, Result};
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Change")]
-pub struct ChangeFlags {
+pub struct ChangeArgs {
     /// Reason for the change, saved in the audit log; prompted for on a terminal [env:
     /// WHIZBANG_REASON]
     #[arg(long, value_name = "TEXT")]
@@ -40,7 +40,7 @@ pub struct ActionReason {
     pub ticket: Option<String>,
 }
 
-impl ChangeFlags {
+impl ChangeArgs {
     /// Takes the reason from the flag or the environment. Fails if it is missing or contains
     /// control characters.
     pub fn action_reason(

@@ -7,20 +7,20 @@ use std::cell::OnceCell;
 use serde_json::json;
 
 use crate::base::instant::Instant;
-use crate::base::time_bound::Bound;
-use crate::base::time_input::parse_coming_time;
+use crate::base::time_bound::TimeBound;
+use crate::base::time_input::parse_future_time;
 use crate::error::{Error, Result};
 
 /// An optional time that must be in the future.
 #[derive(Debug)]
-pub struct Moment {
+pub struct FutureTime {
     flag: &'static str,
     text: Option<String>,
     past_hint: &'static str,
     at: OnceCell<Instant>,
 }
 
-impl Moment {
+impl FutureTime {
     pub fn none() -> Self {
         Self {
             flag: "",
@@ -46,7 +46,7 @@ impl Moment {
 
     /// Resolves the time on the first call and reuses it afterwards. Fails if it is not in the
     /// future.
-    pub fn fix(&self, now: Instant) -> Result<Option<Instant>> {
+    pub fn resolve(&self, now: Instant) -> Result<Option<Instant>> {
         if let Some(at) = self.at.get() {
             return Ok(Some(*at));
         }
@@ -80,19 +80,19 @@ impl Moment {
         let Some(text) = &self.text else {
             return Ok(None);
         };
-        parse_coming_time(text, now)
+        parse_future_time(text, now)
             .map(Some)
             .map_err(|problem| Error::usage(format!("{}: {problem}", self.flag)))
     }
 }
 
 /// Parses the value of a flag such as `--older-than`, which is a time or a duration.
-pub fn bound(flag: &str, text: Option<String>) -> Result<Option<Bound>> {
+pub fn parse_bound(flag: &str, text: Option<String>) -> Result<Option<TimeBound>> {
     let Some(text) = text else { return Ok(None) };
 
     // This machine's clock is good enough to tell which day `today` is.
     let now = Instant::from_unix_micros(chrono::Utc::now().timestamp_micros());
-    let bound = Bound::parse(&text)
+    let bound = TimeBound::parse(&text)
         .and_then(|bound| bound.unless_skipped(now))
         .map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
     Ok(Some(bound))

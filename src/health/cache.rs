@@ -3,19 +3,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::domain::diagnosis::Circumstances;
+use crate::domain::diagnosis::ServiceCircumstances;
 use crate::domain::invariant::Invariant;
-use crate::domain::saga::repair::State;
-use crate::domain::saga::{Definition, Standing};
+use crate::domain::saga::repair::RepairState;
+use crate::domain::saga::{SagaDefinition, SagaStatus};
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::repairs;
 use crate::store::service::dead_letters::totals::{self, DeadLetterTotals};
-use crate::store::service::partial_reads::Part;
+use crate::store::service::partial_reads::TablePart;
 use crate::store::service::sagas;
 use crate::store::service::streams::{self, BlockedFilter, BlockedLanes};
-use crate::store::service::work_rows::overview::{self, States};
+use crate::store::service::work_rows::overview::{self, WorkCountsByTable};
 
 #[derive(Clone, Debug)]
 pub struct CheckOptions {
@@ -36,18 +36,18 @@ pub struct CheckOptions {
     /// Whether to count dead letters per hour.
     pub dead_letters_by_hour: bool,
     /// The configured sagas, or the error from loading them.
-    pub definitions: Cached<Vec<Definition>>,
+    pub definitions: CacheEntry<Vec<SagaDefinition>>,
     /// The invariants, or the error from loading them.
-    pub invariants: Cached<Vec<Invariant>>,
+    pub invariants: CacheEntry<Vec<Invariant>>,
 }
 
 impl CheckOptions {
     /// The default options, with sagas and invariants from the settings.
-    pub fn of(context: &Context<'_>, min_attempts: i32) -> Self {
+    pub fn new(context: &Context<'_>, min_attempts: i32) -> Self {
         let sagas = context
             .settings
             .sagas
-            .known("which sagas exist")
+            .require("which sagas exist")
             .map(|sagas| sagas.value.clone());
 
         Self {
@@ -59,8 +59,8 @@ impl CheckOptions {
             streams: 1,
             followers: false,
             dead_letters_by_hour: false,
-            definitions: Cached::from(sagas),
-            invariants: Cached::from(context.invariants()),
+            definitions: CacheEntry::from(sagas),
+            invariants: CacheEntry::from(context.invariants()),
         }
     }
 }
@@ -70,12 +70,12 @@ impl CheckOptions {
 pub struct ServiceCache {
     pub options: CheckOptions,
     /// The parts that were read instead of their whole tables.
-    pub parts: Vec<Part>,
-    sagas: Cached<SagaCounts>,
-    pub states: Cached<States>,
-    pub circumstances: Cached<Circumstances>,
-    pub streams: Cached<BlockedLanes>,
-    pub dead_letters: Cached<DeadLetterTotals>,
+    pub parts: Vec<TablePart>,
+    sagas: CacheEntry<SagaCounts>,
+    pub states: CacheEntry<WorkCountsByTable>,
+    pub circumstances: CacheEntry<ServiceCircumstances>,
+    pub streams: CacheEntry<BlockedLanes>,
+    pub dead_letters: CacheEntry<DeadLetterTotals>,
 }
 
 impl ServiceCache {
@@ -83,17 +83,17 @@ impl ServiceCache {
         Self {
             options,
             parts: Vec::new(),
-            sagas: Cached::Empty,
-            states: Cached::Empty,
-            circumstances: Cached::Empty,
-            streams: Cached::Empty,
-            dead_letters: Cached::Empty,
+            sagas: CacheEntry::Empty,
+            states: CacheEntry::Empty,
+            circumstances: CacheEntry::Empty,
+            streams: CacheEntry::Empty,
+            dead_letters: CacheEntry::Empty,
         }
     }
 
     pub async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
-        if let Cached::Empty = self.sagas {
-            self.sagas = Cached::from(match self.options.definitions.get() {
+        if let CacheEntry::Empty = self.sagas {
+            self.sagas = CacheEntry::from(match self.options.definitions.get() {
                 Ok(definitions) => SagaCounts::count(tx, definitions).await,
                 Err(error) => Err(error),
             });
@@ -105,23 +105,23 @@ impl ServiceCache {
         self.options.invariants.get().map(Vec::as_slice)
     }
 
-    pub async fn states(&mut self, tx: &mut ReadTx<'_>) -> Result<&States> {
-        if let Cached::Empty = self.states {
-            self.states = Cached::from(overview::states(tx, self.options.min_attempts).await);
+    pub async fn states(&mut self, tx: &mut ReadTx<'_>) -> Result<&WorkCountsByTable> {
+        if let CacheEntry::Empty = self.states {
+            self.states = CacheEntry::from(overview::states(tx, self.options.min_attempts).await);
         }
         self.states.get()
     }
 
-    pub async fn circumstances(&mut self, tx: &mut ReadTx<'_>) -> Result<&Circumstances> {
-        if let Cached::Empty = self.circumstances {
-            self.circumstances = Cached::from(streams::circumstances(tx).await);
+    pub async fn circumstances(&mut self, tx: &mut ReadTx<'_>) -> Result<&ServiceCircumstances> {
+        if let CacheEntry::Empty = self.circumstances {
+            self.circumstances = CacheEntry::from(streams::circumstances(tx).await);
         }
         self.circumstances.get()
     }
 
     pub async fn streams(&mut self, tx: &mut ReadTx<'_>) -> Result<&BlockedLanes> {
-        if let Cached::Empty = self.streams {
-            self.streams = Cached::from(self.survey(tx).await);
+        if let CacheEntry::Empty = self.streams {
+            self.streams = CacheEntry::from(self.survey(tx).await);
         }
         self.streams.get()
     }
@@ -129,7 +129,7 @@ impl ServiceCache {
     async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
         // Reading a part of the outbox cannot show that the rest has no hidden rows, and counting
         // followers may scan all of it.
-        let is_complete = !self.parts.contains(&Part::Outbox);
+        let is_complete = !self.parts.contains(&TablePart::Outbox);
         let tables_with_hidden_rows = self
             .states(tx)
             .await?
@@ -150,10 +150,10 @@ impl ServiceCache {
 
     /// Fails with a schema error (7) if the service keeps no dead letters.
     pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
-        if let Cached::Empty = self.dead_letters {
+        if let CacheEntry::Empty = self.dead_letters {
             let options = &self.options;
             let totals = totals::count(tx, options.new_within, options.dead_letters_by_hour).await;
-            self.dead_letters = Cached::from(totals);
+            self.dead_letters = CacheEntry::from(totals);
         }
         self.dead_letters.get()
     }
@@ -174,7 +174,7 @@ pub struct SagaCounts {
 }
 
 impl SagaCounts {
-    pub(super) async fn count(tx: &mut ReadTx<'_>, definitions: &[Definition]) -> Result<Self> {
+    pub(super) async fn count(tx: &mut ReadTx<'_>, definitions: &[SagaDefinition]) -> Result<Self> {
         let mut counts = Self {
             kinds: definitions.len(),
             ..Self::default()
@@ -185,12 +185,12 @@ impl SagaCounts {
         Ok(counts)
     }
 
-    async fn add(&mut self, tx: &mut ReadTx<'_>, definition: &Definition) -> Result<()> {
+    async fn add(&mut self, tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Result<()> {
         let now = tx.now();
         let name = &definition.name;
 
         let read = sagas::each_in_savepoint(tx, definition, |saga| {
-            if definition.standing(&saga) == Standing::CompensationFailed {
+            if definition.status(&saga) == SagaStatus::CompensationFailed {
                 let is_new = self.failed.insert((name.clone(), saga.saga_id.clone()));
                 if is_new {
                     self.listed += 1;
@@ -206,8 +206,8 @@ impl SagaCounts {
             self.unread.push(error.with_causes());
         }
 
-        for repair in repairs::of_sagas(tx, name, None).await? {
-            if repair.state == State::CompensationFailed {
+        for repair in repairs::for_sagas(tx, name, None).await? {
+            if repair.state == RepairState::CompensationFailed {
                 self.failed.insert((name.clone(), repair.saga_id));
             }
         }
@@ -218,7 +218,7 @@ impl SagaCounts {
 /// A cached result. Errors are cached too, so the next check does not repeat a query that timed
 /// out.
 #[derive(Clone, Debug)]
-pub enum Cached<T> {
+pub enum CacheEntry<T> {
     Empty,
     Loaded(T),
     Failed {
@@ -228,7 +228,7 @@ pub enum Cached<T> {
     },
 }
 
-impl<T> From<Result<T>> for Cached<T> {
+impl<T> From<Result<T>> for CacheEntry<T> {
     fn from(result: Result<T>) -> Self {
         match result {
             Ok(value) => Self::Loaded(value),
@@ -241,7 +241,7 @@ impl<T> From<Result<T>> for Cached<T> {
     }
 }
 
-impl<T> Cached<T> {
+impl<T> CacheEntry<T> {
     /// Returns the value, or a copy of the cached error.
     pub fn get(&self) -> Result<&T> {
         match self {

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::checks::{Measure, Need, PROBES, Probe, Reading};
+use super::checks::{CHECKS, CheckAdvice, CheckReading, HealthCheck, MeasureDefinition};
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
-use crate::domain::check::{Acknowledged, Measured, Range, State, Thresholds, Value};
+use crate::domain::check::{
+    AcknowledgedCheck, CheckState, MeasuredValue, Measurement, ThresholdRange, Thresholds,
+};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::operator::checks::Acknowledgement;
 
@@ -16,7 +18,7 @@ pub struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
 impl ThresholdOverrides {
     /// Parses `-w` and `-c`: `LABEL=RANGE`, or a bare range if only one check runs.
     pub fn parse(
-        selected: &[&'static Probe],
+        selected: &[&'static HealthCheck],
         warning: &[String],
         critical: &[String],
     ) -> Result<Self> {
@@ -38,7 +40,7 @@ impl ThresholdOverrides {
     }
 
     /// The thresholds for a measure, falling back to its defaults.
-    fn for_measure(&self, measure: &Measure) -> Thresholds {
+    fn for_measure(&self, measure: &MeasureDefinition) -> Thresholds {
         let overrides = self.0.get(measure.label).cloned().unwrap_or_default();
         Thresholds {
             warning: overrides.warning.or_else(|| measure.warning.parse().ok()),
@@ -48,9 +50,9 @@ impl ThresholdOverrides {
 }
 
 fn parse_override(
-    selected: &[&'static Probe],
+    selected: &[&'static HealthCheck],
     text: &str,
-) -> Result<(&'static Measure, Range), String> {
+) -> Result<(&'static MeasureDefinition, ThresholdRange), String> {
     let Some((label, range)) = text.split_once('=') else {
         return match selected {
             [check] => Ok((&check.measures[0], text.parse()?)),
@@ -70,48 +72,52 @@ fn parse_override(
 }
 
 /// The result of one check on one service.
-pub struct Finding {
+pub struct CheckResult {
     /// Present in a fleet.
     pub profile: Option<String>,
     pub service: String,
     pub name: &'static str,
     /// The state regardless of any acknowledgement.
-    pub state: State,
-    pub measured: Vec<Measured>,
+    pub state: CheckState,
+    pub measured: Vec<Measurement>,
     pub message: String,
     /// A command that shows the details, without the program name.
     pub command: String,
     /// What needs attention if the state is not OK.
-    pub need: Option<Need>,
+    pub advice: Option<CheckAdvice>,
     /// The error's status if the check could not run.
     pub failed: Option<ExitStatus>,
     /// The acknowledgement that currently silences this check.
-    pub acknowledged: Option<(Acknowledgement, Acknowledged)>,
+    pub acknowledged: Option<(Acknowledgement, AcknowledgedCheck)>,
     /// Whether only a part of a very large table was counted.
     pub partial: bool,
 }
 
-impl Finding {
+impl CheckResult {
     /// Applies the thresholds to a reading. A check that failed is UNKNOWN.
     pub fn new(
         service: &str,
-        check: &'static Probe,
+        check: &'static HealthCheck,
         overrides: &ThresholdOverrides,
-        reading: Result<Reading>,
+        reading: Result<CheckReading>,
     ) -> Self {
         let failed = reading.as_ref().err().map(Error::status);
-        let reading = reading.unwrap_or_else(|error| Reading {
-            values: check.measures.iter().map(|_| Value::Unknown).collect(),
+        let reading = reading.unwrap_or_else(|error| CheckReading {
+            values: check
+                .measures
+                .iter()
+                .map(|_| MeasuredValue::Unknown)
+                .collect(),
             message: error.with_causes(),
             command: "doctor".to_owned(),
-            need: None,
+            advice: None,
         });
 
-        let measured: Vec<Measured> = check
+        let measured: Vec<Measurement> = check
             .measures
             .iter()
             .zip(reading.values)
-            .map(|(measure, value)| Measured {
+            .map(|(measure, value)| Measurement {
                 label: measure.label.to_owned(),
                 unit: measure.unit,
                 value,
@@ -119,7 +125,7 @@ impl Finding {
             })
             .collect();
         let state = match failed {
-            Some(_) => State::Unknown,
+            Some(_) => CheckState::Unknown,
             None => worst_state(&measured),
         };
 
@@ -131,7 +137,7 @@ impl Finding {
             measured,
             message: reading.message,
             command: reading.command,
-            need: reading.need,
+            advice: reading.advice,
             failed,
             acknowledged: None,
             partial: false,
@@ -139,7 +145,7 @@ impl Finding {
     }
 
     /// The finding for a database of a fleet that did not answer.
-    pub fn of_failure(profile: &str, error: &Error, state: State) -> Self {
+    pub fn for_failed_profile(profile: &str, error: &Error, state: CheckState) -> Self {
         Self {
             profile: Some(profile.to_owned()),
             service: String::new(),
@@ -148,7 +154,7 @@ impl Finding {
             measured: Vec::new(),
             message: error.with_causes(),
             command: "doctor".to_owned(),
-            need: None,
+            advice: None,
             failed: Some(error.status()),
             acknowledged: None,
             partial: false,
@@ -158,46 +164,46 @@ impl Finding {
     /// Judges the numbers again as lower bounds, because only a part of a table was counted.
     pub fn make_lower_bound(&mut self) {
         self.partial = true;
-        if self.state == State::Ok {
-            self.need = None;
+        if self.state == CheckState::Ok {
+            self.advice = None;
         }
 
         for measured in &mut self.measured {
             measured.value = measured
                 .value
                 .number()
-                .map_or(Value::Unknown, Value::AtLeast);
+                .map_or(MeasuredValue::Unknown, MeasuredValue::AtLeast);
         }
         self.state = worst_state(&self.measured);
 
         self.message = at_least(&self.message);
-        if let Some(need) = &mut self.need {
+        if let Some(need) = &mut self.advice {
             need.text = at_least(&need.text);
         }
-        if self.state == State::Unknown {
+        if self.state == CheckState::Unknown {
             self.leave_undecided();
         }
     }
 
     fn leave_undecided(&mut self) {
-        self.state = State::Unknown;
+        self.state = CheckState::Unknown;
         self.message = "not fully counted".to_owned();
         self.command = "check --thorough".to_owned();
     }
 
     /// Makes the result UNKNOWN. The numbers stay, because they describe what is visible.
     pub fn withdraw(&mut self, reason: &str) {
-        self.state = State::Unknown;
-        self.need = None;
+        self.state = CheckState::Unknown;
+        self.advice = None;
         self.acknowledged = None;
         self.message = reason.to_owned();
         self.command = "doctor".to_owned();
     }
 
     /// The state that counts toward the overall result. An acknowledged check counts as OK.
-    pub fn counts_as(&self) -> State {
+    pub fn effective_state(&self) -> CheckState {
         if self.acknowledged.is_some() {
-            State::Ok
+            CheckState::Ok
         } else {
             self.state
         }
@@ -214,14 +220,14 @@ impl Finding {
         let Some(terms) = decode_terms(record) else {
             return;
         };
-        if self.state == State::Ok {
+        if self.state == CheckState::Ok {
             return;
         }
 
         if self.partial && now < terms.until {
             // Only the whole count shows whether it has become worse since.
             self.leave_undecided();
-            self.need = None;
+            self.advice = None;
             self.message.insert_str(0, "acknowledged; ");
         } else if terms.holds(now, self.state, &self.measured) {
             self.acknowledged = Some((record.clone(), terms));
@@ -229,10 +235,10 @@ impl Finding {
     }
 }
 
-fn worst_state(measured: &[Measured]) -> State {
+fn worst_state(measured: &[Measurement]) -> CheckState {
     measured
         .iter()
-        .map(Measured::state)
+        .map(Measurement::state)
         .max()
         .unwrap_or_default()
 }
@@ -247,11 +253,11 @@ fn at_least(text: &str) -> String {
 }
 
 /// Decodes a recorded acknowledgement. An unreadable one yields `None` and silences nothing.
-fn decode_terms(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
+fn decode_terms(acknowledgement: &Acknowledgement) -> Option<AcknowledgedCheck> {
     let parameters = &acknowledgement.parameters;
     let time = |key: &str| parse_time(parameters[key].as_str()?, Instant::Infinity).ok();
-    Some(Acknowledged {
-        state: State::from_word(parameters["state"].as_str()?)?,
+    Some(AcknowledgedCheck {
+        state: CheckState::from_word(parameters["state"].as_str()?)?,
         numbers: serde_json::from_value(parameters["numbers"].clone()).ok()?,
         at: time("at")?,
         until: time("until")?,
@@ -259,8 +265,8 @@ fn decode_terms(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
 }
 
 /// The named checks in their standard order without duplicates, or all checks if `names` is empty.
-pub fn chosen(names: &[String]) -> Vec<&'static Probe> {
-    PROBES
+pub fn select_checks(names: &[String]) -> Vec<&'static HealthCheck> {
+    CHECKS
         .iter()
         .filter(|check| names.is_empty() || names.iter().any(|name| name == check.name))
         .collect()
@@ -270,24 +276,29 @@ pub fn chosen(names: &[String]) -> Vec<&'static Probe> {
 mod tests {
     use super::*;
 
-    fn names(names: &[&str]) -> Vec<&'static Probe> {
+    fn names(names: &[&str]) -> Vec<&'static HealthCheck> {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
-        chosen(&names)
+        select_checks(&names)
     }
 
-    fn overrides(chosen: &[&'static Probe], warning: &str) -> Result<ThresholdOverrides> {
+    fn overrides(chosen: &[&'static HealthCheck], warning: &str) -> Result<ThresholdOverrides> {
         ThresholdOverrides::parse(chosen, &[warning.to_owned()], &[])
     }
 
     #[test]
     fn default_ranges_parse_and_labels_are_unique() {
-        let measures: Vec<&Measure> = PROBES.iter().flat_map(|check| check.measures).collect();
+        let measures: Vec<&MeasureDefinition> =
+            CHECKS.iter().flat_map(|check| check.measures).collect();
         for measure in &measures {
             for range in [measure.warning, measure.critical]
                 .into_iter()
                 .filter(|range| !range.is_empty())
             {
-                assert!(range.parse::<Range>().is_ok(), "{}: {range}", measure.label);
+                assert!(
+                    range.parse::<ThresholdRange>().is_ok(),
+                    "{}: {range}",
+                    measure.label
+                );
             }
         }
 
@@ -295,7 +306,7 @@ mod tests {
             measures.iter().map(|measure| measure.label).collect();
         assert_eq!(labels.len(), measures.len());
 
-        for check in PROBES {
+        for check in CHECKS {
             assert_eq!(
                 check.name, check.measures[0].label,
                 "a bare range applies to the measure that has the name of the check"

@@ -10,6 +10,6 @@ pub mod evaluate;
 pub mod run;
 pub mod vitals;
 
-pub use cache::{Cached, CheckOptions};
-pub use evaluate::Finding;
-pub use run::{Round, run_all_checks};
+pub use cache::{CacheEntry, CheckOptions};
+pub use evaluate::CheckResult;
+pub use run::{CheckRound, run_all_checks};

@@ -6,29 +6,29 @@
 use std::collections::VecDeque;
 
 use super::cache::{CheckOptions, ServiceCache};
-use super::checks::{PROBES, Probe, standby};
-use super::evaluate::{Finding, ThresholdOverrides};
+use super::checks::{CHECKS, HealthCheck, standby};
+use super::evaluate::{CheckResult, ThresholdOverrides};
 use crate::base::instant::Instant;
-use crate::domain::check::State;
+use crate::domain::check::CheckState;
 use crate::error::Result;
 use crate::store::operator::checks;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::{ReadTx, Store};
 
 /// The checks of one service.
-pub struct Round {
+pub struct CheckRound {
     pub service: String,
     /// The server's time when the round began.
     pub now: Instant,
     pub cache: ServiceCache,
-    pub findings: Vec<Finding>,
-    remaining: VecDeque<&'static Probe>,
+    pub findings: Vec<CheckResult>,
+    remaining: VecDeque<&'static HealthCheck>,
     finished: bool,
 }
 
 /// Runs every check with its default thresholds on each service in scope.
-pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result<Vec<Round>> {
-    let selected: Vec<&'static Probe> = PROBES.iter().collect();
+pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result<Vec<CheckRound>> {
+    let selected: Vec<&'static HealthCheck> = CHECKS.iter().collect();
     run_checks(store, options, &selected, &ThresholdOverrides::default()).await
 }
 
@@ -37,12 +37,12 @@ pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result
 pub async fn run_checks(
     store: &mut Store,
     options: &CheckOptions,
-    selected: &[&'static Probe],
+    selected: &[&'static HealthCheck],
     overrides: &ThresholdOverrides,
-) -> Result<Vec<Round>> {
+) -> Result<Vec<CheckRound>> {
     let mut rounds = store
         .read_each(async |tx| {
-            let mut round = Round::begin(tx, options, selected).await;
+            let mut round = CheckRound::begin(tx, options, selected).await;
             round.prefetch(tx).await;
             round.run_remaining(tx, overrides).await;
             Ok(round)
@@ -57,19 +57,19 @@ pub async fn run_checks(
                 round.run_remaining(tx, overrides).await;
                 Ok(())
             };
-            store.read_of(&service, resume).await?;
+            store.read_service(&service, resume).await?;
         }
     }
 
     Ok(rounds)
 }
 
-impl Round {
+impl CheckRound {
     /// Queues the checks, and narrows the very large tables that they read.
     async fn begin(
         tx: &mut ReadTx<'_>,
         options: &CheckOptions,
-        selected: &[&'static Probe],
+        selected: &[&'static HealthCheck],
     ) -> Self {
         let mut round = Self {
             service: tx.capabilities().service.clone(),
@@ -88,7 +88,7 @@ impl Round {
             round.remaining.push_front(&standby::CHECK);
         }
 
-        for part in [Part::Outbox, Part::DeadLetters] {
+        for part in [TablePart::Outbox, TablePart::DeadLetters] {
             let is_read = selected.iter().any(|check| check.part() == Some(part));
             if is_read && partial_reads::narrow(tx, part).await {
                 round.cache.parts.push(part);
@@ -99,11 +99,11 @@ impl Round {
 
     /// Sends all queries that do not depend on another's result in one round trip.
     async fn prefetch(&self, tx: &mut ReadTx<'_>) {
-        let mut queries = vec![checks::ask_acknowledged(tx)];
+        let mut queries = vec![checks::acknowledged_query(tx)];
         for check in &self.remaining {
             queries.extend((check.prefetch)(tx, &self.cache.options));
         }
-        tx.foresee(queries).await;
+        tx.prefetch(queries).await;
     }
 
     /// Runs the remaining checks, then applies acknowledgements. Returns early if a check aborts
@@ -118,7 +118,7 @@ impl Round {
                 continue;
             }
 
-            let mut finding = Finding::new(&self.service, check, overrides, reading);
+            let mut finding = CheckResult::new(&self.service, check, overrides, reading);
             let is_partial = check
                 .part()
                 .is_some_and(|part| self.cache.parts.contains(&part));
@@ -141,7 +141,7 @@ impl Round {
         if self
             .findings
             .iter()
-            .all(|finding| finding.state == State::Ok)
+            .all(|finding| finding.state == CheckState::Ok)
         {
             return;
         }
@@ -157,18 +157,18 @@ impl Round {
     /// Turns results into UNKNOWN if the session can't see enough to support them.
     fn withdraw_unfounded(&mut self, tx: &ReadTx<'_>) {
         let capabilities = tx.capabilities();
-        let is_lag = |finding: &Finding| finding.name == standby::CHECK.name;
+        let is_lag = |finding: &CheckResult| finding.name == standby::CHECK.name;
         let out_of_date = self
             .findings
             .iter()
-            .any(|finding| is_lag(finding) && finding.state != State::Ok);
+            .any(|finding| is_lag(finding) && finding.state != CheckState::Ok);
 
         for finding in &mut self.findings {
             if is_lag(finding) || finding.failed.is_some() {
                 continue;
             }
 
-            let is_ok = finding.counts_as() == State::Ok;
+            let is_ok = finding.effective_state() == CheckState::Ok;
             if is_ok && capabilities.partial_view {
                 finding.withdraw("row-level security may hide rows from this role");
             } else if is_ok && out_of_date {

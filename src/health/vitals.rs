@@ -5,51 +5,51 @@
 
 use super::attention::unknown;
 use crate::base::instant::Instant;
-use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
+use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, WaitCause, cause};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
-use crate::health::{Cached, CheckOptions, Finding, Round, run_all_checks};
+use crate::health::{CacheEntry, CheckOptions, CheckResult, CheckRound, run_all_checks};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::totals::DeadLetterTotals;
-use crate::store::service::partial_reads::Part;
-use crate::store::service::streams::{Blocked, BlockedLanes};
-use crate::store::service::work_rows::overview::{States, WorkCounts};
-use crate::store::{Decoded, ReadTx, Store};
+use crate::store::service::partial_reads::TablePart;
+use crate::store::service::streams::{BlockedLaneHead, BlockedLanes};
+use crate::store::service::work_rows::overview::{WorkCounts, WorkCountsByTable};
+use crate::store::{DecodedRow, ReadTx, Store};
 
-pub struct Vitals {
+pub struct ServiceVitals {
     pub service: String,
     /// The server's time when the checks began.
     pub now: Instant,
-    pub findings: Vec<Finding>,
+    pub findings: Vec<CheckResult>,
     /// The parts that were read instead of their whole tables. Their counts are lower bounds.
-    pub parts: Vec<Part>,
-    pub states: Option<States>,
-    pub circumstances: Option<Circumstances>,
+    pub parts: Vec<TablePart>,
+    pub states: Option<WorkCountsByTable>,
+    pub circumstances: Option<ServiceCircumstances>,
     pub streams: Option<BlockedLanes>,
     /// `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterTotals>,
-    /// The errors from parts that could not be read, including those of [`Self::ask`].
+    /// The errors from parts that could not be read, including those of [`Self::try_read`].
     pub errors: Vec<Error>,
 }
 
 pub struct DiagnosedLane {
-    pub lane: Blocked,
+    pub lane: BlockedLaneHead,
     /// `None` if the head cannot be read. The lane's place is known even then.
-    pub cause: Option<Cause>,
+    pub cause: Option<WaitCause>,
 }
 
 /// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
 const FETCHED_STREAMS: i64 = 25;
 
-impl Vitals {
+impl ServiceVitals {
     /// The options that all reports for people share, so that they agree with each other.
     pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
         CheckOptions {
             streams: FETCHED_STREAMS,
             followers: true,
             for_people: true,
-            ..CheckOptions::of(context, min_attempts)
+            ..CheckOptions::new(context, min_attempts)
         }
     }
 
@@ -58,11 +58,11 @@ impl Vitals {
         run_all_checks(store, options)
             .await?
             .into_iter()
-            .map(Self::of)
+            .map(Self::from_round)
             .collect()
     }
 
-    fn of(round: Round) -> Result<Self> {
+    fn from_round(round: CheckRound) -> Result<Self> {
         let cache = &round.cache;
         let mut errors = Vec::new();
         let states = loaded(&cache.states, &mut errors);
@@ -104,7 +104,7 @@ impl Vitals {
         };
         for finding in &mut self.findings {
             if finding.name == "oldest"
-                && let Some(need) = &mut finding.need
+                && let Some(need) = &mut finding.advice
             {
                 need.text = format!("{}: {cause}", need.text);
             }
@@ -126,12 +126,12 @@ impl Vitals {
             return Some(standstill);
         }
 
-        let blocks_oldest = |lane: &Blocked| {
-            lane.place.table == table.wh_name() && lane.oldest_follower_at == Some(since)
+        let blocks_oldest = |lane: &BlockedLaneHead| {
+            lane.position.table == table.wh_name() && lane.oldest_follower_at == Some(since)
         };
         if self.lanes().iter().any(blocks_oldest) {
             Some("they are blocked by another message in their stream")
-        } else if self.parts.contains(&Part::Outbox) {
+        } else if self.parts.contains(&TablePart::Outbox) {
             None
         } else {
             Some("the instances are not keeping up")
@@ -139,12 +139,12 @@ impl Vitals {
     }
 
     /// Runs another query on this service. On failure, records the error and returns `None`.
-    pub async fn ask<T>(
+    pub async fn try_read<T>(
         &mut self,
         store: &mut Store,
         query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
-        let result = store.read_of(&self.service, query).await;
+        let result = store.read_service(&self.service, query).await;
         result.map_err(|error| self.errors.push(error)).ok()
     }
 
@@ -174,19 +174,19 @@ impl Vitals {
     }
 
     /// The counts of blocked and stuck streams across all tables.
-    pub fn survey(&self) -> Option<Survey> {
+    pub fn survey(&self) -> Option<LaneSurvey> {
         Some(self.streams.as_ref()?.survey())
     }
 
     /// The blocked lanes with the oldest heads.
-    pub fn lanes(&self) -> &[Blocked] {
+    pub fn lanes(&self) -> &[BlockedLaneHead] {
         self.streams.as_ref().map_or(&[], |streams| &streams.lanes)
     }
 
     /// Why a head does not move; `None` where it cannot be read.
-    pub fn cause(&self, lane: &Blocked) -> Option<Cause> {
+    pub fn cause(&self, lane: &BlockedLaneHead) -> Option<WaitCause> {
         match (&lane.head, &self.circumstances) {
-            (Decoded::Read(head), Some(circumstances)) => Some(cause(head, circumstances)),
+            (DecodedRow::Read(head), Some(circumstances)) => Some(cause(head, circumstances)),
             _ => None,
         }
     }
@@ -208,7 +208,7 @@ impl Vitals {
     }
 
     /// The result of the `standby` check, or `None` on a primary.
-    pub fn standby(&self) -> Option<&Finding> {
+    pub fn standby(&self) -> Option<&CheckResult> {
         self.findings
             .iter()
             .find(|finding| finding.name == "standby")
@@ -235,7 +235,7 @@ impl Vitals {
 }
 
 /// Returns a cached value, or adds its error to `errors`.
-fn loaded<T: Clone>(cached: &Cached<T>, errors: &mut Vec<Error>) -> Option<T> {
+fn loaded<T: Clone>(cached: &CacheEntry<T>, errors: &mut Vec<Error>) -> Option<T> {
     match cached.get() {
         Ok(value) => Some(value.clone()),
         Err(error) => {

@@ -84,7 +84,7 @@ fn without_groups(whole: &str, group_mark: char) -> Option<String> {
 
 /// A column of amounts, which must all use the same decimal mark.
 #[derive(Clone, Debug, Default)]
-pub struct Column {
+pub struct AmountColumn {
     /// The first line that parses only with a decimal point.
     first_point_line: Option<u64>,
     /// The first line that parses only with a decimal comma.
@@ -97,12 +97,12 @@ pub struct Column {
 pub struct DetectedMark {
     pub mark: DecimalMark,
     /// An ambiguous amount, and the line that settled how to read it.
-    pub decided: Option<(String, u64)>,
+    pub resolved_ambiguity: Option<(String, u64)>,
 }
 
-impl Column {
+impl AmountColumn {
     /// Notes which decimal marks fit this amount.
-    pub fn see(&mut self, line: u64, text: &str) -> Result<(), InvalidAmount> {
+    pub fn observe(&mut self, line: u64, text: &str) -> Result<(), InvalidAmount> {
         let with_point = parse(text, DecimalMark::Point);
         let with_comma = parse(text, DecimalMark::Comma);
         match (with_point, with_comma) {
@@ -114,7 +114,7 @@ impl Column {
                 self.first_comma_line.get_or_insert(line);
             }
             (Ok(with_point), Ok(with_comma)) => {
-                if !with_point.is_as_much_as(with_comma) {
+                if !with_point.eq_by_value(with_comma) {
                     self.first_ambiguous
                         .get_or_insert_with(|| (line, text.to_owned()));
                 }
@@ -125,7 +125,7 @@ impl Column {
 
     /// Decides the column's decimal mark. `chosen` is the user's choice. An error names the
     /// offending line.
-    pub fn mark(&self, chosen: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
+    pub fn detect_mark(&self, chosen: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
         let mut decided = None;
         let mark = match (chosen, self.evidence()?) {
             (Some(chosen), Some((line, mark))) if chosen != mark => {
@@ -145,7 +145,10 @@ impl Column {
                 DecimalMark::Point
             }
         };
-        Ok(DetectedMark { mark, decided })
+        Ok(DetectedMark {
+            mark,
+            resolved_ambiguity: decided,
+        })
     }
 
     /// The first line that shows which mark the column uses. Fails if the column uses both.
@@ -190,15 +193,15 @@ mod tests {
     use super::*;
 
     fn column(texts: &[&str], chosen: Option<DecimalMark>) -> Result<Vec<String>, String> {
-        let mut column = Column::default();
+        let mut column = AmountColumn::default();
         for (line, text) in (1..).zip(texts) {
             column
-                .see(line, text)
+                .observe(line, text)
                 .map_err(|why| format!("{line}: {why}"))?;
         }
 
         let mark = column
-            .mark(chosen)
+            .detect_mark(chosen)
             .map_err(|(line, why)| format!("{line}: {why}"))?
             .mark;
 
@@ -315,7 +318,7 @@ mod tests {
                 let cents = cents.unsigned_abs();
                 let exact: Amount = format!("{}.{:02}", cents / 100, cents % 100).parse().unwrap();
                 let unsigned: Amount = parsed.trim_start_matches('-').parse().unwrap();
-                prop_assert!(unsigned.is_as_much_as(exact), "{} {}", parsed, cents);
+                prop_assert!(unsigned.eq_by_value(exact), "{} {}", parsed, cents);
             }
         }
 

@@ -12,14 +12,14 @@ use uuid::Uuid;
 
 use super::blocking::interruptible;
 use super::limits::{MALFORMED_IDS, MESSAGE_BYTES, exceeded};
-use super::records::{Records, refuse, unreadable};
-use super::table::{Heading, same_name};
-use super::unicode::utf8;
+use super::records::{RecordReader, error_at, unreadable};
+use super::table::{TableHeader, same_name};
+use super::unicode::utf8_reader;
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
 /// The id fields of our reports. If a row has several, the first wins, as in `-o ids`.
-pub const OF_REPORTS: &[&str] = &[
+pub const REPORT_ID_FIELDS: &[&str] = &[
     "id",
     "finding_id",
     "dead_letter_id",
@@ -29,19 +29,19 @@ pub const OF_REPORTS: &[&str] = &[
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Entry<'e> {
+pub enum IdEntry<'e> {
     /// A line as it was written, or the value of an id field.
     Text(&'e str),
     /// A row or JSON value that contains no id.
-    Nameless,
+    NoId,
 }
 
 /// Calls `on_entry` with each entry and its line. `fields` names the id fields in JSON and tables.
-pub fn entries(
+pub fn for_each_entry(
     name: &str,
     source: impl Read,
     fields: &[&str],
-    mut on_entry: impl FnMut(u64, Entry<'_>),
+    mut on_entry: impl FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     interruptible(|| read_any_format(name, source, fields, &mut on_entry))
 }
@@ -50,18 +50,18 @@ fn read_any_format(
     name: &str,
     source: impl Read,
     fields: &[&str],
-    on_entry: &mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
-    let source = utf8(source).map_err(|error| unreadable(name, error))?;
-    let mut records = Records::new(name, source, MESSAGE_BYTES)?;
+    let source = utf8_reader(source).map_err(|error| unreadable(name, error))?;
+    let mut records = RecordReader::new(name, source, MESSAGE_BYTES)?;
     if !records.next_line()? {
         return Ok(());
     }
 
-    let first_line = records.text().map_err(|why| records.refuse(None, &why))?;
+    let first_line = records.text().map_err(|why| records.error(None, &why))?;
     if is_json(first_line) {
         read_json(records, fields, on_entry)
-    } else if let Some((heading, id_column)) = Heading::naming(first_line, fields) {
+    } else if let Some((heading, id_column)) = TableHeader::parse_with_any_of(first_line, fields) {
         read_table(records, &heading, id_column, on_entry)
     } else {
         read_lines(records, on_entry)
@@ -79,20 +79,20 @@ fn is_json(line: &str) -> bool {
 
 /// Reads the rows after the heading.
 fn read_table<R: BufRead>(
-    mut records: Records<R>,
-    heading: &Heading,
+    mut records: RecordReader<R>,
+    heading: &TableHeader,
     id_column: usize,
-    on_entry: &mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     while records.next_record()? {
         let row = records
             .text()
             .and_then(|text| heading.fields(text))
-            .map_err(|why| records.refuse(None, &why))?;
+            .map_err(|why| records.error(None, &why))?;
         if let Some(row) = row {
             let entry = row[id_column]
                 .as_deref()
-                .map_or(Entry::Nameless, Entry::Text);
+                .map_or(IdEntry::NoId, IdEntry::Text);
             on_entry(records.line(), entry);
         }
     }
@@ -101,12 +101,12 @@ fn read_table<R: BufRead>(
 
 /// Reads the current line and all that follow.
 fn read_lines<R: BufRead>(
-    mut records: Records<R>,
-    on_entry: &mut dyn FnMut(u64, Entry<'_>),
+    mut records: RecordReader<R>,
+    on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     loop {
-        let text = records.text().map_err(|why| records.refuse(None, &why))?;
-        on_entry(records.line(), Entry::Text(text));
+        let text = records.text().map_err(|why| records.error(None, &why))?;
+        on_entry(records.line(), IdEntry::Text(text));
         if !records.next_line()? {
             return Ok(());
         }
@@ -115,15 +115,15 @@ fn read_lines<R: BufRead>(
 
 /// Reads a sequence of JSON values that starts on the current line.
 fn read_json<R: BufRead>(
-    records: Records<R>,
+    records: RecordReader<R>,
     fields: &[&str],
-    on_entry: &mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     let name = records.name().to_owned();
     let first_line = records.line();
     let line = Rc::new(Cell::new(first_line));
     let source = LineCounter {
-        source: records.rest(),
+        source: records.into_remaining(),
         line: Rc::clone(&line),
         bytes_left: MESSAGE_BYTES,
     };
@@ -159,7 +159,7 @@ fn json_error(name: &str, first_line: u64, error: &serde_json::Error) -> Error {
     // Drop serde's position, which is relative to the start of the JSON.
     let message = error.to_string();
     let cause = message.split(" at line ").next().unwrap_or_default();
-    refuse(name, line, None, &format!("{problem}: {cause}"))
+    error_at(name, line, None, &format!("{problem}: {cause}"))
 }
 
 /// Counts the lines that are read, and limits their length.
@@ -191,7 +191,7 @@ impl<R: Read> Read for LineCounter<R> {
 struct IdVisitor<'v> {
     fields: &'v [&'v str],
     line: &'v Cell<u64>,
-    on_entry: &'v mut dyn FnMut(u64, Entry<'_>),
+    on_entry: &'v mut dyn FnMut(u64, IdEntry<'_>),
 }
 
 impl IdVisitor<'_> {
@@ -203,7 +203,7 @@ impl IdVisitor<'_> {
         }
     }
 
-    fn emit<E>(self, entry: Entry<'_>) -> std::result::Result<(), E> {
+    fn emit<E>(self, entry: IdEntry<'_>) -> std::result::Result<(), E> {
         (self.on_entry)(self.line.get(), entry);
         Ok(())
     }
@@ -225,27 +225,27 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
     }
 
     fn visit_str<E>(self, text: &str) -> std::result::Result<(), E> {
-        self.emit(Entry::Text(text))
+        self.emit(IdEntry::Text(text))
     }
 
     fn visit_unit<E>(self) -> std::result::Result<(), E> {
-        self.emit(Entry::Nameless)
+        self.emit(IdEntry::NoId)
     }
 
     fn visit_bool<E>(self, _: bool) -> std::result::Result<(), E> {
-        self.emit(Entry::Nameless)
+        self.emit(IdEntry::NoId)
     }
 
     fn visit_u64<E>(self, _: u64) -> std::result::Result<(), E> {
-        self.emit(Entry::Nameless)
+        self.emit(IdEntry::NoId)
     }
 
     fn visit_i64<E>(self, _: i64) -> std::result::Result<(), E> {
-        self.emit(Entry::Nameless)
+        self.emit(IdEntry::NoId)
     }
 
     fn visit_f64<E>(self, _: f64) -> std::result::Result<(), E> {
-        self.emit(Entry::Nameless)
+        self.emit(IdEntry::NoId)
     }
 
     fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> std::result::Result<(), A::Error> {
@@ -285,7 +285,7 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
 
         let entry = best
             .as_ref()
-            .map_or(Entry::Nameless, |(_, id)| Entry::Text(id));
+            .map_or(IdEntry::NoId, |(_, id)| IdEntry::Text(id));
         (self.on_entry)(line, entry);
         Ok(())
     }
@@ -302,12 +302,12 @@ fn is_list_number(word: &str) -> bool {
 pub struct IdList {
     ids: Vec<Uuid>,
     /// In input order.
-    pub malformed: Vec<Malformed>,
+    pub malformed: Vec<MalformedEntry>,
 }
 
 /// Text found where an id was expected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Malformed {
+pub struct MalformedEntry {
     /// `None` for a command-line argument.
     pub line: Option<u64>,
     /// The word, safe to show. Empty if the entry has none.
@@ -316,7 +316,7 @@ pub struct Malformed {
 
 impl IdList {
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
-        entries(name, source, OF_REPORTS, |line, entry| {
+        for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
             self.add_entry(line, entry);
         })?;
 
@@ -328,14 +328,14 @@ impl IdList {
         Ok(())
     }
 
-    fn add_entry(&mut self, line: u64, entry: Entry<'_>) {
+    fn add_entry(&mut self, line: u64, entry: IdEntry<'_>) {
         if self.has_too_many_malformed() {
             return;
         }
 
-        if let Entry::Text(text) = entry {
+        if let IdEntry::Text(text) = entry {
             let count_before = self.ids.len() + self.malformed.len();
-            self.take(Some(line), text);
+            self.add_text(Some(line), text);
             let has_words = self.ids.len() + self.malformed.len() > count_before;
 
             // A line of only bullets or separators is fine, but an empty string is a missing id.
@@ -345,7 +345,7 @@ impl IdList {
             }
         }
 
-        self.malformed.push(Malformed {
+        self.malformed.push(MalformedEntry {
             line: Some(line),
             word: String::new(),
         });
@@ -356,7 +356,7 @@ impl IdList {
     }
 
     /// Reads the ids in one argument or line, ignoring list punctuation and numbering.
-    pub fn take(&mut self, line: Option<u64>, text: &str) {
+    pub fn add_text(&mut self, line: Option<u64>, text: &str) {
         for (position, word) in text.split_whitespace().enumerate() {
             if self.has_too_many_malformed() {
                 return;
@@ -375,7 +375,7 @@ impl IdList {
                 Ok(ids) => self.ids.extend(ids),
                 // This may be a table row without its heading, so we cannot tell which of its ids
                 // are meant.
-                Err(error) => self.malformed.push(Malformed {
+                Err(error) => self.malformed.push(MalformedEntry {
                     line,
                     word: error.word().to_owned(),
                 }),
@@ -530,12 +530,12 @@ mod tests {
     fn arguments_keep_their_order_and_malformed_words_are_reported() {
         let mut list = IdList::default();
         for text in [&format!("{A} {B}"), "", &format!("{{{A}}}"), "junk"] {
-            list.take(None, text);
+            list.add_text(None, text);
         }
 
         assert_eq!(
             list.malformed,
-            [Malformed {
+            [MalformedEntry {
                 line: None,
                 word: "junk".to_owned()
             }]

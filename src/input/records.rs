@@ -3,12 +3,12 @@
 use std::io::{self, BufRead, Read};
 
 use super::limits::exceeded;
-use super::unicode::{MARK, SAVE_AS};
+use super::unicode::{BYTE_ORDER_MARK, SAVE_AS_UTF8_HINT};
 use crate::base::text::abbreviate;
 use crate::error::{Error, Result};
 
 /// A reader that skips empty lines.
-pub struct Records<R> {
+pub struct RecordReader<R> {
     name: String,
     source: R,
     /// The maximum size of a record in bytes, with its line end.
@@ -25,14 +25,14 @@ pub struct Records<R> {
     line_count: u64,
 }
 
-impl<R: BufRead> Records<R> {
+impl<R: BufRead> RecordReader<R> {
     /// `name` identifies the source in error messages. A record of more than `limit` bytes is an
     /// error.
     pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
         let terminator = detect_terminator(head);
-        let start = if head.starts_with(MARK) {
-            MARK.len()
+        let start = if head.starts_with(BYTE_ORDER_MARK) {
+            BYTE_ORDER_MARK.len()
         } else {
             0
         };
@@ -99,7 +99,7 @@ impl<R: BufRead> Records<R> {
                 } else {
                     "a quotation mark is missing, or the row"
                 };
-                return Err(self.refuse(None, &exceeded(subject, self.limit)));
+                return Err(self.error(None, &exceeded(subject, self.limit)));
             }
 
             self.line_count += 1;
@@ -114,7 +114,7 @@ impl<R: BufRead> Records<R> {
     }
 
     /// Peeks at the next byte that is not white space.
-    pub fn first_sign(&mut self) -> Result<Option<u8>> {
+    pub fn peek_non_whitespace(&mut self) -> Result<Option<u8>> {
         loop {
             let head = self
                 .source
@@ -161,13 +161,13 @@ impl<R: BufRead> Records<R> {
     }
 
     /// The remaining input, starting with the current record.
-    pub fn rest(self) -> impl BufRead {
+    pub fn into_remaining(self) -> impl BufRead {
         io::Cursor::new(self.bytes).chain(self.source)
     }
 
     /// Builds an error that points at the current record.
-    pub fn refuse(&self, column: Option<&str>, why: &str) -> Error {
-        refuse(&self.name, self.line, column, why)
+    pub fn error(&self, column: Option<&str>, why: &str) -> Error {
+        error_at(&self.name, self.line, column, why)
     }
 }
 
@@ -188,7 +188,7 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
         let byte = bytes[error.valid_up_to()];
         format!(
             "the byte 0x{byte:02X} is not UTF-8: the file uses another encoding, such as \
-             Windows-1252; {SAVE_AS}"
+             Windows-1252; {SAVE_AS_UTF8_HINT}"
         )
     })?;
     if text.contains('\0') {
@@ -199,7 +199,7 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
 }
 
 /// Builds an error that points at a line and, optionally, a column.
-pub fn refuse(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
+pub fn error_at(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
     let column = column
         .map(|column| format!(", column {column}"))
         .unwrap_or_default();
@@ -217,12 +217,13 @@ mod tests {
     #[test]
     fn reading_stops_at_a_record_that_exceeds_the_limit() {
         let mut endless =
-            Records::new("x", io::BufReader::new(b"abc\n".chain(io::repeat(b'a'))), 4).unwrap();
+            RecordReader::new("x", io::BufReader::new(b"abc\n".chain(io::repeat(b'a'))), 4)
+                .unwrap();
         assert!(endless.next_line().unwrap());
         assert!(endless.next_line().is_err());
         assert_eq!((endless.line(), endless.record().len()), (2, 5));
         assert!(
-            Records::new("x", &b"\"a\nb\"\n"[..], 4)
+            RecordReader::new("x", &b"\"a\nb\"\n"[..], 4)
                 .unwrap()
                 .next_record()
                 .is_err()
@@ -233,7 +234,7 @@ mod tests {
     fn lines_may_end_with_lf_crlf_or_cr() {
         for end in ["\n", "\r\n", "\r"] {
             let text = format!("\u{feff}a{end}{end} {end}\"b{end}c\"{end}d");
-            let mut records = Records::new("x", text.as_bytes(), 100).unwrap();
+            let mut records = RecordReader::new("x", text.as_bytes(), 100).unwrap();
             let mut read = Vec::new();
             while records.next_record().unwrap() {
                 let (start, length) = records.bytes();
@@ -257,11 +258,11 @@ mod tests {
 
     #[test]
     fn invalid_utf8_is_reported_with_its_line() {
-        let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
+        let mut records = RecordReader::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
         assert!(records.next_line().unwrap() && records.next_line().unwrap());
 
         let message = records
-            .refuse(None, &records.text().unwrap_err())
+            .error(None, &records.text().unwrap_err())
             .to_string();
         assert!(
             message.starts_with("letters.csv, line 2: the byte 0xFC")

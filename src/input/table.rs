@@ -6,7 +6,7 @@
 use std::io::BufRead;
 
 use super::limits::{COLUMNS, HEADING_BYTES, exceeded};
-use super::records::{Records, refuse};
+use super::records::{RecordReader, error_at};
 use crate::base::text::{abbreviate, counted};
 use crate::error::{Error, Result};
 
@@ -56,37 +56,35 @@ impl Separator {
 const MAX_TITLE_LINES: usize = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Heading {
+pub struct TableHeader {
     separator: Separator,
     names: Vec<String>,
     /// Whether every name is quoted, which suggests that the writer quotes all fields.
     quoted: bool,
 }
 
-impl Heading {
+impl TableHeader {
     /// Skips to the line that names all `wanted` columns. If there is none, the error lists the
     /// names that were found.
-    pub fn find<R: BufRead>(records: &mut Records<R>, wanted: &[&str]) -> Result<Self> {
+    pub fn find<R: BufRead>(records: &mut RecordReader<R>, wanted: &[&str]) -> Result<Self> {
         let mut closest: Option<(u64, Self)> = None;
         for _ in 0..=MAX_TITLE_LINES {
             if !records.next_line()? {
                 break;
             }
             if records.record().len() > HEADING_BYTES {
-                return Err(records.refuse(None, &exceeded("the header", HEADING_BYTES)));
+                return Err(records.error(None, &exceeded("the header", HEADING_BYTES)));
             }
 
-            let line = records.text().map_err(|why| records.refuse(None, &why))?;
+            let line = records.text().map_err(|why| records.error(None, &why))?;
             let Some(heading) = Self::parse_best(line, wanted) else {
                 continue;
             };
 
             let present = heading.count_present(wanted);
             if present == wanted.len() {
-                if let Some(name) = wanted.iter().find(|name| heading.has_twice(name)) {
-                    return Err(
-                        records.refuse(Some(name), "the column appears twice in the header")
-                    );
+                if let Some(name) = wanted.iter().find(|name| heading.is_ambiguous(name)) {
+                    return Err(records.error(Some(name), "the column appears twice in the header"));
                 }
                 return Ok(heading);
             }
@@ -103,14 +101,14 @@ impl Heading {
             Some((line, heading)) => {
                 Err(heading.missing_columns_error(records.name(), line, wanted))
             }
-            None => Err(records.refuse(None, "the input is empty and has no header")),
+            None => Err(records.error(None, "the input is empty and has no header")),
         }
     }
 
     fn missing_columns_error(&self, source: &str, line: u64, wanted: &[&str]) -> Error {
         let missing: Vec<&str> = wanted
             .iter()
-            .filter(|name| self.place(name).is_none())
+            .filter(|name| self.index_of(name).is_none())
             .copied()
             .collect();
         let message = format!(
@@ -118,17 +116,17 @@ impl Heading {
             missing.join(" and no column ")
         );
         let hint = format!("available columns: {}", abbreviate(&self.names.join(", ")));
-        refuse(source, line, None, &message).hint(hint)
+        error_at(source, line, None, &message).hint(hint)
     }
 
     /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
-    pub fn naming(line: &str, columns: &[&str]) -> Option<(Self, usize)> {
+    pub fn parse_with_any_of(line: &str, columns: &[&str]) -> Option<(Self, usize)> {
         if line.len() > HEADING_BYTES {
             return None;
         }
 
         let heading = Self::parse_best(line, columns)?;
-        let index = columns.iter().find_map(|name| heading.place(name))?;
+        let index = columns.iter().find_map(|name| heading.index_of(name))?;
         Some((heading, index))
     }
 
@@ -164,18 +162,18 @@ impl Heading {
     fn count_present(&self, wanted: &[&str]) -> usize {
         wanted
             .iter()
-            .filter(|name| self.place(name).is_some())
+            .filter(|name| self.index_of(name).is_some())
             .count()
     }
 
     /// The index of a column, ignoring case and word separators.
-    pub fn place(&self, name: &str) -> Option<usize> {
+    pub fn index_of(&self, name: &str) -> Option<usize> {
         let exact = self.names.iter().position(|column| column == name);
         exact.or_else(|| self.names.iter().position(|column| same_name(column, name)))
     }
 
     /// Whether a name may mean either of two columns.
-    pub fn has_twice(&self, name: &str) -> bool {
+    pub fn is_ambiguous(&self, name: &str) -> bool {
         let exact = self.names.iter().filter(|column| *column == name).count();
         if exact > 0 {
             return exact > 1;
@@ -290,11 +288,11 @@ mod tests {
 
     type Row = Vec<Option<String>>;
 
-    fn read(text: &str, wanted: &[&str]) -> Result<(Heading, Vec<Row>), String> {
+    fn read(text: &str, wanted: &[&str]) -> Result<(TableHeader, Vec<Row>), String> {
         let to_message = |error: Error| error.to_string();
         let mut records =
-            Records::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
-        let heading = Heading::find(&mut records, wanted).map_err(to_message)?;
+            RecordReader::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
+        let heading = TableHeader::find(&mut records, wanted).map_err(to_message)?;
         let mut rows = Vec::new();
         while records.next_record().map_err(to_message)? {
             rows.extend(heading.fields(records.text()?)?);
@@ -329,7 +327,7 @@ mod tests {
         ] {
             let (heading, rows) = read(text, &["saga_id", "note"]).unwrap();
             assert_eq!(
-                (heading.place("saga_id"), rows),
+                (heading.index_of("saga_id"), rows),
                 (Some(0), expected.clone()),
                 "{text}"
             );

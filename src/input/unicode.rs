@@ -5,10 +5,10 @@ use std::io::{self, BufRead, BufReader, Cursor, Read};
 use encoding_rs::{Decoder, DecoderResult, UTF_16BE, UTF_16LE};
 
 /// The UTF-8 byte-order mark.
-pub const MARK: &[u8] = "\u{feff}".as_bytes();
+pub const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// What to do about a text in another encoding.
-pub const SAVE_AS: &str = "save it as UTF-8 (`CSV UTF-8` in a spreadsheet)";
+pub const SAVE_AS_UTF8_HINT: &str = "save it as UTF-8 (`CSV UTF-8` in a spreadsheet)";
 
 /// Magic bytes of binary formats that people mistake for text.
 const NOT_PLAIN_TEXT: [(&[u8], &str); 6] = [
@@ -31,12 +31,12 @@ pub enum Encoding {
 impl Encoding {
     /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error
     /// says what the file is instead.
-    pub fn of(head: &[u8]) -> Result<Self, String> {
+    pub fn detect(head: &[u8]) -> Result<Self, String> {
         if let Some((_, what)) = NOT_PLAIN_TEXT
             .iter()
             .find(|(magic, _)| head.starts_with(magic))
         {
-            return Err(format!("it is {what}, not plain text; {SAVE_AS}"));
+            return Err(format!("it is {what}, not plain text; {SAVE_AS_UTF8_HINT}"));
         }
 
         // Text never contains NUL, so alternating NULs indicate UTF-16.
@@ -50,7 +50,7 @@ impl Encoding {
 
 /// Converts the source to UTF-8. A UTF-8 byte-order mark and invalid UTF-8 pass through, so that
 /// the line reader can report positions.
-pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
+pub fn utf8_reader<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
     let mut source = BufReader::new(source);
     let head = source.fill_buf()?;
 
@@ -59,7 +59,7 @@ pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
         return Ok(Box::new(io::empty()));
     }
 
-    let utf16 = match Encoding::of(head) {
+    let utf16 = match Encoding::detect(head) {
         Ok(Encoding::Utf8) => return Ok(Box::new(source)),
         Ok(Encoding::Utf16Le) => UTF_16LE,
         Ok(Encoding::Utf16Be) => UTF_16BE,
@@ -100,7 +100,7 @@ impl<R: Read> Read for Utf16Reader<R> {
 
             match result {
                 DecoderResult::Malformed(..) => {
-                    let why = format!("it is invalid UTF-16; {SAVE_AS}");
+                    let why = format!("it is invalid UTF-16; {SAVE_AS_UTF8_HINT}");
                     return Err(io::Error::new(io::ErrorKind::InvalidData, why));
                 }
                 DecoderResult::InputEmpty if is_last => self.decoder = None,
@@ -131,7 +131,7 @@ mod tests {
 
     fn read(bytes: &[u8]) -> io::Result<String> {
         let mut text = String::new();
-        utf8(bytes)?.read_to_string(&mut text)?;
+        utf8_reader(bytes)?.read_to_string(&mut text)?;
         Ok(text)
     }
 

@@ -1,7 +1,7 @@
 //! What each command is: its topic in the help, its effect, and what it does with `--fleet`.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Effect {
+pub enum CommandEffect {
     Reads,
     /// Reads, and answers with its exit code, which is unknown if the command is cut short.
     Answers,
@@ -14,18 +14,18 @@ pub enum Effect {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Declaration {
+pub struct CommandSpec {
     /// Such as `dlq list`. An alias has its own declaration.
     pub path: &'static str,
-    pub effect: Effect,
+    pub effect: CommandEffect,
     /// The kind of report to merge, if the command runs unchanged on each database of a fleet.
     pub fleet_report: Option<&'static str>,
     /// Whether a runner executes it for a role that can't write.
     pub can_be_requested: bool,
 }
 
-impl Declaration {
-    const fn new(path: &'static str, effect: Effect) -> Self {
+impl CommandSpec {
+    const fn new(path: &'static str, effect: CommandEffect) -> Self {
         Self {
             path,
             effect,
@@ -51,28 +51,28 @@ impl Declaration {
     }
 }
 
-const fn reads(path: &'static str) -> Declaration {
-    Declaration::new(path, Effect::Reads)
+const fn reads(path: &'static str) -> CommandSpec {
+    CommandSpec::new(path, CommandEffect::Reads)
 }
 
-const fn answers(path: &'static str) -> Declaration {
-    Declaration::new(path, Effect::Answers)
+const fn answers(path: &'static str) -> CommandSpec {
+    CommandSpec::new(path, CommandEffect::Answers)
 }
 
-const fn changes(path: &'static str) -> Declaration {
-    Declaration::new(path, Effect::Changes)
+const fn changes(path: &'static str) -> CommandSpec {
+    CommandSpec::new(path, CommandEffect::Changes)
 }
 
-const fn continues(path: &'static str) -> Declaration {
-    Declaration::new(path, Effect::Continues)
+const fn continues(path: &'static str) -> CommandSpec {
+    CommandSpec::new(path, CommandEffect::Continues)
 }
 
-const fn local(path: &'static str) -> Declaration {
-    Declaration::new(path, Effect::Local)
+const fn local(path: &'static str) -> CommandSpec {
+    CommandSpec::new(path, CommandEffect::Local)
 }
 
 /// All commands by topic, in the order of `help all`.
-pub const TOPICS: &[(&str, &[Declaration])] = &[
+pub const TOPICS: &[(&str, &[CommandSpec])] = &[
     (
         "Diagnose problems",
         &[
@@ -198,7 +198,7 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
 ];
 
 /// The command that a line begins with. The line excludes whizbang's name.
-pub fn find(line: &str) -> Option<&'static Declaration> {
+pub fn find(line: &str) -> Option<&'static CommandSpec> {
     TOPICS
         .iter()
         .flat_map(|(_, commands)| *commands)
@@ -209,10 +209,13 @@ pub fn find(line: &str) -> Option<&'static Declaration> {
 }
 
 /// The effect of a command line. An empty line is the overview, which reads.
-pub fn effect(line: &str) -> Effect {
-    find(line).map_or(Effect::Reads, |command| command.effect)
+pub fn effect(line: &str) -> CommandEffect {
+    find(line).map_or(CommandEffect::Reads, |command| command.effect)
 }
 
 pub fn is_change(line: &str) -> bool {
-    matches!(effect(line), Effect::Changes | Effect::Continues)
+    matches!(
+        effect(line),
+        CommandEffect::Changes | CommandEffect::Continues
+    )
 }

@@ -9,12 +9,12 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::catalog::{self, Effect};
+use super::catalog::{self, CommandEffect};
 use super::shell::CommandLine;
 pub use super::shell::quote;
 
 /// The program is installed under both names, because the service's own tool also uses the first.
-pub const NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
+pub const PROGRAM_NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
 
 /// The name by which this run was started.
 static PROGRAM: OnceLock<&'static str> = OnceLock::new();
@@ -22,21 +22,21 @@ static PROGRAM: OnceLock<&'static str> = OnceLock::new();
 /// Sets the program name in printed commands from `argv[0]`. An unknown name becomes `whizbang`.
 ///
 /// Only the first call in a process counts, which matters in tests.
-pub fn started_as(program: Option<&OsString>) {
+pub fn set_program_name(program: Option<&OsString>) {
     let _ = PROGRAM.set(canonical_name(program));
 }
 
 fn canonical_name(program: Option<&OsString>) -> &'static str {
     let file_name = program.and_then(|program| Path::new(program).file_name());
-    NAMES
+    PROGRAM_NAMES
         .into_iter()
         .find(|name| file_name.is_some_and(|file_name| file_name == *name))
-        .unwrap_or(NAMES[0])
+        .unwrap_or(PROGRAM_NAMES[0])
 }
 
 /// The program name to print.
 pub fn program() -> &'static str {
-    PROGRAM.get().copied().unwrap_or(NAMES[0])
+    PROGRAM.get().copied().unwrap_or(PROGRAM_NAMES[0])
 }
 
 /// Whether a missing reason will be asked for, so that printed commands need no `--reason`.
@@ -49,7 +49,7 @@ pub fn set_interactive(interactive: bool) {
 
 /// Substitutes the program name in a help page. This is safe because `whizbang` means nothing else
 /// there.
-pub fn named_page(page: &str) -> String {
+pub fn with_program_name(page: &str) -> String {
     page.replace("whizbang ", &format!("{} ", program()))
 }
 
@@ -79,7 +79,7 @@ pub struct Connection {
 
 impl Connection {
     /// Makes the commands that this thread prints use this connection.
-    pub fn adopt(self) {
+    pub fn set_for_thread(self) {
         CONNECTION.set(self);
     }
 
@@ -117,14 +117,14 @@ impl Connection {
 
 /// A command with its arguments, displayed in backquotes. See `command!`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Command {
+pub struct SuggestedCommand {
     words: String,
     service: Option<String>,
     profile: Option<String>,
     whole_fleet: bool,
 }
 
-impl Command {
+impl SuggestedCommand {
     /// `words` excludes the program name, the connection flags and the reason placeholder.
     pub fn new(words: impl Into<String>) -> Self {
         Self {
@@ -156,7 +156,7 @@ impl Command {
 
     /// Names the command's service, for reads that cover several.
     #[must_use]
-    pub fn of<'s>(self, service: impl Into<Option<&'s str>>) -> Self {
+    pub fn for_service<'s>(self, service: impl Into<Option<&'s str>>) -> Self {
         Self {
             service: service.into().map(str::to_owned),
             ..self
@@ -187,7 +187,7 @@ impl Command {
         line.insert_before("--reason", &connection.flags(self.service.as_deref()));
 
         let needs_reason =
-            (effect == Effect::Changes || line.has("--ack")) && !line.has("--dry-run");
+            (effect == CommandEffect::Changes || line.has("--ack")) && !line.has("--dry-run");
         if needs_reason && !line.has("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed) {
             line.push("--reason '..'");
         }
@@ -196,8 +196,8 @@ impl Command {
     }
 
     /// The connection that this command addresses.
-    fn connection(&self, effect: Effect) -> Connection {
-        let mut connection = if effect == Effect::Local {
+    fn connection(&self, effect: CommandEffect) -> Connection {
+        let mut connection = if effect == CommandEffect::Local {
             Connection::default()
         } else {
             CONNECTION.with_borrow(Clone::clone)
@@ -212,15 +212,15 @@ impl Command {
     }
 }
 
-impl fmt::Display for Command {
+impl fmt::Display for SuggestedCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}`", self.line())
     }
 }
 
-/// Builds a [`Command`] with the syntax of [`format!`]: `command!("dlq show {id}")`.
+/// Builds a [`SuggestedCommand`] with the syntax of [`format!`]: `command!("dlq show {id}")`.
 macro_rules! command {
-    ($($words:tt)*) => { $crate::invocation::suggest::Command::new(format!($($words)*)) };
+    ($($words:tt)*) => { $crate::invocation::suggest::SuggestedCommand::new(format!($($words)*)) };
 }
 pub(crate) use command;
 
@@ -230,7 +230,7 @@ mod tests {
 
     #[test]
     fn only_a_change_without_a_reason_gets_a_placeholder() {
-        let line = |words: &str| Command::new(words).line();
+        let line = |words: &str| SuggestedCommand::new(words).line();
         assert_eq!(line("dlq show 1"), "whizbang dlq show 1");
         assert_eq!(line("retry 1"), "whizbang retry 1 --reason '..'");
         assert_eq!(

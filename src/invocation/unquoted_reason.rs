@@ -9,7 +9,7 @@ use crate::error::Error;
 /// command.
 ///
 /// `is_invalid` says whether a word is invalid in its position.
-pub fn reason(argv: &[String], is_invalid: impl Fn(&str) -> bool) -> Option<Error> {
+pub fn detect(argv: &[String], is_invalid: impl Fn(&str) -> bool) -> Option<Error> {
     let at = argv
         .iter()
         .position(|word| word == "--reason" || word.starts_with("--reason="))?;
@@ -54,7 +54,7 @@ mod tests {
 
         let hint_for = |line: &[&str]| {
             let argv: Vec<String> = line.iter().map(|word| (*word).to_owned()).collect();
-            reason(&argv, |word| word == "called").map(|error| error.hints().concat())
+            detect(&argv, |word| word == "called").map(|error| error.hints().concat())
         };
         let hint = Some("use `--reason 'customer called twice'`".to_owned());
         assert_eq!(

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use serde_json::{Value, json};
 
 use crate::base::text::{counted, escape_terminal};
-use crate::domain::alert::{Alert, Event};
+use crate::domain::alert::{Alert, AlertEvent};
 use crate::settings::WebhookFormat;
 
 /// Teams accepts about 28 KB, which is the lowest limit.
@@ -22,7 +22,7 @@ enum MessageBlock {
     Command(String),
 }
 
-pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String {
+pub(super) fn body(format: WebhookFormat, alert: &Alert, event: AlertEvent) -> String {
     let mut alert = alert.clone();
     alert.problems.sort_by_key(|problem| Reverse(problem.state));
     alert.tenants.retain(|(_, count)| *count > 0);
@@ -42,21 +42,21 @@ pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String
         .unwrap_or_default()
 }
 
-fn title(alert: &Alert, event: Event) -> String {
+fn title(alert: &Alert, event: AlertEvent) -> String {
     let subject = &alert.subject;
     let source = alert.source;
     let problems = counted(alert.problems.len(), "problem", "problems");
     let state = alert.state().name();
 
     let title = match event {
-        Event::Problem => format!("{state}: {problems} in {subject} (whizbang {source})"),
-        Event::Worse => {
+        AlertEvent::Problem => format!("{state}: {problems} in {subject} (whizbang {source})"),
+        AlertEvent::Worse => {
             format!("{state}, getting worse: {problems} in {subject} (whizbang {source})")
         }
-        Event::Resolved => {
+        AlertEvent::Resolved => {
             format!("Resolved: whizbang {source} no longer reports problems in {subject}")
         }
-        Event::Report => format!("Report on {subject}: {problems} open"),
+        AlertEvent::Report => format!("Report on {subject}: {problems} open"),
     };
     truncated(&title)
 }
@@ -177,7 +177,7 @@ fn teams_text(text: &str, style_key: &str, style_value: &str) -> Value {
     })
 }
 
-fn plain_json(alert: &Alert, event: Event, entries: usize) -> Value {
+fn plain_json(alert: &Alert, event: AlertEvent, entries: usize) -> Value {
     let problems = alert.problems.iter().take(entries).map(|problem| {
         json!({
             "state": problem.state.word(),
@@ -210,16 +210,16 @@ fn plain_json(alert: &Alert, event: Event, entries: usize) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::alert::Problem;
-    use crate::domain::check::State;
+    use crate::domain::alert::AlertProblem;
+    use crate::domain::check::CheckState;
 
     #[test]
     fn a_huge_alert_fits_every_service_and_says_what_it_omits() {
         for letter in ["&", "😀", "a"] {
             let text = letter.repeat(5000);
-            let problem = Problem {
+            let problem = AlertProblem {
                 key: None,
-                state: State::Warning,
+                state: CheckState::Warning,
                 count: 0,
                 text: text.clone(),
                 command: Some(text.clone()),
@@ -238,7 +238,7 @@ mod tests {
                 WebhookFormat::Teams,
                 WebhookFormat::Json,
             ] {
-                let body = body(format, &alert, Event::Problem);
+                let body = body(format, &alert, AlertEvent::Problem);
                 assert!(
                     body.len() <= 28_000
                         && (body.contains("more not shown") || body.contains("omitted"))

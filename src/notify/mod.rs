@@ -8,10 +8,10 @@ mod post;
 
 use std::time::Duration;
 
-use self::post::Failure;
-use crate::base::time_window::Window;
-use crate::domain::alert::{Alert, Event, Posted, Problem};
-use crate::domain::check::State;
+use self::post::PostFailure;
+use crate::base::time_window::TimeWindow;
+use crate::domain::alert::{Alert, AlertEvent, AlertProblem, PostedAlerts};
+use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
@@ -29,7 +29,7 @@ const TENANTS_PERIOD: Duration = Duration::from_secs(24 * 3600);
 const MAX_TENANTS: i64 = 20;
 
 /// A command's `--notify`.
-pub struct Request {
+pub struct NotifyOptions {
     pub webhook: String,
     pub source: &'static str,
     /// Distinguishes this job from others on the same database. Without one, every run posts.
@@ -38,7 +38,7 @@ pub struct Request {
 
 /// Posts the result of a command, unless the job has already posted the same problems.
 pub fn send(
-    request: &Request,
+    request: &NotifyOptions,
     result: &Result<Conclusion>,
     launch: &Launch,
     console: &mut Console,
@@ -54,7 +54,7 @@ pub fn send(
     };
 
     let update = match &request.job {
-        None => AlertUpdate::untracked(Some(Event::Report)),
+        None => AlertUpdate::untracked(Some(AlertEvent::Report)),
         Some(job) => {
             let previous = match result {
                 Err(error) if error.status() == ExitStatus::Unavailable => Err(Error::new(
@@ -70,7 +70,11 @@ pub fn send(
 }
 
 /// `None` if there is nothing to post, or if the command was misused or stopped by the user.
-fn alert_for(request: &Request, result: &Result<Conclusion>, launch: &Launch) -> Option<Alert> {
+fn alert_for(
+    request: &NotifyOptions,
+    result: &Result<Conclusion>,
+    launch: &Launch,
+) -> Option<Alert> {
     match result {
         Ok(conclusion) => conclusion.alert.as_deref().cloned(),
         Err(error) => match error.status() {
@@ -81,7 +85,7 @@ fn alert_for(request: &Request, result: &Result<Conclusion>, launch: &Launch) ->
 }
 
 /// The alert for a command that could not run.
-fn failure_alert(request: &Request, error: &Error, launch: &Launch) -> Alert {
+fn failure_alert(request: &NotifyOptions, error: &Error, launch: &Launch) -> Alert {
     let flags = &launch.globals.connection;
     let subject = flags
         .fleet
@@ -89,9 +93,9 @@ fn failure_alert(request: &Request, error: &Error, launch: &Launch) -> Alert {
         .or(flags.profile.as_deref())
         .or(launch.env.var("WHIZBANG_PROFILE"));
 
-    let problem = Problem {
+    let problem = AlertProblem {
         key: Some("error".to_owned()),
-        state: State::Unknown,
+        state: CheckState::Unknown,
         count: 0,
         text: error.with_causes(),
         command: Some(command!("doctor").line()),
@@ -106,18 +110,18 @@ fn failure_alert(request: &Request, error: &Error, launch: &Launch) -> Alert {
 /// What to post, and how that changes the record of what the job has posted.
 struct AlertUpdate {
     /// `None` if there is no news.
-    event: Option<Event>,
-    previous: Posted,
-    next: Posted,
+    event: Option<AlertEvent>,
+    previous: PostedAlerts,
+    next: PostedAlerts,
 }
 
 impl AlertUpdate {
     /// An update for a run that keeps no state.
-    fn untracked(event: Option<Event>) -> Self {
+    fn untracked(event: Option<AlertEvent>) -> Self {
         Self {
             event,
-            previous: Posted::default(),
-            next: Posted::default(),
+            previous: PostedAlerts::default(),
+            next: PostedAlerts::default(),
         }
     }
 }
@@ -131,7 +135,7 @@ struct Notifier<'n> {
 }
 
 impl Notifier<'_> {
-    fn load_state(&mut self, source: &str, job: &str) -> Result<Posted> {
+    fn load_state(&mut self, source: &str, job: &str) -> Result<PostedAlerts> {
         let webhook = self.webhook;
         let flags = &self.launch.globals.connection;
         let fleet = flags.fleet.as_deref().unwrap_or_default();
@@ -146,7 +150,7 @@ impl Notifier<'_> {
         Ok(posted)
     }
 
-    fn save_state(&mut self, posted: &Posted) {
+    fn save_state(&mut self, posted: &PostedAlerts) {
         let Some(key) = &self.state_key else { return };
         let saved = self
             .on_database(async |context| context.store.notification_state(key, Some(posted)).await);
@@ -160,10 +164,10 @@ impl Notifier<'_> {
 
     /// Works out what is new since the last post. If that post is unknown, every problem is new,
     /// and the alert says why.
-    fn compare(&mut self, alert: &mut Alert, previous: Result<Posted>) -> AlertUpdate {
+    fn compare(&mut self, alert: &mut Alert, previous: Result<PostedAlerts>) -> AlertUpdate {
         match previous {
             Ok(previous) => {
-                let (event, next) = alert.news(&previous);
+                let (event, next) = alert.compare_with(&previous);
                 AlertUpdate {
                     event,
                     previous,
@@ -182,7 +186,7 @@ impl Notifier<'_> {
                      {cause}"
                 ));
 
-                let (event, _) = alert.news(&Posted::default());
+                let (event, _) = alert.compare_with(&PostedAlerts::default());
                 AlertUpdate::untracked(event)
             }
         }
@@ -201,12 +205,12 @@ impl Notifier<'_> {
             None => self.validate_webhook(),
             Some(event) => match self.post(alert, event, &previous) {
                 Ok(()) => self.console.note(&format!("posted to {webhook}")),
-                Err(Failure { error, not_before }) => {
+                Err(PostFailure { error, not_before }) => {
                     let cause = error.with_causes();
                     self.console
                         .warn(&format!("could not post to {webhook}: {cause}"));
                     // The next run still sees the old state, so it tries again.
-                    next = Posted {
+                    next = PostedAlerts {
                         not_before,
                         ..previous.clone()
                     };
@@ -222,7 +226,7 @@ impl Notifier<'_> {
     /// Checks the configuration even if there is nothing to post, so that a typo shows up before an
     /// outage does.
     fn validate_webhook(&mut self) {
-        if let Err(error) = Webhook::named(self.webhook, &self.launch.env) {
+        if let Err(error) = Webhook::load(self.webhook, &self.launch.env) {
             self.console.warn(&format!(
                 "problems could not be posted to {}: {}",
                 self.webhook,
@@ -231,9 +235,14 @@ impl Notifier<'_> {
         }
     }
 
-    fn post(&self, mut alert: Alert, event: Event, previous: &Posted) -> Result<(), Failure> {
+    fn post(
+        &self,
+        mut alert: Alert,
+        event: AlertEvent,
+        previous: &PostedAlerts,
+    ) -> Result<(), PostFailure> {
         let env = &self.launch.env;
-        let webhook = Webhook::named(self.webhook, env)?;
+        let webhook = Webhook::load(self.webhook, env)?;
 
         let about_dead_letters = alert
             .problems
@@ -278,7 +287,7 @@ async fn tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
     let found = context
         .store
         .read_each(async |tx| {
-            match Window::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
+            match TimeWindow::new(tx.now().saturating_sub(TENANTS_PERIOD), tx.now()) {
                 Some(window) => incident::affected(tx, &window, MAX_TENANTS).await,
                 None => Ok(Vec::new()),
             }

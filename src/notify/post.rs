@@ -18,13 +18,13 @@ const MAX_WAIT_SECONDS: i64 = 10;
 /// Limits how long a webhook can silence the alerts.
 const MAX_PAUSE_SECONDS: i64 = 3600;
 
-pub(super) struct Failure {
+pub(super) struct PostFailure {
     pub error: Error,
     /// The webhook asked us to wait until then, in seconds since 1970.
     pub not_before: Option<i64>,
 }
 
-impl From<Error> for Failure {
+impl From<Error> for PostFailure {
     fn from(error: Error) -> Self {
         Self {
             error,
@@ -33,7 +33,11 @@ impl From<Error> for Failure {
     }
 }
 
-pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Result<(), Failure> {
+pub(super) fn post(
+    url: &Secret,
+    body: &str,
+    mut not_before: Option<i64>,
+) -> Result<(), PostFailure> {
     let failed = |message: String| Error::new(ExitStatus::Failed, message);
     let agent = agent();
     for _ in 0..MAX_ATTEMPTS {
@@ -67,7 +71,7 @@ pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Res
         not_before = retry_after;
     }
 
-    Err(Failure {
+    Err(PostFailure {
         error: failed("the webhook asked us to try again later".to_owned()),
         not_before,
     })

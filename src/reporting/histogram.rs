@@ -5,25 +5,25 @@ use serde_json::json;
 
 use crate::base::text::counted;
 use crate::domain::filter::MessageFilter;
-use crate::domain::histogram::{Group, Histogram};
+use crate::domain::histogram::{HistogramGroup, RowHistogram};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::invocation::suggest::{Command, quote};
-use crate::output::format::{Cell, Column, Field, InService, Kind, Shape, Summary};
+use crate::invocation::suggest::{SuggestedCommand, quote};
+use crate::output::format::{Cell, Column, Field, InService, ReportKind, ReportShape, Summary};
 use crate::reporting::next_steps;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "Page")]
-pub struct GroupFlags {
+pub struct GroupLimitArgs {
     /// Maximum number of groups
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u32))]
     pub limit: u32,
 }
 
 /// One row of a histogram.
-pub struct Bar {
-    group: Group,
+pub struct HistogramBar {
+    group: HistogramGroup,
     /// The rows counted in the group's service.
     total: i64,
     /// The count of the largest group shown.
@@ -31,52 +31,54 @@ pub struct Bar {
 }
 
 /// The report of a histogram. `doc` says what one row is.
-pub const fn kind(name: &'static str, doc: &'static str) -> Kind<InService<Bar>> {
-    Kind {
+pub const fn kind(name: &'static str, doc: &'static str) -> ReportKind<InService<HistogramBar>> {
+    ReportKind {
         name,
         version: 1,
         doc,
         columns: COLUMNS,
         id: "group",
-        shape: Shape::List,
+        shape: ReportShape::List,
         summary: SUMMARY,
     }
 }
 
-const COLUMNS: &[Field<InService<Bar>>] = &[
+const COLUMNS: &[Field<InService<HistogramBar>>] = &[
     InService::SERVICE,
     Column::new(
         "group",
         "the group's value, as text; null for rows without one",
     )
-    .shows(|bar| bar.group.key.clone().into()),
+    .with_cell(|bar| bar.group.key.clone().into()),
     Column::new("count", "rows in the group")
-        .right()
-        .shows(|bar| bar.group.count.into()),
+        .align_right()
+        .with_cell(|bar| bar.group.count.into()),
     Column::new(
         "share",
         "fraction of the service's counted rows, from 0 to 1",
     )
-    .right()
-    .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
+    .align_right()
+    .with_cell(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
     Column::new("bar", "the count relative to the largest group")
-        .drawn()
-        .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.max_count))),
-    Column::new("oldest", "time of the group's oldest row").shows(|bar| bar.group.oldest.into()),
-    Column::new("newest", "time of the group's newest row").shows(|bar| bar.group.newest.into()),
+        .table_only()
+        .with_cell(|bar| Cell::Bar(ratio(bar.group.count, bar.max_count))),
+    Column::new("oldest", "time of the group's oldest row")
+        .with_cell(|bar| bar.group.oldest.into()),
+    Column::new("newest", "time of the group's newest row")
+        .with_cell(|bar| bar.group.newest.into()),
     Column::new(
         "example",
         "when grouping by signature, the first error's type and message with IDs and numbers \
          removed",
     )
-    .shows(|bar| bar.group.example.clone().into()),
+    .with_cell(|bar| bar.group.example.clone().into()),
     Column::new(
         "needs_you",
         "number of dead letters awaiting an operator's decision because the service won't recover \
          them automatically",
     )
-    .right()
-    .shows(|bar| bar.group.needs_decision.into()),
+    .align_right()
+    .with_cell(|bar| bar.group.needs_decision.into()),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[
@@ -98,7 +100,7 @@ pub struct GroupListCommand {
 
 impl GroupListCommand {
     /// The command for the first group that has a key.
-    fn for_first_group(&self, bars: &[InService<Bar>]) -> Option<Command> {
+    fn for_first_group(&self, bars: &[InService<HistogramBar>]) -> Option<SuggestedCommand> {
         let flag = self.flag?;
         let (service, key) = bars
             .iter()
@@ -109,17 +111,20 @@ impl GroupListCommand {
             Some((flag, path)) => format!("{flag} {}", quote(&format!("{path}={key}"))),
             None => format!("{flag} {}", quote(key)),
         };
-        Some(Command::new(format!("{} {condition}", self.command)).of(service.as_str()))
+        Some(
+            SuggestedCommand::new(format!("{} {condition}", self.command))
+                .for_service(service.as_str()),
+        )
     }
 }
 
 /// Prints one histogram per schema.
 pub fn print(
     context: &mut Context<'_>,
-    kind: &Kind<InService<Bar>>,
+    kind: &ReportKind<InService<HistogramBar>>,
     by: &str,
     filter: &MessageFilter,
-    histograms: Vec<(String, Histogram)>,
+    histograms: Vec<(String, RowHistogram)>,
     list: &GroupListCommand,
 ) -> Result<ExitStatus> {
     let total: i64 = histograms
@@ -159,7 +164,7 @@ pub fn print(
     {
         context.console.note(note);
     }
-    for note in filter.local_times() {
+    for note in filter.local_time_notes() {
         context.console.note(&note);
     }
     if let Some(command) = list.for_first_group(&bars) {
@@ -169,7 +174,7 @@ pub fn print(
     Ok(status)
 }
 
-fn bars(histograms: Vec<(String, Histogram)>) -> Vec<InService<Bar>> {
+fn bars(histograms: Vec<(String, RowHistogram)>) -> Vec<InService<HistogramBar>> {
     let max_count = histograms
         .iter()
         .flat_map(|(_, histogram)| &histogram.groups)
@@ -180,7 +185,7 @@ fn bars(histograms: Vec<(String, Histogram)>) -> Vec<InService<Bar>> {
     let mut bars = Vec::new();
     for (service, histogram) in histograms {
         for group in histogram.groups {
-            let bar = Bar {
+            let bar = HistogramBar {
                 group,
                 total: histogram.total,
                 max_count,

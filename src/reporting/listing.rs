@@ -4,39 +4,41 @@
 
 use clap::Args;
 
-use crate::base::cursor::{Cursor, Position};
+use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::output::format::{Cell, Column, InService, Kind, Page, Shown, Summary};
+use crate::output::format::{
+    Cell, Column, ColumnSelection, InService, PageInfo, ReportKind, Summary,
+};
 use crate::output::terminal::output_failure;
-use crate::reporting::next_steps::{self, Step};
+use crate::reporting::next_steps::{self, NextStep};
 use crate::session::context::{Context, with_left_out};
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{Decoded, ReadTx, Store, Unreadable};
+use crate::store::{DecodedRow, ReadTx, Store, UnreadableRow};
 
 /// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
 const CHUNK: u64 = 500;
-/// The same limit for lists where [`List::keep`] drops most rows. It stays small because rows are
+/// The same limit for lists where [`PagedList::keep`] drops most rows. It stays small because rows are
 /// judged while the transaction is open.
 const MAX_CHUNK: u64 = 1_000;
 
 // Flags of every list.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Page")]
-pub struct PageFlags {
+pub struct PageArgs {
     /// Maximum number of rows
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u64))]
     pub limit: u64,
     /// Continue from the cursor printed by the previous page
     // A cursor may begin with a time before 2000, which is a negative number.
     #[arg(long, value_name = "CURSOR", allow_hyphen_values = true)]
-    pub after: Option<Cursor>,
+    pub after: Option<PageCursor>,
     /// Exit with 12 if anything is found, for cron jobs and runbooks
     #[arg(long)]
     pub fail_if_found: bool,
 }
 
-impl PageFlags {
+impl PageArgs {
     /// The exit code of a list that showed `count` rows.
     pub fn status(&self, context: &Context<'_>, count: u64) -> ExitStatus {
         if self.fail_if_found && count > 0 {
@@ -49,7 +51,7 @@ impl PageFlags {
 
 /// Where a page begins in one service.
 #[derive(Clone, Debug)]
-pub struct After<K> {
+pub struct PageStart<K> {
     /// The key of the last row shown.
     pub key: K,
     /// Whether a row with exactly this key is still due, because the last row shown came from
@@ -58,16 +60,16 @@ pub struct After<K> {
 }
 
 /// A list: how to fetch a page of it and how to show a row.
-pub trait List {
+pub trait PagedList {
     /// A row as it is fetched, which may be unreadable.
     type Row;
     /// A row as the columns of the report read it.
     type Line: 'static;
     /// The position of a row in the list; smaller comes first. No two rows of a service have the
     /// same key.
-    type Key: Position;
+    type Key: CursorKey;
 
-    fn kind(&self) -> &'static Kind<InService<Self::Line>>;
+    fn kind(&self) -> &'static ReportKind<InService<Self::Line>>;
 
     /// Fetches at most `limit` rows after `after`, in the order of the list.
     ///
@@ -80,9 +82,9 @@ pub trait List {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Self::Key>>,
+        after: Option<&PageStart<Self::Key>>,
         limit: i64,
-        shown: &Shown,
+        shown: &ColumnSelection,
     ) -> Result<Vec<Self::Row>>;
 
     /// Whether the list is read for each service in scope. Otherwise it is fetched once, and works
@@ -104,7 +106,7 @@ pub trait List {
 
     fn key(&self, row: &Self::Row) -> Self::Key;
 
-    fn line(&self, row: Self::Row) -> Decoded<Self::Line>;
+    fn line(&self, row: Self::Row) -> DecodedRow<Self::Line>;
 
     /// The schema that holds the rows. If several services share it, its rows are shown only once.
     fn home(&self, capabilities: &Capabilities) -> String {
@@ -120,7 +122,7 @@ pub trait List {
     fn note_shown(&mut self, _row: &Self::Row) {}
 
     /// The cells that are known even if the row is unreadable, by column.
-    fn known(&self, _row: &Self::Row) -> Vec<(&'static str, Cell)> {
+    fn known_cells(&self, _row: &Self::Row) -> Vec<(&'static str, Cell)> {
         Vec::new()
     }
 
@@ -130,7 +132,7 @@ pub trait List {
     }
 
     /// The commands to suggest, given the first row shown.
-    fn next_steps(&self, _first: &Self::Row, _service: &str) -> Vec<Step> {
+    fn next_steps(&self, _first: &Self::Row, _service: &str) -> Vec<NextStep> {
         Vec::new()
     }
 
@@ -141,14 +143,14 @@ pub trait List {
 }
 
 /// Fetches and prints a list. A cursor of another list or sort order is a usage error.
-pub async fn run<L: List>(
+pub async fn run<L: PagedList>(
     context: &mut Context<'_>,
     list: &mut L,
-    flags: &PageFlags,
+    flags: &PageArgs,
 ) -> Result<ExitStatus> {
     let mut pager = Pager {
         after: decode_cursor(list, flags)?,
-        shown: context.console.layout().shown(list.kind())?,
+        shown: context.console.layout().select_columns(list.kind())?,
         prefix: context.cursor_prefix(),
         chunk: flags.limit.min(CHUNK),
     };
@@ -169,13 +171,13 @@ pub async fn run<L: List>(
     {
         context.console.note(note);
     }
-    context.console.offer_next(&page);
+    context.console.offer_next_page(&page);
     next_steps::print(context.console, &steps);
 
     Ok(flags.status(context, page.count))
 }
 
-fn decode_cursor<L: List>(list: &L, flags: &PageFlags) -> Result<Option<(L::Key, String)>> {
+fn decode_cursor<L: PagedList>(list: &L, flags: &PageArgs) -> Result<Option<(L::Key, String)>> {
     let Some(cursor) = &flags.after else {
         return Ok(None);
     };
@@ -194,12 +196,12 @@ fn decode_cursor<L: List>(list: &L, flags: &PageFlags) -> Result<Option<(L::Key,
 
 /// A page that has been printed, with what remains to be said about it on standard error.
 struct PrintedPage {
-    page: Page,
+    page: PageInfo,
     warnings: Vec<String>,
-    steps: Vec<Step>,
+    steps: Vec<NextStep>,
 }
 
-async fn print_page<L: List>(
+async fn print_page<L: PagedList>(
     context: &mut Context<'_>,
     list: &mut L,
     pager: &mut Pager<L::Key>,
@@ -238,11 +240,11 @@ async fn print_page<L: List>(
             }
 
             list.note_shown(&row);
-            writer.place(key, owner);
-            let known_cells = list.known(&row);
+            writer.record_position(key, owner);
+            let known_cells = list.known_cells(&row);
             let written = match list.line(row) {
-                Decoded::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
-                Decoded::Unreadable(unreadable) => {
+                DecodedRow::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
+                DecodedRow::Unreadable(unreadable) => {
                     warnings.push(unreadable.to_string());
                     writer.cells(placeholder(list.kind(), &unreadable, &service, known_cells))
                 }
@@ -256,7 +258,7 @@ async fn print_page<L: List>(
         rows = pager.fetch(store, list).await?;
     }
 
-    let page = Page {
+    let page = PageInfo {
         limit,
         count: writer.count(),
         next,
@@ -272,14 +274,14 @@ async fn print_page<L: List>(
 }
 
 /// Visits every row of a list, without printing any.
-pub async fn for_each<L: List>(
+pub async fn for_each<L: PagedList>(
     context: &mut Context<'_>,
     list: &mut L,
     mut visit: impl FnMut(&L::Row),
 ) -> Result<()> {
     let mut pager = Pager {
         after: None,
-        shown: context.console.layout().shown(list.kind())?,
+        shown: context.console.layout().select_columns(list.kind())?,
         prefix: String::new(),
         chunk: CHUNK,
     };
@@ -303,8 +305,8 @@ pub async fn for_each<L: List>(
 
 /// The cells of a row that could not be read: its service, its id and what else is known.
 pub fn placeholder<R>(
-    kind: &Kind<R>,
-    unreadable: &Unreadable,
+    kind: &ReportKind<R>,
+    unreadable: &UnreadableRow,
     service: &str,
     mut known: Vec<(&'static str, Cell)>,
 ) -> Vec<Cell> {
@@ -328,14 +330,14 @@ pub fn placeholder<R>(
 struct Pager<K> {
     /// The key of the last row that was read, and the prefixed name of its service.
     after: Option<(K, String)>,
-    shown: Shown,
+    shown: ColumnSelection,
     /// Goes before the name of a service in a cursor.
     prefix: String,
     /// The number of rows to fetch at a time.
     chunk: u64,
 }
 
-impl<K: Position> Pager<K> {
+impl<K: CursorKey> Pager<K> {
     fn advance(&mut self, key: K, service: &str) -> &(K, String) {
         self.after
             .insert((key, format!("{}{service}", self.prefix)))
@@ -343,11 +345,11 @@ impl<K: Position> Pager<K> {
 
     fn cursor(&self) -> Option<String> {
         let (key, owner) = self.after.as_ref()?;
-        Some(Cursor::encode(key, owner).to_string())
+        Some(PageCursor::encode(key, owner).to_string())
     }
 
     /// Fetches the next chunk across all services in scope, with one extra row if more follow.
-    async fn fetch<L: List<Key = K>>(
+    async fn fetch<L: PagedList<Key = K>>(
         &self,
         store: &mut Store,
         list: &mut L,
@@ -355,7 +357,7 @@ impl<K: Position> Pager<K> {
         let limit = i64::try_from(self.chunk + 1).unwrap_or(i64::MAX);
 
         if !list.needs_service() {
-            let after = self.after.as_ref().map(|(key, _)| After {
+            let after = self.after.as_ref().map(|(key, _)| PageStart {
                 key: key.clone(),
                 inclusive: false,
             });
@@ -368,7 +370,7 @@ impl<K: Position> Pager<K> {
         let pages = store
             .read_each(async |tx| {
                 let service = list.home(tx.capabilities());
-                let after = self.after.as_ref().map(|(key, owner)| After {
+                let after = self.after.as_ref().map(|(key, owner)| PageStart {
                     key: key.clone(),
                     inclusive: format!("{}{service}", self.prefix) > *owner,
                 });
@@ -381,7 +383,7 @@ impl<K: Position> Pager<K> {
         for (service, page) in pages {
             rows.extend(page.into_iter().map(|row| (service.clone(), row)));
         }
-        if store.scope().several() {
+        if store.scope().covers_several() {
             rows.sort_by_cached_key(|(service, row)| (list.key(row), service.clone()));
             rows.dedup_by(|(service, row), (previous_service, previous)| {
                 service == previous_service && list.key(row) == list.key(previous)

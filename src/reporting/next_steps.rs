@@ -1,13 +1,13 @@
 //! Suggested commands below a report, one per line and ready to paste.
 
-use crate::invocation::suggest::Command;
+use crate::invocation::suggest::SuggestedCommand;
 use crate::output::terminal::Console;
 
 /// A command with a label that says what it is for, such as `inspect`.
-pub type Step = (&'static str, Command);
+pub type NextStep = (&'static str, SuggestedCommand);
 
 /// Prints the steps on standard error if the report is a table.
-pub fn print(console: &mut Console, steps: &[Step]) {
+pub fn print(console: &mut Console, steps: &[NextStep]) {
     if !console.layout().is_for_people() {
         return;
     }

@@ -36,13 +36,13 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
 }
 
 /// Like [`sentences`] for one id, but an unknown id gets a sentence too.
-pub async fn instead(context: &mut Context<'_>, id: Uuid) -> Result<String> {
+pub async fn explain(context: &mut Context<'_>, id: Uuid) -> Result<String> {
     Ok(sentences(context, &[id])
         .await?
         .remove(&id)
-        .unwrap_or_else(|| nothing_known(id)))
+        .unwrap_or_else(|| not_found(id)))
 }
 
-pub fn nothing_known(id: Uuid) -> String {
+pub fn not_found(id: Uuid) -> String {
     format!("{id} was not found in an indexed search of messages, dead letters, events and streams")
 }

@@ -2,13 +2,13 @@
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::Depth;
+use crate::store::ReadDepth;
 
 /// The bound that keeps a report well under a second.
 const DEFAULT_QUICK_ROWS: i32 = 200_000;
 
 /// People get an answer at once. Scripts get a complete one, unless they give `--quick`.
-pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
+pub fn choose_depth(context: &mut Context<'_>, for_people: bool) -> Result<()> {
     if needs_all_rows(context) || !(context.globals.output.quick || for_people) {
         return Ok(());
     }
@@ -26,7 +26,7 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
             ));
         }
     };
-    context.store.set_depth(Depth::Bounded(rows));
+    context.store.set_depth(ReadDepth::Bounded(rows));
     Ok(())
 }
 
@@ -42,7 +42,7 @@ fn needs_all_rows(context: &Context<'_>) -> bool {
 /// Names `--quick` in the error of a report that ran out of time only because scripts get
 /// everything by default.
 pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
-    let would_help = context.store.depth() == Depth::Complete
+    let would_help = context.store.depth() == ReadDepth::Complete
         && !context.globals.output.quick
         && !needs_all_rows(context);
 

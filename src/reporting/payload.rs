@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::view_log::LookFlags;
+use super::view_log::ViewReasonArgs;
 use crate::domain::redact::Redactor;
 use crate::error::Result;
 use crate::output::format::Cell;
@@ -13,7 +13,7 @@ use crate::settings::Settings;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
-pub struct PayloadFlags {
+pub struct PayloadArgs {
     /// Show the message body with sensitive values redacted
     #[arg(long)]
     pub payload: bool,
@@ -22,21 +22,21 @@ pub struct PayloadFlags {
     pub raw: bool,
     /// The reason, for the audit log.
     #[command(flatten)]
-    pub look: LookFlags,
+    pub look: ViewReasonArgs,
 }
 
 /// How bodies are shown.
 #[derive(Clone)]
-pub struct Payload {
+pub struct PayloadFormatter {
     raw: bool,
     redactor: Redactor,
 }
 
-impl PayloadFlags {
+impl PayloadArgs {
     /// How to show bodies. `None` if they were not asked for, and so are not fetched.
-    pub fn wanted(&self, context: &Context<'_>) -> Result<Option<Payload>> {
+    pub fn formatter(&self, context: &Context<'_>) -> Result<Option<PayloadFormatter>> {
         if self.payload || self.raw {
-            Payload::new(context, self.raw).map(Some)
+            PayloadFormatter::new(context, self.raw).map(Some)
         } else {
             Ok(None)
         }
@@ -47,11 +47,11 @@ impl PayloadFlags {
 ///
 /// Fails if the configuration file cannot be read, because the keys to hide are then unknown.
 pub fn redactor(settings: &Settings) -> Result<Redactor> {
-    settings.redact_keys.known("which keys to redact")?;
+    settings.redact_keys.require("which keys to redact")?;
     Ok(settings.redactor())
 }
 
-impl Payload {
+impl PayloadFormatter {
     pub fn new(context: &Context<'_>, raw: bool) -> Result<Self> {
         let redactor = if raw {
             Redactor::default()
@@ -63,7 +63,7 @@ impl Payload {
 
     /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration
     /// cannot be read, they are still shown, redacted by the built-in keys.
-    pub fn for_record(settings: &Settings, raw: bool) -> Self {
+    pub fn for_audit_log(settings: &Settings, raw: bool) -> Self {
         Self {
             raw,
             redactor: settings.redactor(),

@@ -7,13 +7,13 @@ use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::signature::signature;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::output::format::{Cell, Column, Lookup, WordAt};
-use crate::store::service::filters::verdict_filter::{Subject, judge};
-use crate::store::{Decoded, ReadTx};
+use crate::output::format::{Cell, Column, ColumnLookup, TimedStatus};
+use crate::store::service::filters::verdict_filter::{JudgedRow, judge};
+use crate::store::{DecodedRow, ReadTx};
 
 /// The result of judging a work row. The default stands for a row that was not judged.
 #[derive(Clone, Debug, Default)]
-pub struct Judged {
+pub struct RowJudgement {
     /// `None` if nothing has failed.
     pub judgement: Option<Judgement>,
     /// Whether the same error came up so often that it is poison.
@@ -22,17 +22,20 @@ pub struct Judged {
 
 /// Judges work rows, with one result for each in the same order. Nothing is queried unless
 /// `needs_verdicts`.
-pub async fn judged_rows(
+pub async fn judge_rows(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
     needs_verdicts: bool,
     rows: &[&WorkRow],
-) -> Result<Vec<Judged>> {
+) -> Result<Vec<RowJudgement>> {
     if !needs_verdicts {
-        return Ok(vec![Judged::default(); rows.len()]);
+        return Ok(vec![RowJudgement::default(); rows.len()]);
     }
 
-    let mut subjects: Vec<Subject<'_>> = rows.iter().map(|row| Subject::of_row(row, tx)).collect();
+    let mut subjects: Vec<JudgedRow<'_>> = rows
+        .iter()
+        .map(|row| JudgedRow::from_work_row(row, tx))
+        .collect();
     let judgements = judge(tx, &filter.judge, &mut subjects).await?;
     let repeats = subjects
         .iter()
@@ -41,25 +44,25 @@ pub async fn judged_rows(
     Ok(judgements
         .into_iter()
         .zip(repeats)
-        .map(|(judgement, repeats)| Judged { judgement, repeats })
+        .map(|(judgement, repeats)| RowJudgement { judgement, repeats })
         .collect())
 }
 
 /// Judges dead letters, with one result for each in the same order. Unreadable ones get `None`.
-pub async fn judged_letters(
+pub async fn judge_letters(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
     needs_verdicts: bool,
-    letters: &[Decoded<DeadLetter>],
+    letters: &[DecodedRow<DeadLetter>],
 ) -> Result<Vec<Option<Judgement>>> {
     if !needs_verdicts {
         return Ok(vec![None; letters.len()]);
     }
 
-    let mut subjects: Vec<Subject<'_>> = letters
+    let mut subjects: Vec<JudgedRow<'_>> = letters
         .iter()
-        .filter_map(Decoded::as_read)
-        .map(|letter| Subject::of_letter(letter, tx))
+        .filter_map(DecodedRow::as_read)
+        .map(|letter| JudgedRow::from_dead_letter(letter, tx))
         .collect();
     let mut judgements = judge(tx, &filter.judge, &mut subjects).await?.into_iter();
 
@@ -75,9 +78,9 @@ pub fn verdict_cell(judgement: Option<&Judgement>) -> Cell {
             verdict: Verdict::Retry,
             attempts_used_up: true,
             ..
-        }) => WordAt {
+        }) => TimedStatus {
             word: Verdict::Retry.name(),
-            shown: "retry (attempts used up)",
+            label: "retry (attempts used up)",
             at: None,
         }
         .into(),
@@ -105,17 +108,17 @@ pub const VERDICT: Column = Column::new(
     "recommended action for the error: retry, compensate, quarantine, probe or page; null if \
      nothing has failed",
 )
-.wide()
-.needs(Lookup::Verdict);
+.wide_only()
+.requires_lookup(ColumnLookup::Verdict);
 
 /// This is a column of its own because running out of attempts does not change the verdict.
 pub const ATTEMPTS_USED_UP: Column = Column::new(
     "attempts_used_up",
     "whether the maximum attempts for a transient error were reached; null if nothing has failed",
 )
-.wide()
-.needs(Lookup::Verdict);
+.wide_only()
+.requires_lookup(ColumnLookup::Verdict);
 
 pub const RULE: Column = Column::new("rule", "the rule that determined the verdict")
-    .wide()
-    .needs(Lookup::Verdict);
+    .wide_only()
+    .requires_lookup(ColumnLookup::Verdict);

@@ -9,18 +9,18 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::text::escape_terminal;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::session::context::Context;
 use crate::settings::Settings;
-use crate::store::Request;
+use crate::store::OperationSpec;
 
 // These flags have their own argument ids, which keep them apart from the `--reason` that a change
 // requires.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
-pub struct LookFlags {
+pub struct ViewReasonArgs {
     /// Reason for viewing, for the audit log. Views are logged in production and as listed by
     /// `whizbang policy show` [env: WHIZBANG_REASON]
     #[arg(long = "reason", id = "look_reason", value_name = "TEXT")]
@@ -30,9 +30,9 @@ pub struct LookFlags {
     pub ticket: Option<String>,
 }
 
-impl LookFlags {
+impl ViewReasonArgs {
     /// The reason and the ticket as they are recorded.
-    pub fn why(&self, settings: &Settings) -> ActionReason {
+    pub fn action_reason(&self, settings: &Settings) -> ActionReason {
         let ticket = self
             .ticket
             .as_ref()
@@ -102,7 +102,7 @@ pub async fn record(
 ) {
     selection["messages"] = json!(messages);
     let recorded = match request(context, why, selection) {
-        Ok(request) => context.store.record_look(service, &request, messages).await,
+        Ok(request) => context.store.record_view(service, &request, messages).await,
         Err(error) => Err(error),
     };
     let Err(error) = recorded else { return };
@@ -124,10 +124,10 @@ pub async fn record(
     ));
 }
 
-fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Result<Request> {
-    Ok(Request {
+fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Result<OperationSpec> {
+    Ok(OperationSpec {
         operation_id: Uuid::now_v7(),
-        action: Action::Look,
+        action: ChangeAction::Look,
         actor: context.actor()?,
         reason: why.reason.clone(),
         ticket: why.ticket.clone(),

@@ -4,22 +4,23 @@
 use serde_json::json;
 
 use crate::domain::invariant::{
-    Invariant, Query, RepairPolicy, Severity, Verdict, Violation, merged,
+    Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict, RepairPolicy, Violation,
+    merge_by_key,
 };
-use crate::domain::saga::Definition;
-use crate::domain::saga::repair::State;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::repair::RepairState;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::operator::findings::{InvariantCheck, unsettled};
+use crate::store::operator::findings::{InvariantCheck, unresolved};
 use crate::store::operator::repairs;
 
 /// Records violations of one of the saga's own invariants, and returns those that nobody has
 /// settled.
 ///
 /// If this role may not record findings, it returns all of them.
-pub async fn keep(
+pub async fn record(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     service: &str,
     invariant_name: &str,
     repair: RepairPolicy,
@@ -27,8 +28,8 @@ pub async fn keep(
 ) -> Result<Vec<Violation>> {
     let invariant = Invariant {
         name: definition.own_invariant(invariant_name),
-        query: Query::Configured(String::new()),
-        severity: Severity::Critical,
+        query: InvariantQuery::Configured(String::new()),
+        severity: InvariantSeverity::Critical,
         repair,
         saga: Some(definition.name.clone()),
         timeout: None,
@@ -38,7 +39,7 @@ pub async fn keep(
         return Ok(violations);
     };
 
-    let violations = match merged(violations.clone()) {
+    let violations = match merge_by_key(violations.clone()) {
         Ok(merged) => merged,
         Err(why) => {
             context
@@ -49,9 +50,9 @@ pub async fn keep(
     };
 
     let verdict = if violations.is_empty() {
-        Verdict::Holds
+        InvariantVerdict::Holds
     } else {
-        Verdict::Violated
+        InvariantVerdict::Violated
     };
     let check = InvariantCheck {
         invariant: &invariant,
@@ -63,7 +64,7 @@ pub async fn keep(
     };
 
     match context.store.record_check(service, &check).await {
-        Ok(recorded) => Ok(unsettled(violations, &recorded)),
+        Ok(recorded) => Ok(unresolved(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
             context.console.warn(&format!(
                 "findings were not recorded: {}",
@@ -76,18 +77,18 @@ pub async fn keep(
 }
 
 /// Records failed compensations as findings.
-pub async fn failed_compensations(
+pub async fn record_failed_compensations(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     service: &str,
 ) -> Result<()> {
     let recorded = context
         .store
-        .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
+        .read(async |tx| repairs::for_sagas(tx, &definition.name, None).await)
         .await?;
     let violations = recorded
         .into_iter()
-        .filter(|repair| repair.state == State::CompensationFailed)
+        .filter(|repair| repair.state == RepairState::CompensationFailed)
         .map(|repair| Violation {
             key: repair.saga_id.clone(),
             saga_id: Some(repair.saga_id),
@@ -101,7 +102,7 @@ pub async fn failed_compensations(
         .collect();
 
     let name = "compensation-failed";
-    keep(
+    record(
         context,
         definition,
         service,

@@ -7,16 +7,16 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::process;
-use crate::domain::saga::Definition;
-use crate::domain::saga::call::{Answer, Callee, Probe, arguments};
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::call::{ProbeAnswer, SagaCallee, SagaProbe, arguments};
 use crate::domain::saga::repair::ParticipantAnswer;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::service::sagas;
 
 #[derive(Clone, Debug)]
-pub struct Reply {
-    pub answer: Answer,
+pub struct ProbeReply {
+    pub answer: ProbeAnswer,
     /// Anything else that the participant returned.
     pub details: Option<Value>,
     pub took: Duration,
@@ -24,38 +24,38 @@ pub struct Reply {
 
 /// Runs probes at a limited rate per second, and counts the answers.
 #[derive(Clone, Copy, Debug)]
-pub struct Questions {
+pub struct Prober {
     pause: Duration,
     last: Option<Instant>,
-    pub asked: u64,
+    pub probes_run: u64,
     /// How many of the answers were unknown.
     pub unknown: u64,
 }
 
-impl Questions {
-    pub fn at(rate: u32) -> Self {
+impl Prober {
+    pub fn with_rate(rate: u32) -> Self {
         Self {
             pause: Duration::from_secs(1) / rate.max(1),
             last: None,
-            asked: 0,
+            probes_run: 0,
             unknown: 0,
         }
     }
 
     /// Asks one participant about one saga, as soon as the rate limit allows.
-    pub async fn ask(
+    pub async fn probe(
         &mut self,
         context: &mut Context<'_>,
-        probe: &Probe,
+        probe: &SagaProbe,
         saga_id: &str,
-    ) -> Result<Reply> {
+    ) -> Result<ProbeReply> {
         if let Some(last) = self.last {
             tokio::time::sleep(self.pause.saturating_sub(last.elapsed())).await;
         }
 
         self.last = Some(Instant::now());
         let reply = run_probe(context, probe, saga_id).await?;
-        self.asked += 1;
+        self.probes_run += 1;
         if reply.answer.why().is_some() {
             self.unknown += 1;
         }
@@ -63,15 +63,15 @@ impl Questions {
     }
 
     /// Asks all participants about one saga.
-    pub async fn ask_all(
+    pub async fn probe_all(
         &mut self,
         context: &mut Context<'_>,
-        definition: &Definition,
+        definition: &SagaDefinition,
         saga_id: &str,
     ) -> Result<Vec<ParticipantAnswer>> {
         let mut replies = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
-            let answer = self.ask(context, probe, saga_id).await?.answer;
+            let answer = self.probe(context, probe, saga_id).await?.answer;
             replies.push(ParticipantAnswer {
                 probe: probe.name.clone(),
                 answer,
@@ -81,28 +81,32 @@ impl Questions {
     }
 }
 
-async fn run_probe(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Reply> {
+async fn run_probe(
+    context: &mut Context<'_>,
+    probe: &SagaProbe,
+    saga_id: &str,
+) -> Result<ProbeReply> {
     let started_at = Instant::now();
-    let (answer, details) = match &probe.call.what {
-        Callee::Sql(sql) => {
+    let (answer, details) = match &probe.call.callee {
+        SagaCallee::Sql(sql) => {
             let timeout = probe.call.timeout;
             let result = context
                 .store
-                .read(async |tx| sagas::ask(tx, &probe.name, sql, saga_id, timeout).await)
+                .read(async |tx| sagas::run_probe(tx, &probe.name, sql, saga_id, timeout).await)
                 .await;
             match result {
                 Ok(answer) => answer,
                 Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-                Err(error) => (Answer::Unknown(error.with_causes()), None),
+                Err(error) => (ProbeAnswer::Unknown(error.with_causes()), None),
             }
         }
-        Callee::Command(command) => match arguments(command, saga_id, &[]) {
+        SagaCallee::Command(command) => match arguments(command, saga_id, &[]) {
             Ok(command) => run_command(&command, probe.call.timeout, context).await,
-            Err(error) => (Answer::Unknown(error.to_string()), None),
+            Err(error) => (ProbeAnswer::Unknown(error.to_string()), None),
         },
     };
 
-    Ok(Reply {
+    Ok(ProbeReply {
         answer,
         details,
         took: started_at.elapsed(),
@@ -113,10 +117,10 @@ async fn run_command(
     command: &[String],
     timeout: Duration,
     context: &Context<'_>,
-) -> (Answer, Option<Value>) {
+) -> (ProbeAnswer, Option<Value>) {
     let result = process::run(command, timeout, &context.env).await;
     match (result.why(), result.output) {
-        (None, Ok(output)) => Answer::of_json(&output),
-        (why, _) => (Answer::Unknown(why.unwrap_or_default()), None),
+        (None, Ok(output)) => ProbeAnswer::from_json(&output),
+        (why, _) => (ProbeAnswer::Unknown(why.unwrap_or_default()), None),
     }
 }

@@ -12,7 +12,7 @@ use crate::session::context::Context;
 use crate::settings::PARENT_SERVER;
 
 /// How long a child gets to cancel its statement after a timeout or a request to stop.
-pub const GRACE: Duration = Duration::from_secs(15);
+pub const GRACE_PERIOD: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The whole environment for a child with the same connection and actor. An empty value in `more`
@@ -58,7 +58,7 @@ pub fn environment<'v>(
         ("WHIZBANG_TIMEOUT", Some(String::new())),
         ("WHIZBANG_ACTOR", flags.actor.clone()),
         // The parent's locks and data are valid only on its own server.
-        (PARENT_SERVER, Some(context.store.target().place())),
+        (PARENT_SERVER, Some(context.store.target().server_locator())),
     ];
 
     let mut env = context.env.clone();
@@ -90,7 +90,7 @@ impl Drop for ChildGuard {
         // SIGTERM lets the child roll back. It may have exited in the meantime.
         let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
         let started_at = Instant::now();
-        while started_at.elapsed() < GRACE {
+        while started_at.elapsed() < GRACE_PERIOD {
             if !matches!(self.0.try_wait(), Ok(None)) {
                 return;
             }

@@ -7,12 +7,12 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::base::text::contains_control;
 use crate::domain::change::Actor;
-use crate::domain::invariant::{BuiltIn, Invariant};
-use crate::domain::request::{CommandParts, Confirmed};
+use crate::domain::invariant::{BuiltInInvariant, Invariant};
+use crate::domain::request::{CommandParts, ConfirmedPreview};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::Globals;
-use crate::invocation::suggest::{Command, command};
-use crate::output::format::{Kind, Summary};
+use crate::flags::global::GlobalArgs;
+use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::output::format::{ReportKind, Summary};
 use crate::output::terminal::{Console, Transcript};
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
@@ -21,33 +21,33 @@ pub struct Context<'a> {
     pub console: &'a mut Console,
     pub settings: Settings,
     pub store: Store,
-    pub globals: Globals,
+    pub globals: GlobalArgs,
     pub env: Env,
     /// The command line after redaction, for the audit log.
     pub argv: Vec<String>,
     /// Whether `WHIZBANG_NOW` fixes the clock, which is otherwise taken from the server.
-    pub clock_is_given: bool,
+    pub clock_is_fixed: bool,
     /// The answer to the prompt for a reason, which a command asks only once.
     pub typed_reason: OnceCell<String>,
-    pub route: Route,
+    pub route: ChangeRoute,
 }
 
 /// How a change reaches the database.
 #[derive(Default)]
-pub enum Route {
+pub enum ChangeRoute {
     #[default]
     Direct,
     /// This role can't write, so it asks a runner to execute this command.
     ToRunner(CommandParts),
     /// This is a runner, which executes a request.
-    OnRunner(Box<Requested>),
+    OnRunner(Box<RunnerRequest>),
 }
 
 /// The request that a runner is executing.
-pub struct Requested {
+pub struct RunnerRequest {
     /// The id of the request, and of its operation.
     pub id: Uuid,
-    pub confirmed: Option<Confirmed>,
+    pub confirmed: Option<ConfirmedPreview>,
     /// Whether this continues an earlier attempt that was interrupted.
     pub is_takeover: bool,
     /// What the engine printed. The rest of a command also runs on the requester's side.
@@ -56,7 +56,7 @@ pub struct Requested {
 
 impl Context<'_> {
     /// Makes a context that prints to another console. It takes this one's connection with it.
-    pub fn hand_over<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
+    pub fn with_console<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
         let unconnected = self.store.another();
         Context {
             console,
@@ -65,31 +65,31 @@ impl Context<'_> {
             globals: self.globals.clone(),
             env: self.env.clone(),
             argv: self.argv.clone(),
-            clock_is_given: self.clock_is_given,
+            clock_is_fixed: self.clock_is_fixed,
             typed_reason: OnceCell::new(),
-            route: Route::Direct,
+            route: ChangeRoute::Direct,
         }
     }
 
     pub fn is_requester(&self) -> bool {
-        matches!(self.route, Route::ToRunner(_))
+        matches!(self.route, ChangeRoute::ToRunner(_))
     }
 
     /// On a runner, what the requester saw at the prompt.
-    pub fn confirmed(&self) -> Option<&Confirmed> {
+    pub fn confirmed(&self) -> Option<&ConfirmedPreview> {
         match &self.route {
-            Route::OnRunner(requested) => requested.confirmed.as_ref(),
-            Route::Direct | Route::ToRunner(_) => None,
+            ChangeRoute::OnRunner(requested) => requested.confirmed.as_ref(),
+            ChangeRoute::Direct | ChangeRoute::ToRunner(_) => None,
         }
     }
 
     pub fn is_takeover(&self) -> bool {
-        matches!(&self.route, Route::OnRunner(requested) if requested.is_takeover)
+        matches!(&self.route, ChangeRoute::OnRunner(requested) if requested.is_takeover)
     }
 
     /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
     pub fn adopt_server_clock(&mut self) {
-        if !self.clock_is_given
+        if !self.clock_is_fixed
             && let Some(now) = self.store.server_now()
         {
             self.console.layout_mut().now = now;
@@ -116,7 +116,12 @@ impl Context<'_> {
 
     /// Prints a report whose rows are all in memory, and gives the exit code of a command that only
     /// reads.
-    pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
+    pub fn emit<R>(
+        &mut self,
+        kind: &ReportKind<R>,
+        rows: &[R],
+        summary: &Summary,
+    ) -> Result<ExitStatus> {
         self.adopt_server_clock();
         let summary = with_left_out(summary.clone(), &self.store);
         self.console.emit(kind, rows, None, &summary)?;
@@ -124,7 +129,7 @@ impl Context<'_> {
     }
 
     /// Suggests a command to run next. Machine formats omit this.
-    pub fn next_step(&mut self, what: &str, command: &Command) {
+    pub fn next_step(&mut self, what: &str, command: &SuggestedCommand) {
         if self.console.layout().is_for_people() {
             self.console.suggest(&format!("{what}: {}", command.line()));
         }
@@ -147,9 +152,9 @@ impl Context<'_> {
         let configured = self
             .settings
             .invariants
-            .known("which invariants are defined")?;
+            .require("which invariants are defined")?;
         let mut invariants = configured.value.clone();
-        invariants.extend(BuiltIn::ALL.map(Invariant::from));
+        invariants.extend(BuiltInInvariant::ALL.map(Invariant::from));
         Ok(invariants)
     }
 
@@ -185,7 +190,7 @@ impl Context<'_> {
             name,
             os_user,
             host,
-            within,
+            parent_operation: within,
             environment: self.settings.environment_name(),
         })
     }

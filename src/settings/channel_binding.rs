@@ -2,10 +2,10 @@
 //!
 //! The hint offers settings that verify the server instead, in the syntax that the user wrote.
 
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use crate::error::{Error, Result};
 
-pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
+pub(super) fn refuse(lookup: &ParameterLookup<'_>) -> Result<()> {
     let Some(setting) = lookup.value("channel_binding") else {
         return Ok(());
     };
@@ -40,7 +40,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
 }
 
 /// Suggests `replacements`, as parameters of the connection string or else as variables.
-fn replacement_hint(lookup: &Lookup<'_>, replacements: &[&str]) -> String {
+fn replacement_hint(lookup: &ParameterLookup<'_>, replacements: &[&str]) -> String {
     let Some(string) = lookup
         .string_with("channel_binding")
         .or_else(|| lookup.string_with("sslmode"))

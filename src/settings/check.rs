@@ -7,20 +7,20 @@ use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Configuration, ProfileFile, config_path};
-use super::flags::SettingsFlags;
-use super::lookup::Lookup;
+use super::flags::ConnectionArgs;
+use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use super::passfile::is_open_to_others;
-use super::problems::Problems;
-use super::resolve::{Settings, connect_timeout_of, gather};
+use super::problems::ConfigProblems;
+use super::resolve::{Settings, connect_timeout_of, resolve_collecting_problems};
 use super::{input, target};
 use crate::error::Error;
 use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Severity {
+pub enum ConfigSeverity {
     /// For information only.
-    Fine,
+    Info,
     /// Works, but should be looked at.
     Warning,
     /// Commands fail with exit code 78 (or 2, for flags).
@@ -28,16 +28,16 @@ pub enum Severity {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    pub severity: Severity,
+pub struct ConfigFinding {
+    pub severity: ConfigSeverity,
     /// What was found, with causes; never a password.
     pub message: String,
     /// What to do, each a sentence that starts with an imperative.
     pub remedies: Vec<String>,
 }
 
-impl Finding {
-    fn new(severity: Severity, message: impl Into<String>) -> Self {
+impl ConfigFinding {
+    fn new(severity: ConfigSeverity, message: impl Into<String>) -> Self {
         Self {
             severity,
             message: message.into(),
@@ -46,16 +46,16 @@ impl Finding {
     }
 
     fn info(message: impl Into<String>) -> Self {
-        Self::new(Severity::Fine, message)
+        Self::new(ConfigSeverity::Info, message)
     }
 
     fn warning(message: impl Into<String>) -> Self {
-        Self::new(Severity::Warning, message)
+        Self::new(ConfigSeverity::Warning, message)
     }
 
     fn from_error(error: &Error) -> Self {
         Self {
-            severity: Severity::Error,
+            severity: ConfigSeverity::Error,
             message: error.with_causes(),
             remedies: error.hints().to_vec(),
         }
@@ -67,20 +67,25 @@ impl Finding {
     }
 }
 
-pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
+pub fn check(flags: &ConnectionArgs, env: &Env) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     findings.extend(check_file(env));
 
     // Report errors in the file even if this run would not need it.
-    let mut file_problems = Problems::default();
+    let mut file_problems = ConfigProblems::default();
     if let Some(configuration) = file::load(env, &mut file_problems) {
         findings.extend(check_configuration(flags, env, &configuration));
     }
-    findings.extend(file_problems.into_all().iter().map(Finding::from_error));
+    findings.extend(
+        file_problems
+            .into_all()
+            .iter()
+            .map(ConfigFinding::from_error),
+    );
 
-    let mut problems = Problems::default();
-    let settings = gather(flags, env, &mut problems);
-    for finding in problems.into_all().iter().map(Finding::from_error) {
+    let mut problems = ConfigProblems::default();
+    let settings = resolve_collecting_problems(flags, env, &mut problems);
+    for finding in problems.into_all().iter().map(ConfigFinding::from_error) {
         // The active profile was already checked with the others.
         if !findings
             .iter()
@@ -93,7 +98,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     if flags.database_url.as_deref().is_some_and(contains_password) {
         let message = "the password in --database-url is visible to other users of this machine";
         let remedy = "use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass";
-        findings.push(Finding::warning(message).with_remedy(remedy));
+        findings.push(ConfigFinding::warning(message).with_remedy(remedy));
     }
 
     if let Some(settings) = settings {
@@ -102,20 +107,21 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     findings
 }
 
-fn describe_settings(settings: &Settings) -> Vec<Finding> {
+fn describe_settings(settings: &Settings) -> Vec<ConfigFinding> {
     let target = &settings.target;
-    let mut findings: Vec<Finding> = target.notes.iter().map(Finding::warning).collect();
-    findings.push(Finding::info(describe_target(settings)));
-    findings.push(Finding::info(target.origins()));
-    findings.push(Finding::info(format!(
+    let mut findings: Vec<ConfigFinding> =
+        target.notes.iter().map(ConfigFinding::warning).collect();
+    findings.push(ConfigFinding::info(describe_target(settings)));
+    findings.push(ConfigFinding::info(target.origins()));
+    findings.push(ConfigFinding::info(format!(
         "the connection is {}",
         target.protection()
     )));
 
-    let rules = &settings.judge.shown().rules;
+    let rules = &settings.judge.or_default().rules;
     if !rules.is_empty() {
         let names: Vec<&str> = rules.iter().map(|rule| rule.name.as_str()).collect();
-        findings.push(Finding::info(format!(
+        findings.push(ConfigFinding::info(format!(
             "these rules classify errors before the built-in rules apply: {}",
             names.join(", ")
         )));
@@ -136,16 +142,20 @@ fn describe_target(settings: &Settings) -> String {
     }
 }
 
-fn check_file(env: &Env) -> Option<Finding> {
+fn check_file(env: &Env) -> Option<ConfigFinding> {
     let path = config_path(env)?;
     let shown = env.display(&path);
     if !path.exists() {
-        return Some(Finding::info(format!("no configuration file at {shown}")));
+        return Some(ConfigFinding::info(format!(
+            "no configuration file at {shown}"
+        )));
     }
 
     if is_exposed(&path) {
         let message = format!("{shown} contains a password and is readable by other users");
-        return Some(Finding::warning(message).with_remedy(format!("run `chmod 600 {shown}`")));
+        return Some(
+            ConfigFinding::warning(message).with_remedy(format!("run `chmod 600 {shown}`")),
+        );
     }
 
     // `check` reports unreadable and invalid files.
@@ -171,11 +181,11 @@ fn contains_password(url: &str) -> bool {
 }
 
 fn check_configuration(
-    flags: &SettingsFlags,
+    flags: &ConnectionArgs,
     env: &Env,
     configuration: &Configuration,
-) -> Vec<Finding> {
-    let Some(shown) = &configuration.shown else {
+) -> Vec<ConfigFinding> {
+    let Some(shown) = &configuration.display_path else {
         return Vec::new();
     };
 
@@ -187,14 +197,14 @@ fn check_configuration(
 }
 
 /// Lists the profiles and the sagas.
-fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<Finding> {
+fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<ConfigFinding> {
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
     let profiles = if names.is_empty() {
         "no profile".to_owned()
     } else {
         names.join(", ")
     };
-    let mut findings = vec![Finding::info(format!(
+    let mut findings = vec![ConfigFinding::info(format!(
         "{shown} is readable and has {profiles}"
     ))];
 
@@ -208,7 +218,7 @@ fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<Finding>
         .collect();
     if !sagas.is_empty() {
         let message = format!("{shown} defines these sagas: {}", sagas.join(", "));
-        findings.push(Finding::info(message));
+        findings.push(ConfigFinding::info(message));
     }
     findings
 }
@@ -219,10 +229,10 @@ fn profile_exists(configuration: &Configuration, name: &str) -> bool {
 
 /// Reports unknown profiles in `default_profile` and in the classification settings.
 fn check_profile_references(
-    flags: &SettingsFlags,
+    flags: &ConnectionArgs,
     configuration: &Configuration,
     shown: &str,
-) -> Vec<Finding> {
+) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     if let Some(name) = &configuration.default_profile
         && !profile_exists(configuration, &name.value)
@@ -232,12 +242,12 @@ fn check_profile_references(
             "default_profile in {shown} refers to `{}`, which does not exist",
             name.value
         );
-        findings.push(Finding::new(Severity::Error, message));
+        findings.push(ConfigFinding::new(ConfigSeverity::Error, message));
     }
 
     for (section, name) in configuration.classification.profile_references() {
         if !profile_exists(configuration, name) {
-            findings.push(Finding::warning(format!(
+            findings.push(ConfigFinding::warning(format!(
                 "{section} in {shown} refers to the profile `{name}`, which does not exist"
             )));
         }
@@ -247,7 +257,7 @@ fn check_profile_references(
 
 /// Checks every profile. It runs no `url_command`; resolving the settings does that for the active
 /// profile.
-fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<Finding> {
+fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     for (name, profile) in &configuration.profiles {
         let origin = Origin::Profile {
@@ -257,7 +267,7 @@ fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<
 
         for problem in profile_problems(profile, origin, env).into_all() {
             // A bad variable affects every profile.
-            let finding = Finding::from_error(&problem);
+            let finding = ConfigFinding::from_error(&problem);
             if !findings.contains(&finding) {
                 findings.push(finding);
             }
@@ -267,7 +277,7 @@ fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<
 }
 
 /// Lists the invariants and reports references to unknown profiles.
-fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<Finding> {
+fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     let names: Vec<_> = configuration
         .invariants
@@ -276,14 +286,14 @@ fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<Finding> 
         .collect();
     if !names.is_empty() {
         let message = format!("{shown} defines these invariants: {}", names.join(", "));
-        findings.push(Finding::info(message));
+        findings.push(ConfigFinding::info(message));
     }
 
     for invariant in &configuration.invariants {
         let name = invariant.name.as_deref().unwrap_or_default();
         for profile in invariant.profiles.iter().flatten() {
             if !profile_exists(configuration, profile) {
-                findings.push(Finding::warning(format!(
+                findings.push(ConfigFinding::warning(format!(
                     "invariant {name} in {shown} refers to the profile {profile}, which does not \
                      exist"
                 )));
@@ -294,23 +304,24 @@ fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<Finding> 
 }
 
 /// The errors that a command would report if it used this profile.
-fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> Problems {
-    let mut problems = Problems::default();
+fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> ConfigProblems {
+    let mut problems = ConfigProblems::default();
     if let Some(schema) = &profile.schema {
-        problems.keep(input::refuse_bad_name("schema", schema, &origin));
+        problems.ok_or_record(input::refuse_bad_name("schema", schema, &origin));
     }
 
     if let Some(timeout) = profile.statement_timeout {
         let timeout = Sourced::new(timeout, origin.clone());
-        problems.keep(input::refuse_beyond_server(&timeout));
+        problems.ok_or_record(input::refuse_beyond_server(&timeout));
     }
 
     if let Some(url) = &profile.url
-        && let Some(url) = problems.keep(ConnectionString::parse(url, &origin))
-        && let Some(lookup) = problems.keep(Lookup::open(Some(&Sourced::new(url, origin)), env))
+        && let Some(url) = problems.ok_or_record(ConnectionString::parse(url, &origin))
+        && let Some(lookup) =
+            problems.ok_or_record(ParameterLookup::open(Some(&Sourced::new(url, origin)), env))
     {
         target::resolve(&lookup, env, &mut problems);
-        problems.keep(connect_timeout_of(&lookup));
+        problems.ok_or_record(connect_timeout_of(&lookup));
     }
 
     problems

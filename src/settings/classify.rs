@@ -10,12 +10,13 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{Fault, key_problem, key_problems, parsed};
+use super::file::{ConfigFault, key_problem, key_problems, parsed};
 use super::profile::applies_to;
 use crate::base::glob::Glob;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
-    ExceptionName, Judge, Limits, Override, Pattern, RULES, Rule, StatusCondition, Verdict,
+    ConfiguredRule, ErrorPattern, ExceptionName, Judge, JudgementLimits, LimitsOverride, RULES,
+    StatusCondition, Verdict,
 };
 use crate::domain::signature::ErrorSignature;
 
@@ -37,15 +38,15 @@ pub(super) struct ClassifyFile {
     #[serde(default, deserialize_with = "one_or_many")]
     error_contains: Vec<String>,
     #[serde(default, deserialize_with = "one_or_many")]
-    error_matches: Vec<Pattern>,
+    error_matches: Vec<ErrorPattern>,
     #[serde(default, deserialize_with = "one_or_many")]
     signature: Vec<ErrorSignature>,
     profiles: Option<Vec<String>>,
 }
 
 impl ClassifyFile {
-    fn into_rule(self) -> Option<Rule> {
-        Some(Rule {
+    fn into_rule(self) -> Option<ConfiguredRule> {
+        Some(ConfiguredRule {
             name: self.name?,
             verdict: self.verdict?,
             message_types: self.message_type,
@@ -88,8 +89,8 @@ struct ByTypeFile {
 }
 
 impl ByTypeFile {
-    fn into_override(self) -> Option<Override> {
-        Some(Override {
+    fn into_override(self) -> Option<LimitsOverride> {
+        Some(LimitsOverride {
             message_type: self.message_type?,
             attempts: self.attempts,
             same_error: self.same_error,
@@ -99,12 +100,12 @@ impl ByTypeFile {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Classification {
+pub(super) struct ClassificationConfig {
     pub rules: Vec<ClassifyFile>,
     pub judgement: JudgementFile,
 }
 
-impl Classification {
+impl ClassificationConfig {
     /// Builds a judge from the sections that apply to `profile`.
     pub fn into_judge(self, profile: Option<&str>) -> Judge {
         let rules = self
@@ -115,8 +116,8 @@ impl Classification {
             .collect();
 
         let judgement = self.judgement;
-        let default = Limits::default();
-        let limits = Limits {
+        let default = JudgementLimits::default();
+        let limits = JudgementLimits {
             attempts: judgement.attempts.unwrap_or(default.attempts),
             same_error: judgement.same_error.unwrap_or(default.same_error),
             after_retries: judgement.after_retries.unwrap_or(default.after_retries),
@@ -156,25 +157,25 @@ impl Classification {
 }
 
 /// Validates `[[classify]]`.
-pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<Fault>) {
+pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<ConfigFault>) {
     let mut names = Vec::new();
     for_each_table(rules, "classify", faults, |at, path, keys, faults| {
         rule_problems(at, path, keys, faults);
 
         if let Some(name) = keys.get("name").and_then(|name| name.get_ref().as_str()) {
             if let Some(message) = rule_name_problem(path, name, &names) {
-                faults.push(Fault::new(at, message));
+                faults.push(ConfigFault::new(at, message));
             }
             names.push(name.to_owned());
         }
     });
 }
 
-fn rule_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
+fn rule_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     key_problems::<ClassifyFile>(keys, path, faults);
     for required in ["name", "verdict"] {
         if !keys.contains_key(required) {
-            faults.push(Fault::new(at, format!("{path} has no {required}")));
+            faults.push(ConfigFault::new(at, format!("{path} has no {required}")));
         }
     }
 
@@ -183,7 +184,7 @@ fn rule_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<Fau
         .any(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
     if !has_condition {
         let message = format!("{path} has no condition, so it would match everything");
-        faults.push(Fault::new(at, message));
+        faults.push(ConfigFault::new(at, message));
     }
 }
 
@@ -202,7 +203,7 @@ fn rule_name_problem(path: &str, name: &str, earlier_names: &[String]) -> Option
 }
 
 /// Validates `[judgement]`.
-pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
+pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (key, value) in keys.iter() {
         if key.get_ref() == "by_type" {
             for_each_table(value, "judgement.by_type", faults, by_type_problems);
@@ -212,10 +213,10 @@ pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
     }
 }
 
-fn by_type_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
+fn by_type_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     key_problems::<ByTypeFile>(keys, path, faults);
     if !keys.contains_key("message_type") {
-        faults.push(Fault::new(at, format!("{path} has no message_type")));
+        faults.push(ConfigFault::new(at, format!("{path} has no message_type")));
     }
 }
 
@@ -224,12 +225,12 @@ fn by_type_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<
 fn for_each_table(
     value: &Spanned<DeValue<'_>>,
     name: &str,
-    faults: &mut Vec<Fault>,
-    mut validate: impl FnMut(usize, &str, &DeTable<'_>, &mut Vec<Fault>),
+    faults: &mut Vec<ConfigFault>,
+    mut validate: impl FnMut(usize, &str, &DeTable<'_>, &mut Vec<ConfigFault>),
 ) {
     let not_tables = format!("{name} is not an array of tables; write [[{name}]]");
     let DeValue::Array(items) = value.get_ref() else {
-        faults.push(Fault::new(value.span().start, not_tables));
+        faults.push(ConfigFault::new(value.span().start, not_tables));
         return;
     };
 
@@ -237,7 +238,7 @@ fn for_each_table(
         let at = item.span().start;
         match item.get_ref() {
             DeValue::Table(keys) => validate(at, &format!("{name}[{}]", index + 1), keys, faults),
-            _ => faults.push(Fault::new(at, &not_tables)),
+            _ => faults.push(ConfigFault::new(at, &not_tables)),
         }
     }
 }

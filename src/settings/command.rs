@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use super::env::Env;
 use super::mask::{Secret, printable};
 use super::origin::Origin;
-use super::variables::ASKS_FOR_COMPLETIONS;
+use super::variables::COMPLETION_VARIABLE;
 use crate::error::{Error, Result};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -44,7 +44,7 @@ impl SecretCommand {
     /// Runs `sh -c command` and returns its trimmed standard output.
     pub(super) fn output(&self) -> Result<Secret> {
         // The command might prompt, and the user has only pressed Tab.
-        if self.env.var(ASKS_FOR_COMPLETIONS).is_some() {
+        if self.env.var(COMPLETION_VARIABLE).is_some() {
             return Err(Error::config(format!(
                 "{} is not run during shell completion",
                 self.key

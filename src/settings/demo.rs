@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use super::env::Env;
-use super::flags::SettingsFlags;
+use super::flags::ConnectionArgs;
 
 /// The demo's operator and approver. The user's configuration may not use these names.
 pub(super) const DEMO_PROFILES: [&str; 2] = ["demo", "demo-approver"];
@@ -28,7 +28,7 @@ pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
 }
 
 /// Whether a flag or variable selects a demo profile.
-pub(super) fn is_selected(flags: &SettingsFlags, env: &Env) -> bool {
+pub(super) fn is_selected(flags: &ConnectionArgs, env: &Env) -> bool {
     match (&flags.database_url, &flags.profile) {
         (_, Some(name)) => is_demo(name),
         (Some(_), None) => false,

@@ -7,8 +7,8 @@ use std::time::Duration;
 use super::origin::Sourced;
 use super::resolve::Settings;
 use super::target::ConnectTarget;
-use crate::domain::judgement::{Judge, Limits};
-use crate::domain::scope::Scope;
+use crate::domain::judgement::{Judge, JudgementLimits};
+use crate::domain::scope::ServiceScope;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingRow {
@@ -48,7 +48,7 @@ impl Settings {
         rows.extend(login_rows(&self.target));
         rows.extend(self.session_rows());
         rows.extend(self.file_rows());
-        rows.extend(judgement_rows(self.judge.shown()));
+        rows.extend(judgement_rows(self.judge.or_default()));
         rows
     }
 
@@ -71,12 +71,15 @@ impl Settings {
     /// The settings that come only from the configuration file.
     fn file_rows(&self) -> Vec<SettingRow> {
         vec![
-            duration_row("retention_items", self.retention_items.shown().as_ref()),
-            list_row("redact_keys", self.redact_keys.shown(), String::as_str),
-            list_row("invariants", self.invariants.shown(), |invariant| {
+            duration_row(
+                "retention_items",
+                self.retention_items.or_default().as_ref(),
+            ),
+            list_row("redact_keys", self.redact_keys.or_default(), String::as_str),
+            list_row("invariants", self.invariants.or_default(), |invariant| {
                 &invariant.name
             }),
-            list_row("sagas", self.sagas.shown(), |saga| &saga.name),
+            list_row("sagas", self.sagas.or_default(), |saga| &saga.name),
         ]
     }
 }
@@ -137,7 +140,7 @@ fn judgement_rows(judge: &Judge) -> Vec<SettingRow> {
     };
 
     let limits = judge.limits;
-    let default = Limits::default();
+    let default = JudgementLimits::default();
     vec![
         classify,
         limit_row("judgement_attempts", limits.attempts, default.attempts),
@@ -212,10 +215,10 @@ fn format_server_options(options: &[(String, String)]) -> String {
         .join(" ")
 }
 
-fn format_scope(scope: &Scope) -> String {
+fn format_scope(scope: &ServiceScope) -> String {
     match scope {
-        Scope::Only => "the only schema with wh_outbox".to_owned(),
-        Scope::Named(schemas) => schemas.join(", "),
-        Scope::All => "all".to_owned(),
+        ServiceScope::Only => "the only schema with wh_outbox".to_owned(),
+        ServiceScope::Named(schemas) => schemas.join(", "),
+        ServiceScope::All => "all".to_owned(),
     }
 }

@@ -36,10 +36,10 @@ enum ConfigLayer {
 
 /// A PostgreSQL connection string. Its password is not kept.
 #[derive(Clone, Debug)]
-pub struct Candidate {
+pub struct DiscoveredConnection {
     pub name: String,
     /// The file or variable, for display.
-    pub place: String,
+    pub location: String,
     /// The host and the database.
     pub server: String,
     /// Whether the service would use it in the current environment.
@@ -52,7 +52,7 @@ pub struct Candidate {
     project: Option<PathBuf>,
 }
 
-impl Candidate {
+impl DiscoveredConnection {
     /// A name for its profile. The templates' `DefaultConnection` says nothing, so that takes the
     /// project's name.
     pub fn profile_name(&self) -> String {
@@ -110,9 +110,9 @@ impl Candidate {
 }
 
 #[derive(Default)]
-pub struct Discovery {
+pub struct DotnetDiscovery {
     /// The effective ones come first.
-    pub candidates: Vec<Candidate>,
+    pub candidates: Vec<DiscoveredConnection>,
     /// Why files and strings were skipped.
     pub skipped: Vec<Error>,
 }
@@ -120,7 +120,7 @@ pub struct Discovery {
 /// Searches a folder, the projects below it and the environment, or reads a single JSON file.
 ///
 /// `environment` decides which strings are effective, and defaults to the one that .NET would use.
-pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Discovery> {
+pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<DotnetDiscovery> {
     let mut path = env
         .absolute(path)
         .canonicalize()
@@ -138,7 +138,7 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dis
     let mut scanner = ProjectScanner {
         env,
         root: &path,
-        discovery: Discovery::default(),
+        discovery: DotnetDiscovery::default(),
     };
     if path.is_dir() {
         scanner.scan_folder(&path, MAX_SEARCH_DEPTH);
@@ -187,7 +187,7 @@ fn connection_name(key: &str) -> Option<&str> {
 struct ProjectScanner<'s> {
     env: &'s Env,
     root: &'s Path,
-    discovery: Discovery,
+    discovery: DotnetDiscovery,
 }
 
 impl ProjectScanner<'_> {
@@ -271,9 +271,9 @@ impl ProjectScanner<'_> {
                 continue;
             };
 
-            let candidate = Candidate {
+            let candidate = DiscoveredConnection {
                 name: name.to_owned(),
-                place: place.clone(),
+                location: place.clone(),
                 server: String::new(),
                 is_effective: false,
                 source: UrlSource::File {
@@ -317,9 +317,9 @@ impl ProjectScanner<'_> {
     }
 
     fn add_variable(&mut self, name: String, variable: &str, value: &str) {
-        let candidate = Candidate {
+        let candidate = DiscoveredConnection {
             name,
-            place: format!("${variable}"),
+            location: format!("${variable}"),
             server: String::new(),
             is_effective: false,
             source: UrlSource::Variable {
@@ -333,13 +333,13 @@ impl ProjectScanner<'_> {
     }
 
     /// Fills in the candidate's server from its connection string, and adds it.
-    fn add(&mut self, connection_string: &str, mut candidate: Candidate) {
+    fn add(&mut self, connection_string: &str, mut candidate: DiscoveredConnection) {
         // An empty string is a placeholder that another source fills in.
         if connection_string.trim().is_empty() {
             return;
         }
 
-        let origin = Origin::File(format!("{} ({})", candidate.place, candidate.name));
+        let origin = Origin::File(format!("{} ({})", candidate.location, candidate.name));
         match ConnectionString::parse(connection_string, &origin) {
             Ok(parsed) => {
                 let host = parsed.get("host").unwrap_or_default();

@@ -16,7 +16,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::classify::{
-    Classification, ClassifyFile, JudgementFile, classify_problems, judgement_problems,
+    ClassificationConfig, ClassifyFile, JudgementFile, classify_problems, judgement_problems,
 };
 use super::demo::{DEMO_PROFILES, demo_config_path};
 use super::env::Env;
@@ -24,7 +24,7 @@ use super::fleet::{self, FleetFile};
 use super::invariant::{self, InvariantFile};
 use super::mask::printable;
 use super::origin::{Origin, Sourced};
-use super::problems::Problems;
+use super::problems::ConfigProblems;
 use super::retention::RetentionFile;
 use super::saga::{self, SagaFile};
 use super::url_source::UrlSource;
@@ -48,7 +48,7 @@ pub fn config_path(env: &Env) -> Option<PathBuf> {
 #[derive(Debug, Default)]
 pub(super) struct Configuration {
     /// The file, for display; `None` if there is none.
-    pub shown: Option<String>,
+    pub display_path: Option<String>,
     pub default_profile: Option<Sourced<String>>,
     pub profiles: BTreeMap<String, ProfileFile>,
     pub fleets: BTreeMap<String, FleetFile>,
@@ -57,7 +57,7 @@ pub(super) struct Configuration {
     pub invariants: Vec<InvariantFile>,
     pub sagas: BTreeMap<String, SagaFile>,
     pub retention_items: Option<Sourced<Duration>>,
-    pub classification: Classification,
+    pub classification: ClassificationConfig,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -160,7 +160,7 @@ fn trace_url<'de, D: Deserializer<'de>>(
 
 /// Reads the configuration file, if there is one. On failure, records every problem and returns
 /// `None`.
-pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> {
+pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configuration> {
     let Some(path) = config_path(env) else {
         return Some(Configuration::default());
     };
@@ -180,7 +180,7 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
 
 /// The redactor for a command that does not connect, or `None` if the file is invalid.
 pub fn configured_redactor(env: &Env) -> Option<Redactor> {
-    let configured = load(env, &mut Problems::default())?
+    let configured = load(env, &mut ConfigProblems::default())?
         .redact_keys
         .map(|keys| keys.value);
     Some(Redactor::with_defaults(&configured.unwrap_or_default()))
@@ -188,7 +188,7 @@ pub fn configured_redactor(env: &Env) -> Option<Redactor> {
 
 /// Lists the profile names, including the demo's while it runs. An invalid file contributes none.
 pub fn usable_profiles(env: &Env) -> Vec<String> {
-    let mut problems = Problems::default();
+    let mut problems = ConfigProblems::default();
     let files = [
         load(env, &mut problems),
         load_demo(env, &mut problems).flatten(),
@@ -202,7 +202,7 @@ pub fn usable_profiles(env: &Env) -> Vec<String> {
 }
 
 /// Like [`load`], for the demo. Returns `Some(None)` if the demo has no configuration.
-pub(super) fn load_demo(env: &Env, problems: &mut Problems) -> Option<Option<Configuration>> {
+pub(super) fn load_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Option<Configuration>> {
     match demo_config_path(env) {
         Some(path) => load_from(&path, env, configuration_problems, problems),
         None => Some(None),
@@ -213,10 +213,10 @@ fn load_from(
     path: &Path,
     env: &Env,
     validator: Validator,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<Option<Configuration>> {
     let shown = env.display(path);
-    let Some(text) = problems.keep(read(path, &shown))? else {
+    let Some(text) = problems.ok_or_record(read(path, &shown))? else {
         return Some(None);
     };
     from_text(&text, shown, validator, problems).map(Some)
@@ -226,7 +226,7 @@ fn from_text(
     text: &str,
     shown: String,
     validator: Validator,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<Configuration> {
     let file = parse(text, &shown, validator, problems)?;
     let in_file = || Origin::File(shown.clone());
@@ -247,11 +247,11 @@ fn from_text(
             .retention
             .and_then(|section| section.items)
             .map(|items| Sourced::new(items, in_file())),
-        classification: Classification {
+        classification: ClassificationConfig {
             rules: file.classify,
             judgement: file.judgement,
         },
-        shown: Some(shown),
+        display_path: Some(shown),
     })
 }
 
@@ -265,21 +265,21 @@ pub(super) fn read(path: &Path, shown: &str) -> Result<Option<String>> {
     }
 }
 
-type Validator = fn(&DeTable<'_>, &mut Vec<Fault>);
+type Validator = fn(&DeTable<'_>, &mut Vec<ConfigFault>);
 
 /// Parses the text, or records its problems with their lines.
 fn parse(
     text: &str,
     shown: &str,
     validator: Validator,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<ConfigurationFile> {
     let faults = match validate_and_deserialize(text, validator) {
         Ok(file) => return Some(file),
         Err(faults) => faults,
     };
 
-    for Fault { at, message } in faults.into_iter().take(REPORTED_MISTAKES) {
+    for ConfigFault { at, message } in faults.into_iter().take(REPORTED_MISTAKES) {
         let line = text
             .get(..at)
             .map_or(1, |before| before.matches('\n').count() + 1);
@@ -293,8 +293,8 @@ fn parse(
 fn validate_and_deserialize(
     text: &str,
     validator: Validator,
-) -> Result<ConfigurationFile, Vec<Fault>> {
-    let table = DeTable::parse(text).map_err(|error| vec![Fault::from_toml(&error)])?;
+) -> Result<ConfigurationFile, Vec<ConfigFault>> {
+    let table = DeTable::parse(text).map_err(|error| vec![ConfigFault::from_toml(&error)])?;
 
     let mut faults = Vec::new();
     validator(table.get_ref(), &mut faults);
@@ -302,16 +302,16 @@ fn validate_and_deserialize(
         return Err(faults);
     }
 
-    toml::from_str(text).map_err(|error| vec![Fault::from_toml(&error)])
+    toml::from_str(text).map_err(|error| vec![ConfigFault::from_toml(&error)])
 }
 
 /// A mistake at a position in the configuration file.
-pub(super) struct Fault {
+pub(super) struct ConfigFault {
     at: usize,
     message: String,
 }
 
-impl Fault {
+impl ConfigFault {
     /// `at` is the byte offset in the file.
     pub(super) fn new(at: usize, message: impl AsRef<str>) -> Self {
         Self {
@@ -326,12 +326,12 @@ impl Fault {
 }
 
 /// Validates the user's file, in which the demo's profile names are reserved.
-fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
+fn user_problems(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     if let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) {
         for reserved in DEMO_PROFILES {
             if let Some((name, _)) = profiles.get_key_value(reserved) {
                 let message = format!("the name {reserved} is reserved for the demo");
-                faults.push(Fault::new(name.span().start, message));
+                faults.push(ConfigFault::new(name.span().start, message));
             }
         }
     }
@@ -339,7 +339,7 @@ fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
     configuration_problems(table, faults);
 }
 
-fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
+fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (key, value) in table.iter() {
         match (key.get_ref().as_ref(), value.get_ref()) {
             ("profile", DeValue::Table(profiles)) => profile_problems(profiles, faults),
@@ -371,7 +371,7 @@ fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
         .collect()
 }
 
-fn profile_problems(profiles: &DeTable<'_>, faults: &mut Vec<Fault>) {
+fn profile_problems(profiles: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (name, profile) in profiles.iter() {
         let at = name.span().start;
         let path = format!("profile.{}", name.get_ref());
@@ -389,7 +389,7 @@ pub(super) fn exactly_one_of(
     names: &[&str],
     table: &DeTable<'_>,
     path: &str,
-    faults: &mut Vec<Fault>,
+    faults: &mut Vec<ConfigFault>,
 ) {
     let present: Vec<_> = names
         .iter()
@@ -406,7 +406,7 @@ pub(super) fn exactly_one_of(
                 first.get_ref(),
                 second.get_ref()
             );
-            faults.push(Fault::new(at, message));
+            faults.push(ConfigFault::new(at, message));
         }
         [] => {
             let at = table
@@ -415,14 +415,14 @@ pub(super) fn exactly_one_of(
                 .min()
                 .unwrap_or(0);
             let message = format!("{path} has neither {}", names.join(" nor "));
-            faults.push(Fault::new(at, message));
+            faults.push(ConfigFault::new(at, message));
         }
     }
 }
 
 /// Checks a text that is about to become the user's configuration file.
 pub(super) fn validate(text: &str, shown: &str) -> Result<Configuration> {
-    let mut problems = Problems::default();
+    let mut problems = ConfigProblems::default();
     let configuration = from_text(text, shown.to_owned(), user_problems, &mut problems);
     match problems.into_first() {
         Some(problem) => Err(problem),
@@ -434,7 +434,7 @@ pub(super) fn validate(text: &str, shown: &str) -> Result<Configuration> {
 pub(super) fn key_problems<T: for<'de> Deserialize<'de>>(
     table: &DeTable<'_>,
     path: &str,
-    faults: &mut Vec<Fault>,
+    faults: &mut Vec<ConfigFault>,
 ) {
     for (key, value) in table.iter() {
         key_problem::<T>(key, value, path, faults);
@@ -446,7 +446,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     key: &Spanned<Cow<'_, str>>,
     value: &Spanned<DeValue<'_>>,
     path: &str,
-    faults: &mut Vec<Fault>,
+    faults: &mut Vec<ConfigFault>,
 ) {
     let mut single = DeTable::new();
     single.insert(key.clone(), value.clone());
@@ -467,27 +467,32 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     let expected = message.rsplit(", expected ").next().unwrap_or_default();
     let fault = if message.starts_with("unknown field") {
         let allowed = expected.trim_start_matches("one of ");
-        Fault::new(
+        ConfigFault::new(
             at,
             format!("unknown key `{path}`, expected one of {allowed}"),
         )
     } else if message.starts_with("invalid type") {
         wrong_type(at, &path, value.get_ref(), expected)
     } else {
-        Fault::new(at, format!("{path}: {message}"))
+        ConfigFault::new(at, format!("{path}: {message}"))
     };
     faults.push(fault);
 }
 
 /// Omits the value, which may contain a password.
-pub(super) fn wrong_type(at: usize, path: &str, value: &DeValue<'_>, expected: &str) -> Fault {
+pub(super) fn wrong_type(
+    at: usize,
+    path: &str,
+    value: &DeValue<'_>,
+    expected: &str,
+) -> ConfigFault {
     let actual = value.type_str();
     let article = if actual.starts_with(['a', 'e', 'i', 'o', 'u']) {
         "an"
     } else {
         "a"
     };
-    Fault::new(
+    ConfigFault::new(
         at,
         format!("{path} is {article} {actual}, expected {expected}"),
     )

@@ -25,7 +25,7 @@ impl<T> FileSetting<T> {
     /// that must be correct.
     ///
     /// `what` completes the sentence "cannot determine ..".
-    pub fn known(&self, what: &str) -> Result<&T> {
+    pub fn require(&self, what: &str) -> Result<&T> {
         let Some(fault) = &self.fault else {
             return Ok(&self.value);
         };
@@ -38,7 +38,7 @@ impl<T> FileSetting<T> {
     }
 
     /// Returns the value, or the default if the file is unreadable. Use this only for display.
-    pub fn shown(&self) -> &T {
+    pub fn or_default(&self) -> &T {
         &self.value
     }
 }

@@ -10,7 +10,7 @@ use crate::invocation::suggest::Connection;
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Connection")]
-pub struct SettingsFlags {
+pub struct ConnectionArgs {
     /// Database URL or connection string [env: WHIZBANG_DATABASE_URL, DATABASE_URL, PG*]
     #[arg(long, global = true, value_name = "URL", hide_env_values = true)]
     pub database_url: Option<String>,
@@ -47,9 +47,9 @@ pub struct SettingsFlags {
     pub actor: Option<String>,
 }
 
-impl SettingsFlags {
+impl ConnectionArgs {
     /// The connection flags to repeat in suggested commands.
-    pub fn printed(&self) -> Connection {
+    pub fn for_suggestions(&self) -> Connection {
         Connection {
             profile: self.profile.clone(),
             fleet: self.fleet.clone(),

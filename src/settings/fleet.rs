@@ -6,8 +6,8 @@ use toml::de::{DeTable, DeValue};
 
 use super::demo::is_demo;
 use super::env::Env;
-use super::file::{self, Fault, key_problems, wrong_type};
-use super::problems::Problems;
+use super::file::{self, ConfigFault, key_problems, wrong_type};
+use super::problems::ConfigProblems;
 use crate::error::{Error, Result};
 
 #[derive(Debug, Deserialize)]
@@ -19,7 +19,7 @@ pub(super) struct FleetFile {
 
 /// The profiles of a fleet, in the order of the configuration.
 pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
-    let mut problems = Problems::default();
+    let mut problems = ConfigProblems::default();
     let mut fleets = file::load(env, &mut problems).unwrap_or_default().fleets;
     if let Some(problem) = problems.into_first() {
         return Err(problem);
@@ -42,14 +42,18 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
 
 /// The names of all fleets. There are none if the configuration has a mistake.
 pub fn fleet_names(env: &Env) -> Vec<String> {
-    file::load(env, &mut Problems::default())
+    file::load(env, &mut ConfigProblems::default())
         .unwrap_or_default()
         .fleets
         .into_keys()
         .collect()
 }
 
-pub(super) fn problems(fleets: &DeTable<'_>, profile_names: &[&str], faults: &mut Vec<Fault>) {
+pub(super) fn problems(
+    fleets: &DeTable<'_>,
+    profile_names: &[&str],
+    faults: &mut Vec<ConfigFault>,
+) {
     for (name, fleet) in fleets.iter() {
         let at = name.span().start;
         let path = format!("fleet.{}", name.get_ref());
@@ -64,16 +68,16 @@ pub(super) fn problems(fleets: &DeTable<'_>, profile_names: &[&str], faults: &mu
             continue;
         };
         if profiles.is_empty() {
-            faults.push(Fault::new(at, format!("{path} has no profiles")));
+            faults.push(ConfigFault::new(at, format!("{path} has no profiles")));
         }
 
         for (index, profile) in profiles.iter().enumerate() {
             if profiles[..index].contains(profile) {
                 let message = format!("{path} lists the profile `{profile}` twice");
-                faults.push(Fault::new(at, message));
+                faults.push(ConfigFault::new(at, message));
             } else if !is_demo(profile) && !profile_names.contains(&profile.as_str()) {
                 let message = format!("{path} lists an unknown profile `{profile}`");
-                faults.push(Fault::new(at, message));
+                faults.push(ConfigFault::new(at, message));
             }
         }
     }

@@ -7,9 +7,11 @@ use serde::Deserialize;
 use toml::Spanned;
 use toml::de::DeValue;
 
-use super::file::{Fault, duration, key_problems, parsed, wrong_type};
+use super::file::{ConfigFault, duration, key_problems, parsed, wrong_type};
 use super::profile::applies_to;
-use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, bad_name};
+use crate::domain::invariant::{
+    Invariant, InvariantQuery, InvariantSeverity, RepairPolicy, name_error,
+};
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -17,7 +19,7 @@ pub(super) struct InvariantFile {
     pub name: Option<String>,
     query: Option<String>,
     #[serde(default, deserialize_with = "parsed")]
-    severity: Option<Severity>,
+    severity: Option<InvariantSeverity>,
     #[serde(default, deserialize_with = "parsed")]
     repair: Option<RepairPolicy>,
     saga: Option<String>,
@@ -35,8 +37,8 @@ impl InvariantFile {
 
         Some(Invariant {
             name: self.name?,
-            query: Query::Configured(self.query?),
-            severity: self.severity.unwrap_or(Severity::Critical),
+            query: InvariantQuery::Configured(self.query?),
+            severity: self.severity.unwrap_or(InvariantSeverity::Critical),
             repair: self.repair.unwrap_or(RepairPolicy::Human),
             saga: self.saga,
             timeout: self.timeout,
@@ -44,7 +46,7 @@ impl InvariantFile {
     }
 }
 
-pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault>) {
+pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<ConfigFault>) {
     let mut names = BTreeSet::new();
     for section in sections {
         let at = section.span().start;
@@ -56,10 +58,13 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
         key_problems::<InvariantFile>(keys, "invariant", faults);
         for required in ["name", "query"] {
             match keys.get(required).map(Spanned::get_ref) {
-                None => faults.push(Fault::new(at, format!("an invariant has no {required}"))),
+                None => faults.push(ConfigFault::new(
+                    at,
+                    format!("an invariant has no {required}"),
+                )),
                 Some(DeValue::String(text)) if text.trim().is_empty() => {
                     let message = format!("an invariant's {required} is empty");
-                    faults.push(Fault::new(at, message));
+                    faults.push(ConfigFault::new(at, message));
                 }
                 Some(_) => {}
             }
@@ -69,12 +74,15 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
             continue;
         };
         if !name.trim().is_empty()
-            && let Some(problem) = bad_name(name)
+            && let Some(problem) = name_error(name)
         {
-            faults.push(Fault::new(at, format!("invariant.name is {problem}")));
+            faults.push(ConfigFault::new(at, format!("invariant.name is {problem}")));
         }
         if !names.insert(name.to_string()) {
-            faults.push(Fault::new(at, format!("duplicate invariant name {name}")));
+            faults.push(ConfigFault::new(
+                at,
+                format!("duplicate invariant name {name}"),
+            ));
         }
     }
 }

@@ -4,17 +4,17 @@
 use super::connection_string::ConnectionString;
 use super::env::Env;
 use super::origin::Sourced;
-use super::parameters::{PARAMETERS, Parameter, Treatment, find};
-use super::problems::Problems;
+use super::parameters::{LibpqParameter, PARAMETERS, ParameterHandling, find};
+use super::problems::ConfigProblems;
 use super::service_file;
 use crate::error::{Error, Result};
 
-pub(super) struct Lookup<'a> {
+pub(super) struct ParameterLookup<'a> {
     strings: Vec<Sourced<ConnectionString>>,
     env: &'a Env,
 }
 
-impl<'a> Lookup<'a> {
+impl<'a> ParameterLookup<'a> {
     /// Builds the lookup. If `string` or a variable names a service, its section of the service
     /// file is read too.
     pub fn open(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Result<Self> {
@@ -27,7 +27,7 @@ impl<'a> Lookup<'a> {
         Ok(lookup)
     }
 
-    /// As [`Lookup::open`], but reads no file.
+    /// As [`ParameterLookup::open`], but reads no file.
     pub fn without_service(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Self {
         Self {
             strings: string.cloned().into_iter().collect(),
@@ -54,7 +54,7 @@ impl<'a> Lookup<'a> {
     }
 
     /// Rejects unknown and unsupported parameters, whichever source they come from.
-    pub fn refuse_unsupported(&self, problems: &mut Problems) {
+    pub fn refuse_unsupported(&self, problems: &mut ConfigProblems) {
         for string in &self.strings {
             for name in string.value.names().filter(|name| find(name).is_none()) {
                 let origin = &string.origin;
@@ -68,26 +68,28 @@ impl<'a> Lookup<'a> {
 
         for parameter in PARAMETERS {
             if let Some(setting) = self.value(parameter.name) {
-                problems.keep(check_supported(parameter, &setting));
+                problems.ok_or_record(check_supported(parameter, &setting));
             }
         }
     }
 }
 
-fn check_supported(parameter: &Parameter, setting: &Sourced<String>) -> Result<()> {
+fn check_supported(parameter: &LibpqParameter, setting: &Sourced<String>) -> Result<()> {
     let name = parameter.name;
     let origin = &setting.origin;
     match parameter.treatment {
-        Treatment::Used | Treatment::Ignored => Ok(()),
-        Treatment::Only { allowed, .. } if allowed.contains(&setting.value.as_str()) => Ok(()),
-        Treatment::Only { allowed, hint } => {
+        ParameterHandling::Used | ParameterHandling::Ignored => Ok(()),
+        ParameterHandling::Only { allowed, .. } if allowed.contains(&setting.value.as_str()) => {
+            Ok(())
+        }
+        ParameterHandling::Only { allowed, hint } => {
             let message = format!(
                 "{name} from {origin} has an unsupported value; allowed values: {}",
                 allowed.join(", ")
             );
             Err(Error::config(message).hint(hint))
         }
-        Treatment::Refused { hint } => {
+        ParameterHandling::Refused { hint } => {
             Err(Error::config(format!("{name} from {origin} is not supported")).hint(hint))
         }
     }

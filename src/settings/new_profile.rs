@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use serde_json::json;
 
 use super::demo::is_demo;
-use super::dotnet::Candidate;
+use super::dotnet::DiscoveredConnection;
 use super::env::Env;
 use super::file::{self, ProfileFile};
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
-use super::problems::Problems;
+use super::problems::ConfigProblems;
 use super::profile::Profile;
 use super::target::{self, ConnectTarget};
 use super::url_source::UrlSource;
@@ -18,7 +18,7 @@ use crate::error::{Error, Result};
 
 pub struct NewProfile {
     pub name: String,
-    pub connection: Candidate,
+    pub connection: DiscoveredConnection,
     pub user: Option<String>,
     pub password_command: Option<String>,
     pub schema: Option<String>,
@@ -26,7 +26,7 @@ pub struct NewProfile {
 }
 
 /// The new contents of the configuration file.
-pub struct Rewritten {
+pub struct RewrittenConfig {
     pub path: PathBuf,
     pub text: String,
     /// Whether the new profile is the default one.
@@ -45,12 +45,12 @@ impl NewProfile {
 
         let profile = Profile {
             name: Sourced::default(self.name.clone()),
-            origin: Origin::File(self.connection.place.clone()),
+            origin: Origin::File(self.connection.location.clone()),
             file,
         };
 
-        let lookup = Lookup::open(Some(&profile.url(env)?), env)?;
-        let mut problems = Problems::default();
+        let lookup = ParameterLookup::open(Some(&profile.url(env)?), env)?;
+        let mut problems = ConfigProblems::default();
         let target = target::resolve(&lookup, env, &mut problems);
         if let Some(problem) = problems.into_first() {
             return Err(problem);
@@ -63,7 +63,7 @@ impl NewProfile {
 
     /// Adds the profile to the text of the configuration file, and leaves the rest exactly as it
     /// is.
-    pub fn added_to_configuration(&self, env: &Env) -> Result<Rewritten> {
+    pub fn added_to_configuration(&self, env: &Env) -> Result<RewrittenConfig> {
         let name = &self.name;
         check_profile_name(name)?;
 
@@ -107,7 +107,7 @@ impl NewProfile {
         text += &self.section().replace('\n', newline);
         file::validate(&text, &shown)?;
 
-        Ok(Rewritten {
+        Ok(RewrittenConfig {
             path,
             text,
             is_default,

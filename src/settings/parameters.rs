@@ -3,7 +3,7 @@
 //! Unknown parameters are rejected, because they might be meant to secure the connection.
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Treatment {
+pub(super) enum ParameterHandling {
     Used,
     /// Accepted without effect: its absence neither weakens the connection nor changes its target.
     Ignored,
@@ -21,25 +21,25 @@ pub(super) enum Treatment {
 
 /// A connection parameter and its environment variable.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Parameter {
+pub(super) struct LibpqParameter {
     pub name: &'static str,
     pub variable: Option<&'static str>,
-    pub treatment: Treatment,
+    pub treatment: ParameterHandling,
 }
 
-const fn used(name: &'static str, variable: &'static str) -> Parameter {
-    Parameter {
+const fn used(name: &'static str, variable: &'static str) -> LibpqParameter {
+    LibpqParameter {
         name,
         variable: Some(variable),
-        treatment: Treatment::Used,
+        treatment: ParameterHandling::Used,
     }
 }
 
-const fn ignored(name: &'static str, variable: Option<&'static str>) -> Parameter {
-    Parameter {
+const fn ignored(name: &'static str, variable: Option<&'static str>) -> LibpqParameter {
+    LibpqParameter {
         name,
         variable,
-        treatment: Treatment::Ignored,
+        treatment: ParameterHandling::Ignored,
     }
 }
 
@@ -48,11 +48,11 @@ const fn only(
     variable: Option<&'static str>,
     allowed: &'static [&'static str],
     hint: &'static str,
-) -> Parameter {
-    Parameter {
+) -> LibpqParameter {
+    LibpqParameter {
         name,
         variable,
-        treatment: Treatment::Only { allowed, hint },
+        treatment: ParameterHandling::Only { allowed, hint },
     }
 }
 
@@ -60,11 +60,11 @@ const fn refused(
     name: &'static str,
     variable: Option<&'static str>,
     hint: &'static str,
-) -> Parameter {
-    Parameter {
+) -> LibpqParameter {
+    LibpqParameter {
         name,
         variable,
-        treatment: Treatment::Refused { hint },
+        treatment: ParameterHandling::Refused { hint },
     }
 }
 
@@ -77,7 +77,7 @@ const NO_OAUTH: &str = "log in with a password or certificate; OAuth is not supp
 const NO_TLS_13: &str =
     "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
 
-pub(super) const PARAMETERS: &[Parameter] = &[
+pub(super) const PARAMETERS: &[LibpqParameter] = &[
     used("host", "PGHOST"),
     used("hostaddr", "PGHOSTADDR"),
     used("port", "PGPORT"),
@@ -96,10 +96,10 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     used("target_session_attrs", "PGTARGETSESSIONATTRS"),
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
     // libpq lacks this one. It chooses among the services of a database.
-    Parameter {
+    LibpqParameter {
         name: "search_path",
         variable: None,
-        treatment: Treatment::Used,
+        treatment: ParameterHandling::Used,
     },
     // `channel_binding::refuse` rejects every value but `disable` and `prefer`, and suggests an
     // alternative.
@@ -202,7 +202,7 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     refused("oauth_scope", None, NO_OAUTH),
 ];
 
-pub(super) fn find(name: &str) -> Option<&'static Parameter> {
+pub(super) fn find(name: &str) -> Option<&'static LibpqParameter> {
     PARAMETERS.iter().find(|parameter| parameter.name == name)
 }
 

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use super::env::Env;
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
@@ -21,7 +21,7 @@ pub(super) struct Login<'a> {
 
 /// Returns the password of the first matching line. If the file is ignored, a note says why.
 pub(super) fn find(
-    lookup: &Lookup<'_>,
+    lookup: &ParameterLookup<'_>,
     env: &Env,
     login: &Login<'_>,
     notes: &mut Vec<String>,

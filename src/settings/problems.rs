@@ -6,15 +6,15 @@ use crate::invocation::suggest::command;
 
 /// Problems in the order in which they were found.
 #[derive(Debug, Default)]
-pub(super) struct Problems(Vec<Error>);
+pub(super) struct ConfigProblems(Vec<Error>);
 
-impl Problems {
+impl ConfigProblems {
     pub fn push(&mut self, problem: Error) {
         self.0.push(problem);
     }
 
     /// Returns the value, or records the error and returns `None`.
-    pub fn keep<T>(&mut self, result: Result<T>) -> Option<T> {
+    pub fn ok_or_record<T>(&mut self, result: Result<T>) -> Option<T> {
         match result {
             Ok(value) => Some(value),
             Err(problem) => {

@@ -8,9 +8,9 @@ use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Configuration, ProfileFile};
-use super::flags::SettingsFlags;
+use super::flags::ConnectionArgs;
 use super::origin::{Origin, Sourced};
-use super::problems::Problems;
+use super::problems::ConfigProblems;
 use super::target::ConnectTarget;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
@@ -40,7 +40,7 @@ pub(super) fn applies_to(profiles: Option<&[String]>, active: Option<&str>) -> b
 
 /// Whether the target depends on the configuration file. It does not if a flag or variable
 /// overrides the URL, or if the demo is selected.
-pub(super) fn needs_configuration(flags: &SettingsFlags, env: &Env) -> bool {
+pub(super) fn needs_configuration(flags: &ConnectionArgs, env: &Env) -> bool {
     match explicit_choice(flags, env) {
         Ok(Some(SourceChoice::Url(_))) => false,
         Ok(Some(SourceChoice::Profile(name))) => !is_demo(&name.value),
@@ -56,14 +56,14 @@ enum SourceChoice {
 
 /// Applies the order of precedence. Returns `None` if the requested URL or profile is unusable.
 pub(super) fn select(
-    flags: &SettingsFlags,
+    flags: &ConnectionArgs,
     env: &Env,
     configuration: Option<&Configuration>,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<SelectedSource> {
-    match problems.keep(choose(flags, env, configuration))? {
+    match problems.ok_or_record(choose(flags, env, configuration))? {
         SourceChoice::Url(url) => {
-            let url = problems.keep(parse_url(url))?;
+            let url = problems.ok_or_record(parse_url(url))?;
             Some(SelectedSource {
                 url: Some(url),
                 ..SelectedSource::default()
@@ -76,7 +76,7 @@ pub(super) fn select(
                 None
             };
             let profile = find_profile(name, env, demo.as_ref().or(configuration), problems)?;
-            let url = problems.keep(profile.url(env))?;
+            let url = problems.ok_or_record(profile.url(env))?;
 
             Some(SelectedSource {
                 url: Some(url),
@@ -89,7 +89,7 @@ pub(super) fn select(
 }
 
 fn choose(
-    flags: &SettingsFlags,
+    flags: &ConnectionArgs,
     env: &Env,
     configuration: Option<&Configuration>,
 ) -> Result<SourceChoice> {
@@ -109,7 +109,7 @@ fn choose(
 }
 
 /// The choice made by flags or `WHIZBANG_*` variables, which override the configuration file.
-fn explicit_choice(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
+fn explicit_choice(flags: &ConnectionArgs, env: &Env) -> Result<Option<SourceChoice>> {
     match (&flags.database_url, &flags.profile) {
         (Some(_), Some(_)) => {
             return Err(Error::usage(
@@ -149,12 +149,12 @@ fn find_profile(
     name: Sourced<String>,
     env: &Env,
     configuration: Option<&Configuration>,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<Profile> {
     let configuration = configuration?;
     let (Some(profile), Some(shown)) = (
         configuration.profiles.get(&name.value),
-        &configuration.shown,
+        &configuration.display_path,
     ) else {
         problems.push(unknown_profile(&name, configuration, env));
         return None;
@@ -176,7 +176,7 @@ fn unknown_profile(name: &Sourced<String>, configuration: &Configuration, env: &
         value: name,
         origin,
     } = name;
-    let hint = match &configuration.shown {
+    let hint = match &configuration.display_path {
         Some(file) if configuration.profiles.is_empty() => format!("add a profile to {file}"),
         Some(file) => {
             let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
@@ -191,7 +191,7 @@ fn unknown_profile(name: &Sourced<String>, configuration: &Configuration, env: &
 }
 
 /// Loads the demo's configuration, which exists only while the demo runs.
-fn running_demo(env: &Env, problems: &mut Problems) -> Option<Configuration> {
+fn running_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Configuration> {
     let configuration = file::load_demo(env, problems)?;
     if configuration.is_none() {
         problems.push(

@@ -7,11 +7,11 @@ use std::time::Duration;
 use super::env::Env;
 use super::file::{self, Configuration, ProfileFile};
 use super::file_setting::FileSetting;
-use super::flags::SettingsFlags;
+use super::flags::ConnectionArgs;
 use super::invariant::InvariantFile;
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
-use super::problems::Problems;
+use super::problems::ConfigProblems;
 use super::profile::{self, SelectedSource, applies_to};
 use super::saga::SagaFile;
 use super::target::{self, ConnectTarget};
@@ -20,8 +20,8 @@ use super::{demo, input};
 use crate::domain::invariant::Invariant;
 use crate::domain::judgement::Judge;
 use crate::domain::redact::Redactor;
-use crate::domain::saga::Definition;
-use crate::domain::scope::Scope;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::scope::ServiceScope;
 use crate::error::{Error, Result};
 
 const DEFAULT_STATEMENT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -37,7 +37,7 @@ pub struct Settings {
     /// The default profile, if it is a production profile and a variable (the origin) overrides it
     /// with another database.
     pub overridden_production_profile: Option<Sourced<String>>,
-    pub schemas: Sourced<Scope>,
+    pub schemas: Sourced<ServiceScope>,
     /// The template for links to a message's trace.
     pub trace_url: Option<Sourced<String>>,
     /// Whether row-level security is meant to hide rows from this role.
@@ -65,19 +65,19 @@ pub struct Settings {
     /// The invariants that apply to the active profile.
     pub invariants: FileSetting<Sourced<Vec<Invariant>>>,
     /// The saga definitions that apply to the active profile, sorted by name.
-    pub sagas: FileSetting<Sourced<Vec<Definition>>>,
+    pub sagas: FileSetting<Sourced<Vec<SagaDefinition>>>,
     /// The rules and thresholds for classifying errors.
     pub judge: FileSetting<Arc<Judge>>,
     /// The error in the configuration file, if this run continues without the file. Every
     /// [`FileSetting`] is then unknown.
-    pub left_out: Option<Arc<str>>,
+    pub config_file_error: Option<Arc<str>>,
 }
 
 impl Settings {
     /// A redactor for the built-in keys and those of the configuration, as far as that could be
     /// read.
     pub fn redactor(&self) -> Redactor {
-        Redactor::with_defaults(&self.redact_keys.shown().value)
+        Redactor::with_defaults(&self.redact_keys.or_default().value)
     }
 
     /// Whether the profile's environment is `production` or an alias of it, ignoring case.
@@ -96,7 +96,10 @@ impl Settings {
 }
 
 /// Keeps the sagas that apply to `profile`.
-fn active_sagas(sections: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Definition> {
+fn active_sagas(
+    sections: BTreeMap<String, SagaFile>,
+    profile: Option<&str>,
+) -> Vec<SagaDefinition> {
     sections
         .into_iter()
         .filter(|(_, section)| applies_to(section.profiles.as_deref(), profile))
@@ -149,9 +152,9 @@ fn overridden_production_profile(
 ///
 /// Conflicting or out-of-range flags are usage errors; anything else is a configuration error. No
 /// message contains a password.
-pub fn resolve(flags: &SettingsFlags, env: &Env) -> Result<Settings> {
-    let mut problems = Problems::default();
-    let settings = gather(flags, env, &mut problems);
+pub fn resolve(flags: &ConnectionArgs, env: &Env) -> Result<Settings> {
+    let mut problems = ConfigProblems::default();
+    let settings = resolve_collecting_problems(flags, env, &mut problems);
     match (problems.into_first(), settings) {
         (Some(problem), _) => Err(problem),
         (None, Some(settings)) => Ok(settings),
@@ -160,10 +163,10 @@ pub fn resolve(flags: &SettingsFlags, env: &Env) -> Result<Settings> {
 }
 
 /// Like [`resolve()`], but collects as many problems as it can.
-pub(super) fn gather(
-    flags: &SettingsFlags,
+pub(super) fn resolve_collecting_problems(
+    flags: &ConnectionArgs,
     env: &Env,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<Settings> {
     // Variables meant for other databases must not break the demo.
     let is_demo = demo::is_selected(flags, env);
@@ -174,7 +177,7 @@ pub(super) fn gather(
     let env = &env;
     check_variable_encoding(env, problems);
 
-    let mut file_problems = Problems::default();
+    let mut file_problems = ConfigProblems::default();
     let configuration = if is_demo {
         Some(Configuration::default())
     } else {
@@ -204,7 +207,7 @@ pub(super) fn gather(
     sources.into_settings(target, configuration, problems)
 }
 
-fn check_variable_encoding(env: &Env, problems: &mut Problems) {
+fn check_variable_encoding(env: &Env, problems: &mut ConfigProblems) {
     for name in VARIABLES.iter().map(|variable| variable.name) {
         // HOME is a path, so it need not be UTF-8.
         if name != "HOME" && env.is_invalid_utf8(name) {
@@ -217,17 +220,17 @@ fn check_variable_encoding(env: &Env, problems: &mut Problems) {
 fn resolve_target<'e>(
     selected: &SelectedSource,
     env: &'e Env,
-    problems: &mut Problems,
-) -> (Lookup<'e>, Option<ConnectTarget>) {
+    problems: &mut ConfigProblems,
+) -> (ParameterLookup<'e>, Option<ConnectTarget>) {
     // Without the requested profile or URL, we would resolve the wrong target.
     let url = selected.url.as_ref();
     let lookup = if problems.is_empty() {
-        problems.keep(Lookup::open(url, env))
+        problems.ok_or_record(ParameterLookup::open(url, env))
     } else {
         None
     };
     let Some(lookup) = lookup else {
-        return (Lookup::without_service(url, env), None);
+        return (ParameterLookup::without_service(url, env), None);
     };
 
     let mut target = target::resolve(&lookup, env, problems);
@@ -238,7 +241,7 @@ fn resolve_target<'e>(
 }
 
 /// Reads libpq's `connect_timeout`.
-pub(super) fn connect_timeout_of(lookup: &Lookup<'_>) -> Result<Sourced<Duration>> {
+pub(super) fn connect_timeout_of(lookup: &ParameterLookup<'_>) -> Result<Sourced<Duration>> {
     let Some(Sourced { value, origin }) = lookup.value("connect_timeout") else {
         return Ok(Sourced::default(DEFAULT_CONNECT_TIMEOUT));
     };
@@ -258,10 +261,10 @@ pub(super) fn connect_timeout_of(lookup: &Lookup<'_>) -> Result<Sourced<Duration
 
 /// Everything that a setting can come from, besides the file's global sections.
 struct SettingSources<'a> {
-    flags: &'a SettingsFlags,
+    flags: &'a ConnectionArgs,
     env: &'a Env,
     selected: SelectedSource,
-    lookup: Lookup<'a>,
+    lookup: ParameterLookup<'a>,
     /// The error in the configuration file, if this run continues without the file.
     file_error: Option<Arc<str>>,
 }
@@ -271,26 +274,31 @@ impl SettingSources<'_> {
         self,
         target: Option<ConnectTarget>,
         configuration: Configuration,
-        problems: &mut Problems,
+        problems: &mut ConfigProblems,
     ) -> Option<Settings> {
         // Read every setting before giving up, so that all problems are reported.
-        let statement_timeout = problems.keep(self.statement_timeout());
-        let lock_timeout = problems.keep(self.lock_timeout());
-        let connect_timeout = problems.keep(self.connect_timeout());
-        let timeout =
-            problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
-        let schemas = problems.keep(self.schemas());
-        let partial_view = problems.keep(self.partial_view());
-        let library_sagas = problems.keep(self.library_sagas());
-        let actor = problems.keep(self.actor());
-        let reason = problems.keep(self.text_variable("WHIZBANG_REASON"));
-        let ticket = problems.keep(self.text_variable("WHIZBANG_TICKET"));
+        let statement_timeout = problems.ok_or_record(self.statement_timeout());
+        let lock_timeout = problems.ok_or_record(self.lock_timeout());
+        let connect_timeout = problems.ok_or_record(self.connect_timeout());
+        let timeout = problems.ok_or_record(self.duration(
+            "--timeout",
+            self.flags.timeout,
+            "WHIZBANG_TIMEOUT",
+        ));
+        let schemas = problems.ok_or_record(self.schemas());
+        let partial_view = problems.ok_or_record(self.partial_view());
+        let library_sagas = problems.ok_or_record(self.library_sagas());
+        let actor = problems.ok_or_record(self.actor());
+        let reason = problems.ok_or_record(self.text_variable("WHIZBANG_REASON"));
+        let ticket = problems.ok_or_record(self.text_variable("WHIZBANG_TICKET"));
 
         let overridden_production_profile =
             overridden_production_profile(&configuration, &self.selected);
         let profile = self.selected.profile.as_ref();
         let profile_name = profile.map(|profile| profile.name.value.as_str());
-        let file_origin = configuration.shown.map_or(Origin::Default, Origin::File);
+        let file_origin = configuration
+            .display_path
+            .map_or(Origin::Default, Origin::File);
         let invariants = active_invariants(configuration.invariants, profile_name);
         let sagas = active_sagas(configuration.sagas, profile_name);
         let judge = configuration.classification.into_judge(profile_name);
@@ -319,7 +327,7 @@ impl SettingSources<'_> {
             retention_items: self.file_setting(configuration.retention_items),
             redact_keys: self.file_setting(redact_keys),
             judge: self.file_setting(Arc::new(judge)),
-            left_out: self.file_error,
+            config_file_error: self.file_error,
         })
     }
 
@@ -379,7 +387,7 @@ impl SettingSources<'_> {
         }
     }
 
-    fn schemas(&self) -> Result<Sourced<Scope>> {
+    fn schemas(&self) -> Result<Sourced<ServiceScope>> {
         let flags = self.flags;
         if flags.all_schemas {
             if !flags.schemas.is_empty() {
@@ -387,7 +395,10 @@ impl SettingSources<'_> {
                     "--schema and --all-schemas cannot be used together",
                 ));
             }
-            return Ok(Sourced::new(Scope::All, Origin::Flag("--all-schemas")));
+            return Ok(Sourced::new(
+                ServiceScope::All,
+                Origin::Flag("--all-schemas"),
+            ));
         }
 
         let mut named = Vec::new();
@@ -398,7 +409,10 @@ impl SettingSources<'_> {
             }
         }
         if named.len() > 1 {
-            return Ok(Sourced::new(Scope::Named(named), Origin::Flag("--schema")));
+            return Ok(Sourced::new(
+                ServiceScope::Named(named),
+                Origin::Flag("--schema"),
+            ));
         }
 
         let schema = named
@@ -407,11 +421,11 @@ impl SettingSources<'_> {
             .or_else(|| self.env.sourced_var("WHIZBANG_SCHEMA"))
             .or_else(|| self.profile_value(|file| file.schema.clone()));
         let Some(schema) = schema else {
-            return Ok(Sourced::default(Scope::Only));
+            return Ok(Sourced::default(ServiceScope::Only));
         };
 
         input::refuse_bad_name("schema", &schema.value, &schema.origin)?;
-        Ok(schema.map(Scope::one))
+        Ok(schema.map(ServiceScope::for_schema))
     }
 
     fn partial_view(&self) -> Result<Sourced<bool>> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Deserializer};
 
 /// Row images younger than a day may still be needed to undo a recent change.
-pub const LEAST_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
+pub const MIN_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -25,7 +25,7 @@ fn retention_period<'de, D: Deserializer<'de>>(
         ))
     })?;
 
-    if period < LEAST_RETENTION {
+    if period < MIN_RETENTION {
         return Err(serde::de::Error::custom(
             "must be at least a day, the minimum retention for saved rows",
         ));

@@ -1,4 +1,4 @@
-//! Validates `[saga.NAME]` sections and turns them into [`Definition`]s. It does not check that the
+//! Validates `[saga.NAME]` sections and turns them into [`SagaDefinition`]s. It does not check that the
 //! queries run.
 
 use std::collections::BTreeMap;
@@ -9,10 +9,10 @@ use serde::de::IntoDeserializer;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{Fault, duration, key_problem, key_problems, parsed, wrong_type};
+use super::file::{ConfigFault, duration, key_problem, key_problems, parsed, wrong_type};
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::call::{Call, Callee, Probe, REPAIR_KEY, SAGA_ID};
-use crate::domain::saga::{Definition, Messages};
+use crate::domain::saga::call::{REPAIR_KEY, SAGA_ID, SagaCall, SagaCallee, SagaProbe};
+use crate::domain::saga::{SagaDefinition, SagaMessageMatch};
 
 /// The default timeout of a probe or other call.
 const DEFAULT_CALL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,7 +39,7 @@ pub(super) struct SagaFile {
     #[serde(default, deserialize_with = "duration")]
     no_progress: Option<Duration>,
     #[serde(default, deserialize_with = "parsed")]
-    messages: Option<Messages>,
+    messages: Option<SagaMessageMatch>,
     steps: Option<String>,
     #[serde(default)]
     expected_steps: Vec<String>,
@@ -74,19 +74,19 @@ enum CallPurpose {
 
 impl SagaFile {
     /// Builds the definition. Call this only after [`problems`] has found nothing.
-    pub(super) fn into_definition(self, name: String) -> Definition {
+    pub(super) fn into_definition(self, name: String) -> SagaDefinition {
         let probes = self
             .probes
             .into_iter()
             .filter_map(|(name, file)| {
                 let call = file.into_call()?;
-                Some(Probe { name, call })
+                Some(SagaProbe { name, call })
             })
             .collect();
 
         let mapping = match self.query {
-            None => Definition::of_library(name),
-            Some(query) => Definition {
+            None => SagaDefinition::for_library(name),
+            Some(query) => SagaDefinition {
                 name,
                 query,
                 terminal: self.terminal,
@@ -95,11 +95,11 @@ impl SagaFile {
                 compensation_failed: self.compensation_failed,
                 dead_end: self.dead_end,
                 messages: self.messages,
-                ..Definition::default()
+                ..SagaDefinition::default()
             },
         };
 
-        Definition {
+        SagaDefinition {
             timeout: self.timeout,
             sla: self.sla,
             no_progress: self.no_progress.or(mapping.no_progress),
@@ -116,15 +116,15 @@ impl SagaFile {
 }
 
 impl CallFile {
-    fn into_call(self) -> Option<Call> {
+    fn into_call(self) -> Option<SagaCall> {
         let what = match (self.sql, self.command) {
-            (Some(sql), _) => Callee::Sql(sql),
-            (None, Some(command)) => Callee::Command(command),
+            (Some(sql), _) => SagaCallee::Sql(sql),
+            (None, Some(command)) => SagaCallee::Command(command),
             (None, None) => return None,
         };
 
-        Some(Call {
-            what,
+        Some(SagaCall {
+            callee: what,
             timeout: self.timeout.unwrap_or(DEFAULT_CALL_TIMEOUT),
         })
     }
@@ -170,14 +170,14 @@ fn command_problem(command: &[String], purpose: CallPurpose) -> Option<String> {
 }
 
 /// Validates the tables under `saga`. `profiles` lists the profiles that exist.
-pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<Fault>) {
+pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<ConfigFault>) {
     for (name, saga) in sagas.iter() {
         let at = name.span().start;
         let path = format!("saga.{}", name.get_ref());
         let is_allowed = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if name.get_ref().is_empty() || !name.get_ref().chars().all(is_allowed) {
             let message = "a saga name can only contain letters, digits, `-`, `_` and `.`";
-            faults.push(Fault::new(at, message));
+            faults.push(ConfigFault::new(at, message));
         }
 
         let DeValue::Table(keys) = saga.get_ref() else {
@@ -191,14 +191,14 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
             && let Ok(file) = SagaFile::deserialize(saga.clone().into_deserializer())
         {
             for problem in section_problems(&file, profiles) {
-                faults.push(Fault::new(at, format!("{path} {problem}")));
+                faults.push(ConfigFault::new(at, format!("{path} {problem}")));
             }
         }
     }
 }
 
 /// Validates each key of a saga section separately.
-fn saga_key_problems(keys: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
+fn saga_key_problems(keys: &DeTable<'_>, path: &str, faults: &mut Vec<ConfigFault>) {
     for (key, value) in keys.iter() {
         let key_path = format!("{path}.{}", key.get_ref());
         match (key.get_ref().as_ref(), value.get_ref()) {
@@ -223,7 +223,7 @@ fn call_problems(
     call: &Spanned<DeValue<'_>>,
     path: &str,
     purpose: CallPurpose,
-    faults: &mut Vec<Fault>,
+    faults: &mut Vec<ConfigFault>,
 ) {
     let DeValue::Table(keys) = call.get_ref() else {
         faults.push(wrong_type(at, path, call.get_ref(), "a table"));
@@ -236,7 +236,7 @@ fn call_problems(
         && let Ok(file) = CallFile::deserialize(call.clone().into_deserializer())
         && let Some(problem) = file.problem(purpose)
     {
-        faults.push(Fault::new(at, format!("{path} {problem}")));
+        faults.push(ConfigFault::new(at, format!("{path} {problem}")));
     }
 }
 

@@ -3,14 +3,17 @@
 //! sqlx accepts only name-value pairs, so we parse the text the way the server would.
 
 use super::env::Env;
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use crate::error::{Error, Result};
 
 /// Settings to start the session with.
 pub(super) type ServerOptions = Vec<(String, String)>;
 
-pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<ServerOptions>>> {
+pub(super) fn resolve(
+    lookup: &ParameterLookup<'_>,
+    env: &Env,
+) -> Result<Option<Sourced<ServerOptions>>> {
     let Some(Sourced { value, origin }) = lookup.value("options") else {
         return Ok(None);
     };

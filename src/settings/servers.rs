@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use super::env::Env;
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::target::refuse_unprintable;
@@ -32,7 +32,7 @@ impl fmt::Display for Host {
 }
 
 #[derive(Clone, Debug)]
-pub struct Server {
+pub struct ServerEndpoint {
     /// The server's certificate must match this name.
     pub host: Sourced<Host>,
     /// An explicit address, used instead of resolving the host name.
@@ -73,7 +73,7 @@ impl WantedServer {
         self.into()
     }
 
-    pub(super) fn resolve(lookup: &Lookup<'_>) -> Result<Sourced<Self>> {
+    pub(super) fn resolve(lookup: &ParameterLookup<'_>) -> Result<Sourced<Self>> {
         let Some(Sourced { value, origin }) = lookup.value("target_session_attrs") else {
             return Ok(Sourced::default(Self::Any));
         };
@@ -94,7 +94,7 @@ impl fmt::Display for WantedServer {
 }
 
 /// Whether the servers are tried in random order (`load_balance_hosts`).
-pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
+pub(super) fn shuffled(lookup: &ParameterLookup<'_>) -> Result<Sourced<bool>> {
     let Some(Sourced { value, origin }) = lookup.value("load_balance_hosts") else {
         return Ok(Sourced::default(false));
     };
@@ -110,7 +110,7 @@ pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
 }
 
 /// Returns at least one server, in order. Passwords are filled in later.
-pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
+pub(super) fn resolve(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Vec<ServerEndpoint>> {
     let addresses = lookup.value("hostaddr");
     let hosts = lookup
         .value("host")
@@ -144,7 +144,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
             parse_host(Sourced::new(name, hosts.origin.clone()), address.as_ref())?
         };
 
-        servers.push(Server {
+        servers.push(ServerEndpoint {
             host,
             address,
             port: Sourced::new(port, ports.origin.clone()),
@@ -192,7 +192,7 @@ fn split_list(list: Sourced<String>) -> Sourced<Vec<String>> {
     })
 }
 
-fn resolve_ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
+fn resolve_ports(lookup: &ParameterLookup<'_>) -> Result<Sourced<Vec<u16>>> {
     let Some(Sourced { value, origin }) = lookup.value("port").map(split_list) else {
         return Ok(Sourced::default(vec![DEFAULT_PORT]));
     };

@@ -6,11 +6,11 @@ use std::path::PathBuf;
 
 use super::command::SecretCommand;
 use super::env::Env;
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
-use super::problems::Problems;
-use super::servers::{self, Host, Server, WantedServer};
+use super::problems::ConfigProblems;
+use super::servers::{self, Host, ServerEndpoint, WantedServer};
 use super::tls::{self, RootCertificates, SslMode, Tls};
 use super::variables::PARENT_SERVER;
 use super::{channel_binding, passfile, server_options};
@@ -22,9 +22,9 @@ use crate::error::{Error, Result};
 #[derive(Clone, Debug)]
 pub struct ConnectTarget {
     /// The server that is tried first, in most cases the only one.
-    pub server: Server,
+    pub server: ServerEndpoint,
     /// Fallback servers.
-    pub others: Vec<Server>,
+    pub fallback_servers: Vec<ServerEndpoint>,
     pub wanted: Sourced<WantedServer>,
     /// Whether the servers are tried in random order.
     pub shuffled: Sourced<bool>,
@@ -51,16 +51,16 @@ pub struct ConnectTarget {
 }
 
 impl ConnectTarget {
-    pub fn servers(&self) -> impl Iterator<Item = &Server> {
-        std::iter::once(&self.server).chain(&self.others)
+    pub fn servers(&self) -> impl Iterator<Item = &ServerEndpoint> {
+        std::iter::once(&self.server).chain(&self.fallback_servers)
     }
 
     /// Restricts the target to one server, which is accepted whatever its role.
     #[must_use]
-    pub fn on(&self, server: &Server) -> Self {
+    pub fn with_only_server(&self, server: &ServerEndpoint) -> Self {
         Self {
             server: server.clone(),
-            others: Vec::new(),
+            fallback_servers: Vec::new(),
             wanted: Sourced::default(WantedServer::Any),
             ..self.clone()
         }
@@ -88,7 +88,7 @@ impl ConnectTarget {
 
     fn set_password(&mut self, password: &Sourced<Secret>) {
         self.server.password = Some(password.clone());
-        for server in &mut self.others {
+        for server in &mut self.fallback_servers {
             server.password = Some(password.clone());
         }
     }
@@ -102,13 +102,13 @@ impl ConnectTarget {
 
     /// Pins the target to a resolved address.
     #[must_use]
-    pub fn at(mut self, address: IpAddr) -> Self {
+    pub fn with_address(mut self, address: IpAddr) -> Self {
         self.server.address = Some(Sourced::new(address, Origin::Derived("the host name")));
         self
     }
 
     /// The first server in the format of [`PARENT_SERVER`]: address, host and port.
-    pub fn place(&self) -> String {
+    pub fn server_locator(&self) -> String {
         let address = match &self.server.address {
             Some(address) => address.value.to_string(),
             None => "-".to_owned(),
@@ -124,7 +124,7 @@ impl ConnectTarget {
         };
 
         let address: Option<IpAddr> = address.parse().ok();
-        let is_match = |server: &&Server| {
+        let is_match = |server: &&ServerEndpoint| {
             host_and_port(server) == name
                 && server
                     .address
@@ -135,9 +135,9 @@ impl ConnectTarget {
             return self;
         };
 
-        let target = self.on(server);
+        let target = self.with_only_server(server);
         match address {
-            Some(address) if target.server.address.is_none() => target.at(address),
+            Some(address) if target.server.address.is_none() => target.with_address(address),
             _ => target,
         }
     }
@@ -238,40 +238,40 @@ impl fmt::Display for ConnectTarget {
     }
 }
 
-fn host_and_port(server: &Server) -> String {
+fn host_and_port(server: &ServerEndpoint) -> String {
     format!("{}:{}", server.host.value, server.port.value)
 }
 
-fn uses_socket(server: &Server) -> bool {
+fn uses_socket(server: &ServerEndpoint) -> bool {
     matches!(server.host.value, Host::Socket(_))
 }
 
 /// Resolves the target, or records the problems and returns `None`.
 pub(super) fn resolve(
-    lookup: &Lookup<'_>,
+    lookup: &ParameterLookup<'_>,
     env: &Env,
-    problems: &mut Problems,
+    problems: &mut ConfigProblems,
 ) -> Option<ConnectTarget> {
     // Read every part before giving up, so that all problems are reported.
     lookup.refuse_unsupported(problems);
-    problems.keep(channel_binding::refuse(lookup));
-    let servers = problems.keep(servers::resolve(lookup, env));
-    let wanted = problems.keep(WantedServer::resolve(lookup));
-    let shuffled = problems.keep(servers::shuffled(lookup));
-    let user = problems.keep(resolve_user(lookup, env));
+    problems.ok_or_record(channel_binding::refuse(lookup));
+    let servers = problems.ok_or_record(servers::resolve(lookup, env));
+    let wanted = problems.ok_or_record(WantedServer::resolve(lookup));
+    let shuffled = problems.ok_or_record(servers::shuffled(lookup));
+    let user = problems.ok_or_record(resolve_user(lookup, env));
     let database = user
         .as_ref()
-        .and_then(|user| problems.keep(resolve_database(lookup, user)));
-    let server_options = problems.keep(server_options::resolve(lookup, env));
+        .and_then(|user| problems.ok_or_record(resolve_database(lookup, user)));
+    let server_options = problems.ok_or_record(server_options::resolve(lookup, env));
     let tls = match &servers {
         Some(servers) if servers.iter().all(uses_socket) => Tls::on_socket(),
-        _ => problems.keep(tls::resolve(lookup, env))?,
+        _ => problems.ok_or_record(tls::resolve(lookup, env))?,
     };
 
     let mut servers = servers?.into_iter();
     let mut target = ConnectTarget {
         server: servers.next()?,
-        others: servers.collect(),
+        fallback_servers: servers.collect(),
         wanted: wanted?,
         shuffled: shuffled?,
         database: database?,
@@ -301,13 +301,13 @@ pub(super) fn resolve(
 }
 
 /// Gives each server the explicit password, or else its own from the password file.
-fn fill_in_passwords(target: &mut ConnectTarget, lookup: &Lookup<'_>, env: &Env) {
+fn fill_in_passwords(target: &mut ConnectTarget, lookup: &ParameterLookup<'_>, env: &Env) {
     if let Some(password) = lookup.value("password") {
         target.set_password(&password.map(Secret::new));
         return;
     }
 
-    for server in std::iter::once(&mut target.server).chain(&mut target.others) {
+    for server in std::iter::once(&mut target.server).chain(&mut target.fallback_servers) {
         let login = passfile::Login {
             host: &server.host.value,
             port: server.port.value,
@@ -339,7 +339,7 @@ fn unquote_identifier(name: &str) -> String {
 
 /// Warns if address and host come from different sources, because one may be left over from earlier
 /// work.
-fn mixed_origins_note(server: &Server) -> Option<String> {
+fn mixed_origins_note(server: &ServerEndpoint) -> Option<String> {
     let host = &server.host;
     let address = server.address.as_ref()?;
     if address.origin == host.origin {
@@ -352,7 +352,7 @@ fn mixed_origins_note(server: &Server) -> Option<String> {
     ))
 }
 
-fn resolve_user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
+fn resolve_user(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Sourced<String>> {
     let os_user = || {
         env.os_user()
             .map(|name| Sourced::new(name.to_owned(), Origin::OsUser))
@@ -395,7 +395,10 @@ fn breaks_login(character: char) -> bool {
     )
 }
 
-fn resolve_database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<String>> {
+fn resolve_database(
+    lookup: &ParameterLookup<'_>,
+    user: &Sourced<String>,
+) -> Result<Sourced<String>> {
     let database = lookup
         .value("dbname")
         .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user name")));

@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use super::env::Env;
-use super::lookup::Lookup;
+use super::lookup::ParameterLookup;
 use super::origin::{Origin, Sourced};
 use crate::error::{Error, Result};
 use crate::input::limits::{CERTIFICATE_BYTES, read_bytes};
@@ -109,7 +109,7 @@ impl Tls {
 }
 
 /// Resolves TLS for a TCP connection.
-pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Tls> {
+pub(super) fn resolve(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Tls> {
     let mode = resolve_mode(lookup)?;
     if mode.value == SslMode::Disable {
         return Ok(Tls::disabled(mode.origin));
@@ -127,7 +127,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Tls> {
     })
 }
 
-fn resolve_mode(lookup: &Lookup<'_>) -> Result<Sourced<SslMode>> {
+fn resolve_mode(lookup: &ParameterLookup<'_>) -> Result<Sourced<SslMode>> {
     let uses_system_roots = lookup
         .value("sslrootcert")
         .is_some_and(|roots| roots.value == "system");
@@ -155,7 +155,7 @@ fn resolve_mode(lookup: &Lookup<'_>) -> Result<Sourced<SslMode>> {
 }
 
 fn resolve_roots(
-    lookup: &Lookup<'_>,
+    lookup: &ParameterLookup<'_>,
     env: &Env,
     mode: &Sourced<SslMode>,
 ) -> Result<Option<Sourced<RootCertificates>>> {
@@ -197,7 +197,7 @@ fn resolve_roots(
 
 /// Returns the client's certificate and its key.
 fn resolve_client_files(
-    lookup: &Lookup<'_>,
+    lookup: &ParameterLookup<'_>,
     env: &Env,
 ) -> Result<Option<(Sourced<PathBuf>, Sourced<PathBuf>)>> {
     let (certificate, key) = match (lookup.value("sslcert"), lookup.value("sslkey")) {

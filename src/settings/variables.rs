@@ -19,7 +19,7 @@ pub const PARENT_OPERATION: &str = "WHIZBANG_PARENT_OPERATION";
 pub const PARENT_SERVER: &str = "WHIZBANG_PARENT_SERVER";
 
 /// Set by the shell's completion script to request completions.
-pub const ASKS_FOR_COMPLETIONS: &str = "WHIZBANG_COMPLETE";
+pub const COMPLETION_VARIABLE: &str = "WHIZBANG_COMPLETE";
 
 /// All variables: our own, those of terminals and folders, then libpq's.
 pub const VARIABLES: &[Variable] = &[
@@ -67,7 +67,7 @@ pub const VARIABLES: &[Variable] = &[
         "Timeout for the whole command, such as 5m",
     ),
     variable(
-        ASKS_FOR_COMPLETIONS,
+        COMPLETION_VARIABLE,
         "Shell requesting completions; set by the completion scripts",
     ),
     variable(

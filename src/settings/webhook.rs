@@ -5,10 +5,10 @@ use toml::de::{DeTable, DeValue};
 
 use super::command::SecretCommand;
 use super::env::Env;
-use super::file::{self, Fault, exactly_one_of, key_problems, wrong_type};
+use super::file::{self, ConfigFault, exactly_one_of, key_problems, wrong_type};
 use super::mask::Secret;
 use super::origin::Origin;
-use super::problems::Problems;
+use super::problems::ConfigProblems;
 use crate::error::{Error, Result};
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
@@ -36,8 +36,8 @@ pub struct Webhook {
 
 impl Webhook {
     /// Reads the section from the user's configuration file, whichever database is selected.
-    pub fn named(name: &str, env: &Env) -> Result<Self> {
-        let mut problems = Problems::default();
+    pub fn load(name: &str, env: &Env) -> Result<Self> {
+        let mut problems = ConfigProblems::default();
         let mut webhooks = file::load(env, &mut problems).unwrap_or_default().webhooks;
         if let Some(problem) = problems.into_first() {
             return Err(problem);
@@ -76,7 +76,7 @@ impl Webhook {
     }
 }
 
-pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<Fault>) {
+pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (name, webhook) in webhooks.iter() {
         let at = name.span().start;
         let path = format!("notify.{}", name.get_ref());
@@ -89,7 +89,7 @@ pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<Fault>) {
         exactly_one_of(&["url", "url_command"], keys, &path, faults);
         if keys.get("format").is_none() {
             let message = format!("{path} needs a format: slack, teams or json");
-            faults.push(Fault::new(at, message));
+            faults.push(ConfigFault::new(at, message));
         }
     }
 }

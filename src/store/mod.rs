@@ -99,12 +99,12 @@ pub mod operator;
 pub mod postgres;
 pub mod service;
 
-pub use operator::audited::{Begun, Next, Settled};
+pub use operator::audited::{OperationResult, TxDecision, TxResult};
 pub use postgres::cancel::cancel;
-pub use postgres::change::{AuditedTx, Mode, Request};
-pub use postgres::depth::Depth;
-pub use postgres::progress::{Backend, Phase, Progress, Unfinished};
+pub use postgres::change::{AuditedTx, CommitMode, OperationSpec};
+pub use postgres::depth::ReadDepth;
+pub use postgres::progress::{Backend, ConnectionProgress, TxPhase, UnfinishedWork};
 pub use postgres::query::Query;
-pub use postgres::read::{Decoded, ReadTx, Unreadable};
-pub use postgres::session::{Limits, Store};
+pub use postgres::read::{DecodedRow, ReadTx, UnreadableRow};
+pub use postgres::session::{Store, StoreTimeouts};
 pub use postgres::statement::Statement;

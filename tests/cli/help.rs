@@ -56,7 +56,7 @@ fn collect_commands(parent: &clap::Command, path: &str, found: &mut Vec<(String,
 /// The path of each command, and whether it is a leaf, without subcommands.
 fn every_command() -> Vec<(String, bool)> {
     let mut found = Vec::new();
-    collect_commands(&Cli::whole(), "", &mut found);
+    collect_commands(&Cli::full_command(), "", &mut found);
     found
 }
 
@@ -94,8 +94,8 @@ fn every_command_that_does_something_has_an_example() {
 
 #[test]
 fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
-    let root = Cli::whole();
-    let mut program = with_pages(Cli::whole(), |_| true);
+    let root = Cli::full_command();
+    let mut program = with_pages(Cli::full_command(), |_| true);
     for (path, _) in every_command() {
         let words: Vec<&str> = path.split(' ').collect();
         // Render in-process, because there are many pages.

@@ -7,17 +7,17 @@ use uuid::Uuid;
 use whizbang::Env;
 use whizbang::error::{ExitStatus, Result};
 use whizbang::testing::{
-    Action, Actor, Attribution, AuditedTx, Decision, ItemResult, Limits, Outcome, Request, Scope,
-    SettingsFlags, Store, resolve,
+    Actor, ApprovalDecision, Attribution, AuditedTx, ChangeAction, ConnectionArgs, ItemOutcome,
+    ItemResult, OperationSpec, ServiceScope, Store, StoreTimeouts, resolve,
 };
 
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 pub fn store(url: &str) -> Store {
-    let flags = SettingsFlags {
+    let flags = ConnectionArgs {
         database_url: Some(url.to_owned()),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     };
     let target = resolve(&flags, &Env::empty().with_os_user("ann"))
         .unwrap()
@@ -26,27 +26,27 @@ pub fn store(url: &str) -> Store {
 
     Store::new(
         target,
-        Limits {
+        StoreTimeouts {
             connect: limit,
             statement: limit,
             lock: limit,
         },
-        Scope::Only,
+        ServiceScope::Only,
     )
 }
 
-fn request() -> Request {
+fn request() -> OperationSpec {
     let actor = Actor {
         name: "ann".into(),
         os_user: "ann".into(),
         host: "h".into(),
-        within: None,
+        parent_operation: None,
         environment: None,
     };
 
-    Request {
+    OperationSpec {
         operation_id: Uuid::now_v7(),
-        action: Action::Note,
+        action: ChangeAction::Note,
         actor,
         reason: "r".to_owned(),
         ticket: None,
@@ -63,9 +63,9 @@ fn attribution() -> Attribution {
     }
 }
 
-async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<Outcome>> {
-    Ok(vec![Outcome {
-        named: "order 7".to_owned(),
+async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>> {
+    Ok(vec![ItemOutcome {
+        requested_id: "order 7".to_owned(),
         target: None,
         result: ItemResult::Done,
         code: None,
@@ -108,7 +108,12 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
     );
 
     approver
-        .decide(&request, &attribution(), &plan.digest, Decision::Approved)
+        .decide(
+            &request,
+            &attribution(),
+            &plan.digest,
+            ApprovalDecision::Approved,
+        )
         .await
         .unwrap();
 
@@ -147,7 +152,12 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
     );
 
     approver
-        .decide(&request, &attribution(), &plan.digest, Decision::Approved)
+        .decide(
+            &request,
+            &attribution(),
+            &plan.digest,
+            ApprovalDecision::Approved,
+        )
         .await
         .unwrap();
     begin(&mut requester).await.unwrap();
@@ -158,7 +168,12 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
 
     // Doing it again needs a new approval.
     approver
-        .decide(&request, &attribution(), &plan.digest, Decision::Approved)
+        .decide(
+            &request,
+            &attribution(),
+            &plan.digest,
+            ApprovalDecision::Approved,
+        )
         .await
         .unwrap();
     begin(&mut requester).await.unwrap();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use sqlx::postgres::PgConnection;
 use sqlx::{Connection, Executor};
 use whizbang::testing::instances;
-use whizbang::testing::server::{Listen, Server, ServerSpec};
+use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec};
 
 use crate::approvals::store;
 use crate::on_every_era;
@@ -65,15 +65,15 @@ async fn active_sessions_are_distinguished_from_idle_ones() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
         folder: folder.path().to_path_buf(),
-        listen: Listen::SocketOnly,
+        listen: ListenMode::SocketOnly,
         settings: Vec::new(),
         durable: false,
     };
-    let server = Server::start(&spec).unwrap().stop_when_dropped();
+    let server = LocalServer::start(&spec).unwrap().stop_when_dropped();
     let mut ours = store(&server.url("postgres"));
     let day = Duration::from_secs(86_400);
     let mut others_work = async |lately| {
-        ours.read_bare(async |tx| instances::others_work(tx, lately).await)
+        ours.read_bare(async |tx| instances::others_are_active(tx, lately).await)
             .await
             .unwrap()
     };

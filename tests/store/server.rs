@@ -5,7 +5,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use whizbang::error::ExitStatus;
-use whizbang::testing::server::{Listen, Server, ServerSpec, Status, status};
+use whizbang::testing::server::{ListenMode, LocalServer, ServerSpec, ServerStatus, status};
 
 use crate::support::cluster::need_programs;
 
@@ -15,14 +15,14 @@ fn starts_answers_is_found_again_and_stops() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
         folder: folder.path().to_path_buf(),
-        listen: Listen::SocketAndTcp(0),
+        listen: ListenMode::SocketAndTcp(0),
         settings: vec![("max_connections".to_owned(), "7".to_owned())],
         durable: false,
     };
-    assert_eq!(status(folder.path()), Status::Absent);
+    assert_eq!(status(folder.path()), ServerStatus::Absent);
 
-    let server = Server::start(&spec).unwrap().stop_when_dropped();
-    assert_eq!(status(folder.path()), Status::Running);
+    let server = LocalServer::start(&spec).unwrap().stop_when_dropped();
+    assert_eq!(status(folder.path()), ServerStatus::Running);
 
     for url in [server.url("postgres"), server.tcp_url("postgres").unwrap()] {
         let output = std::process::Command::new(server.psql())
@@ -33,17 +33,17 @@ fn starts_answers_is_found_again_and_stops() {
     }
 
     assert_eq!(
-        Server::start(&spec).unwrap_err().status(),
+        LocalServer::start(&spec).unwrap_err().status(),
         ExitStatus::Conflict
     );
 
-    let mut found = Server::attach(folder.path()).unwrap().unwrap();
+    let mut found = LocalServer::attach(folder.path()).unwrap().unwrap();
     assert_eq!(found.pid(), server.pid());
     assert_eq!(found.port(), server.port());
 
     found.stop(Duration::from_secs(20)).unwrap();
-    assert_eq!(status(folder.path()), Status::Stopped);
-    assert!(Server::attach(folder.path()).unwrap().is_none());
+    assert_eq!(status(folder.path()), ServerStatus::Stopped);
+    assert!(LocalServer::attach(folder.path()).unwrap().is_none());
 }
 
 #[test]
@@ -52,11 +52,11 @@ fn starts_again_after_a_crash() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
         folder: folder.path().to_path_buf(),
-        listen: Listen::SocketOnly,
+        listen: ListenMode::SocketOnly,
         settings: Vec::new(),
         durable: false,
     };
-    let crashed = Server::start(&spec).unwrap().stop_when_dropped();
+    let crashed = LocalServer::start(&spec).unwrap().stop_when_dropped();
     let checkpointer = "select pid from pg_stat_activity where backend_type = 'checkpointer'";
     let answer = std::process::Command::new(crashed.psql())
         .args([&crashed.url("postgres"), "-XAtc", checkpointer])
@@ -80,9 +80,9 @@ fn starts_again_after_a_crash() {
 
     let log = crashed.log();
     drop(crashed);
-    assert_eq!(status(folder.path()), Status::Stopped);
+    assert_eq!(status(folder.path()), ServerStatus::Stopped);
 
-    let server = std::thread::spawn(move || Server::start(&spec));
+    let server = std::thread::spawn(move || LocalServer::start(&spec));
     while !server.is_finished()
         && !std::fs::read_to_string(&log)
             .unwrap()
@@ -93,10 +93,10 @@ fn starts_again_after_a_crash() {
 
     kill(checkpointer, Signal::SIGCONT).unwrap();
     let server = server.join().unwrap().unwrap().stop_when_dropped();
-    assert_eq!(status(folder.path()), Status::Running);
+    assert_eq!(status(folder.path()), ServerStatus::Running);
 
     drop(server);
-    assert_eq!(status(folder.path()), Status::Stopped);
+    assert_eq!(status(folder.path()), ServerStatus::Stopped);
 }
 
 #[test]
@@ -105,14 +105,14 @@ fn a_server_that_cannot_start_says_what_its_log_says() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
         folder: folder.path().to_path_buf(),
-        listen: Listen::SocketOnly,
+        listen: ListenMode::SocketOnly,
         settings: vec![("no_such_setting".to_owned(), "1".to_owned())],
         durable: false,
     };
-    let error = Server::start(&spec).unwrap_err();
+    let error = LocalServer::start(&spec).unwrap_err();
     assert_eq!(error.status(), ExitStatus::Unavailable);
 
     let cause = std::error::Error::source(&error).unwrap().to_string();
     assert!(cause.contains("no_such_setting"), "{cause}");
-    assert_eq!(status(folder.path()), Status::Stopped);
+    assert_eq!(status(folder.path()), ServerStatus::Stopped);
 }

@@ -17,7 +17,7 @@ use tempfile::TempDir;
 use url::Url;
 use whizbang::error::Result;
 use whizbang::testing::packages::{self, Installation, Package};
-use whizbang::testing::server::{Binaries, Listen, Server, ServerSpec};
+use whizbang::testing::server::{Binaries, ListenMode, LocalServer, ServerSpec};
 
 use super::era::Era;
 
@@ -31,7 +31,7 @@ pub struct Cluster {
 
 enum ServerKind {
     External(Url),
-    Shared(Server),
+    Shared(LocalServer),
     Private(PrivateServer),
 }
 
@@ -47,10 +47,10 @@ impl Cluster {
         need_programs();
         let folder = tempfile::tempdir_in(base_folder()).unwrap();
         let mut spec = spec(folder.path());
-        let server = Server::start(&spec).unwrap();
+        let server = LocalServer::start(&spec).unwrap();
 
         // The same port after a restart.
-        spec.listen = Listen::SocketAndTcp(server.port());
+        spec.listen = ListenMode::SocketAndTcp(server.port());
         let lock = folder.path().join("lock");
         let heartbeat = folder.path().join("heartbeat");
         let server_kind = ServerKind::Private(PrivateServer {
@@ -94,7 +94,7 @@ impl Cluster {
             File::create(&heartbeat).unwrap();
         }
 
-        let server = Server::attach(&folder)
+        let server = LocalServer::attach(&folder)
             .unwrap()
             .unwrap_or_else(|| start(&folder, &heartbeat));
         Self {
@@ -139,7 +139,7 @@ impl Cluster {
     }
 
     pub fn psql(&self) -> PathBuf {
-        self.with_server(Server::psql)
+        self.with_server(LocalServer::psql)
             .unwrap_or_else(|_| PathBuf::from("psql"))
     }
 
@@ -169,7 +169,7 @@ impl Cluster {
     /// Starts a private server again, at the same address.
     pub fn start_again(&self) {
         let private = self.as_private();
-        *private.server.lock().unwrap() = Server::start(&private.spec).unwrap();
+        *private.server.lock().unwrap() = LocalServer::start(&private.spec).unwrap();
     }
 
     fn as_private(&self) -> &PrivateServer {
@@ -180,7 +180,7 @@ impl Cluster {
     }
 
     /// Reads from our own server. For an external one, returns its URL as the error.
-    fn with_server<T>(&self, read: impl FnOnce(&Server) -> T) -> Result<T, &Url> {
+    fn with_server<T>(&self, read: impl FnOnce(&LocalServer) -> T) -> Result<T, &Url> {
         match &self.server_kind {
             ServerKind::External(url) => Err(url),
             ServerKind::Shared(server) => Ok(read(server)),
@@ -199,7 +199,7 @@ pub fn need_programs() {
     static CHECKED: OnceLock<()> = OnceLock::new();
 
     CHECKED.get_or_init(|| {
-        if let Err(error) = installed(&[Package::Server], Binaries::look) {
+        if let Err(error) = installed(&[Package::Server], Binaries::search) {
             // Bypass the harness's output capture.
             let _ = writeln!(std::io::stderr(), "\n{error}; {}", error.hints().join("; "));
             std::process::exit(1);
@@ -216,7 +216,7 @@ pub fn installed<T>(packages: &[Package], find: impl Fn() -> Result<Option<T>>) 
 
 /// Installation must be allowed in advance, because tests may run unattended.
 fn may_install(installation: &Installation) -> Result<bool> {
-    let allowed = packages::allowed_beforehand();
+    let allowed = packages::is_preapproved();
     if allowed {
         let _ = writeln!(
             std::io::stderr(),
@@ -227,7 +227,7 @@ fn may_install(installation: &Installation) -> Result<bool> {
 }
 
 struct PrivateServer {
-    server: Mutex<Server>,
+    server: Mutex<LocalServer>,
     spec: ServerSpec,
     _folder: TempDir,
 }
@@ -273,7 +273,7 @@ fn spec(folder: &Path) -> ServerSpec {
 
     ServerSpec {
         folder: folder.to_path_buf(),
-        listen: Listen::SocketAndTcp(0),
+        listen: ListenMode::SocketAndTcp(0),
         settings: settings
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .to_vec(),
@@ -285,8 +285,8 @@ fn spec(folder: &Path) -> ServerSpec {
     clippy::zombie_processes,
     reason = "the watchdog outlives this process, which is what it is for"
 )]
-fn start(folder: &Path, heartbeat: &Path) -> Server {
-    let server = Server::start(&spec(folder)).unwrap_or_else(|error| {
+fn start(folder: &Path, heartbeat: &Path) -> LocalServer {
+    let server = LocalServer::start(&spec(folder)).unwrap_or_else(|error| {
         panic!(
             "{error}: {:?} {:?}",
             std::error::Error::source(&error),

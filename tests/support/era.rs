@@ -2,7 +2,7 @@
 
 use std::thread;
 
-use whizbang::testing::whizbang_schema::Shape;
+use whizbang::testing::whizbang_schema::SchemaShape;
 
 use super::database::TestDatabase;
 
@@ -47,12 +47,12 @@ impl Era {
 
     /// How far the files of `migrations/whizbang` are applied. Eras A and B are made by changing
     /// era C.
-    pub fn shape(self) -> Shape {
+    pub fn shape(self) -> SchemaShape {
         match self {
-            Self::A | Self::B | Self::C => Shape::C,
-            Self::D => Shape::D,
-            Self::E => Shape::E,
-            Self::EPlus => Shape::Complete,
+            Self::A | Self::B | Self::C => SchemaShape::C,
+            Self::D => SchemaShape::D,
+            Self::E => SchemaShape::E,
+            Self::EPlus => SchemaShape::Complete,
         }
     }
 

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use url::Url;
 use whizbang::testing::packages::Package;
-use whizbang::testing::server::Account;
+use whizbang::testing::server::ServerAccount;
 
 use super::cluster::installed;
 use super::database::TestDatabase;
@@ -29,7 +29,7 @@ impl Pooler {
     /// defaults, so a client that sends unknown startup parameters is refused.
     pub fn new(db: &TestDatabase) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let account = Account::for_server().unwrap();
+        let account = ServerAccount::for_server().unwrap();
         account.own_folder(folder.path()).unwrap();
 
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))

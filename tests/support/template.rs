@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 use sqlx::postgres::{PgConnectOptions, PgConnection};
 use sqlx::{Connection, Executor};
 use whizbang::testing::migrate;
-use whizbang::testing::whizbang_schema::{Shape, files_between};
+use whizbang::testing::whizbang_schema::{SchemaShape, files_between};
 
 use super::cluster::Cluster;
 use super::database::SCHEMA;
@@ -196,7 +196,7 @@ async fn fill(connection: &mut PgConnection, era: Era) {
 }
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.
-pub fn upgrade(from: Shape, to: Shape) -> String {
+pub fn upgrade(from: SchemaShape, to: SchemaShape) -> String {
     files_between(Some(from), to)
         .map(|(_, text)| text)
         .collect()

@@ -3,13 +3,13 @@
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::command;
-use crate::store::operator::bulk::Operation;
+use crate::store::operator::bulk::OperationProgress;
 
 pub const NEEDED: &str = "approval from another database role";
-pub const EMERGENCY: &str = "in an emergency, `--break-glass` skips the approval; this is \
+pub const BREAK_GLASS_HINT: &str = "in an emergency, `--break-glass` skips the approval; this is \
                              recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
@@ -26,19 +26,19 @@ pub fn missing(operation: Uuid, action: &str) -> Error {
         "then apply it within a day: {}",
         command!("operation apply {operation}")
     ))
-    .hint(EMERGENCY)
+    .hint(BREAK_GLASS_HINT)
 }
 
 /// The outcome of an item whose plan waits for approval.
-pub fn waiting(id: &Uuid) -> Outcome {
-    Outcome {
+pub fn waiting(id: &Uuid) -> ItemOutcome {
+    ItemOutcome {
         code: Some("awaiting-approval".to_owned()),
-        ..Outcome::new(id.to_string(), ItemResult::Pending, "waiting for approval")
+        ..ItemOutcome::new(id.to_string(), ItemResult::Pending, "waiting for approval")
     }
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.
-pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
+pub fn approval_status(operation: &OperationProgress, now: Instant) -> Option<String> {
     if let Some(bypassed_at) = operation.glass_broken_at {
         return Some(format!("the approval was skipped {}", bypassed_at.ago(now)));
     }
@@ -74,5 +74,5 @@ pub fn cannot_wait(action: &str) -> Error {
          can change it",
         command!("policy show")
     ))
-    .hint(EMERGENCY)
+    .hint(BREAK_GLASS_HINT)
 }

@@ -1,15 +1,15 @@
 //! Gets the operator's own approval of a change.
 
-use crate::domain::approval::{self, Approval};
-use crate::domain::change::Action;
+use crate::domain::approval::{self, ApprovalStatus};
+use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::terminal::{self, Console};
-use crate::session::context::{Context, Route};
+use crate::session::context::{ChangeRoute, Context};
 use crate::settings::Sourced;
 
 /// Asks whether to change `ready` of `matched` items.
-pub struct Question<'a> {
-    pub action: Action,
+pub struct ConfirmationQuestion<'a> {
+    pub action: ChangeAction,
     pub service: &'a str,
     pub ready: u64,
     pub matched: u64,
@@ -19,22 +19,22 @@ pub struct Question<'a> {
 ///
 /// `describe_change` is called only if there is a prompt. Fails (5) if the operator declines or
 /// nobody can be asked.
-pub fn agree(
+pub fn confirm_change(
     context: &mut Context<'_>,
-    question: &Question<'_>,
+    question: &ConfirmationQuestion<'_>,
     yes: bool,
     describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
-    if matches!(context.route, Route::OnRunner(_)) {
+    if matches!(context.route, ChangeRoute::OnRunner(_)) {
         // The requester has agreed, and has seen the warnings about their own connection.
         return Ok(false);
     }
 
     warn_about_target(context, question.service);
-    match approval::needed(yes, context.console.interactive(), question.ready) {
-        Approval::Given => Ok(false),
-        Approval::Missing => Err(missing(question.action)),
-        Approval::Ask => {
+    match approval::status(yes, context.console.is_interactive(), question.ready) {
+        ApprovalStatus::Given => Ok(false),
+        ApprovalStatus::Missing => Err(missing(question.action)),
+        ApprovalStatus::Ask => {
             describe_change(context.console);
             if prompt(context, question)? {
                 Ok(true)
@@ -65,7 +65,7 @@ fn warn_about_target(context: &mut Context<'_>, service: &str) {
 }
 
 /// Asks the question. In production, the operator has to answer with the name of the database.
-fn prompt(context: &Context<'_>, question: &Question<'_>) -> Result<bool> {
+fn prompt(context: &Context<'_>, question: &ConfirmationQuestion<'_>) -> Result<bool> {
     let action = question.action.name();
     let text = format!("{action} {} of {}?", question.ready, question.matched);
     if context.settings.is_production() {
@@ -80,7 +80,7 @@ fn prompt(context: &Context<'_>, question: &Question<'_>) -> Result<bool> {
 }
 
 /// The error for an unattended run without `--yes`.
-pub fn missing(action: Action) -> Error {
+pub fn missing(action: ChangeAction) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!("{} needs confirmation", action.name()),

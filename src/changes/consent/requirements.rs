@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::domain::change::{Action, Planned};
+use crate::domain::change::{ChangeAction, PlannedItem};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 
-pub const DRY: &str = "Dry run: nothing was changed";
+pub const DRY_RUN_NOTE: &str = "Dry run: nothing was changed";
 /// An unattended change of more items than this must say how many it expects.
 const MAX_UNATTENDED_ITEMS: u64 = 100;
 
 /// The flags that approve an unattended change of `count` items. `count_is_optional` means that no
 /// `--expect` has to be added.
-pub fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
-    if console.interactive() {
+pub fn confirmation_flags(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
+    if console.is_interactive() {
         return Vec::new();
     }
 
@@ -27,10 +27,14 @@ pub fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<S
 
 /// Whether the input already fixes the number of items: one operation, one file, or findings that
 /// somebody reviewed.
-pub fn has_implied_count(action: Action) -> bool {
+pub fn has_implied_count(action: ChangeAction) -> bool {
     matches!(
         action,
-        Action::Undo | Action::Restore | Action::Import | Action::Resolve | Action::Edit
+        ChangeAction::Undo
+            | ChangeAction::Restore
+            | ChangeAction::Import
+            | ChangeAction::Resolve
+            | ChangeAction::Edit
     )
 }
 
@@ -86,28 +90,28 @@ pub fn warn_of_unused<'f>(
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Requirements {
+pub struct RunRequirements {
     /// How many items would, or might, be changed.
     pub ready: u64,
     /// How many more items each set of override flags would allow. Items that no flag helps are not
     /// counted.
-    pub more: BTreeMap<String, u64>,
+    pub ready_with_flags: BTreeMap<String, u64>,
 }
 
-impl Requirements {
-    pub fn add<F>(&mut self, item: &Planned<F>, overrides: &[&'static str]) {
-        if item.ready(overrides) {
+impl RunRequirements {
+    pub fn add<F>(&mut self, item: &PlannedItem<F>, overrides: &[&'static str]) {
+        if item.is_ready(overrides) {
             self.ready += 1;
         } else if item.facts.is_some() {
             let flags: Option<BTreeSet<&str>> = item
-                .standing(overrides)
+                .remaining_objections(overrides)
                 .map(|objection| objection.flag)
                 .collect();
             if let Some(flags) = flags
                 && !flags.is_empty()
             {
                 let key = Vec::from_iter(flags).join(" ");
-                *self.more.entry(key).or_default() += 1;
+                *self.ready_with_flags.entry(key).or_default() += 1;
             }
         }
     }
@@ -116,8 +120,8 @@ impl Requirements {
     /// what it needs besides flags.
     pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
-        let required_overrides = if self.ready == 0 && self.more.len() == 1 {
-            self.more.keys().next()
+        let required_overrides = if self.ready == 0 && self.ready_with_flags.len() == 1 {
+            self.ready_with_flags.keys().next()
         } else {
             None
         };
@@ -129,8 +133,10 @@ impl Requirements {
             self.print_override_flags(console);
         }
 
-        if self.ready == 0 && self.more.is_empty() {
-            console.note(&format!("{DRY}; the real run would also change nothing"));
+        if self.ready == 0 && self.ready_with_flags.is_empty() {
+            console.note(&format!(
+                "{DRY_RUN_NOTE}; the real run would also change nothing"
+            ));
             return;
         }
 
@@ -146,10 +152,10 @@ impl Requirements {
         needs.retain(|need| !need.is_empty());
 
         if needs.is_empty() {
-            console.note(DRY);
+            console.note(DRY_RUN_NOTE);
         } else {
             console.note(&format!(
-                "{DRY}; the real run would need: {}",
+                "{DRY_RUN_NOTE}; the real run would need: {}",
                 needs.join(", ")
             ));
         }
@@ -159,11 +165,11 @@ impl Requirements {
     pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready > 0 { " more" } else { "" };
         let flags: BTreeSet<&str> = self
-            .more
+            .ready_with_flags
             .keys()
             .flat_map(|flags| flags.split(' '))
             .collect();
-        let count: u64 = self.more.values().sum();
+        let count: u64 = self.ready_with_flags.values().sum();
 
         if count > 0 {
             console.note(&format!(

@@ -8,34 +8,34 @@ use uuid::Uuid;
 
 use super::items;
 use super::precedence::LapsedObjections;
-use crate::changes::{OnLocked, Subject, Verb};
-use crate::domain::change::{Action, Outcome, Planned};
+use crate::changes::{ItemSubject, OnLocked, Verb};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::operator::bulk::Claim;
+use crate::store::operator::bulk::MemberClaim;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, ReadTx};
 
 /// What the operator allows and expects of a batch of items.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Terms<'a> {
+pub struct BatchTerms<'a> {
     /// The override flags.
     pub overrides: &'a [&'static str],
     /// How many of the ids have to name a row.
     pub expected: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
-    pub left_out: &'a [Outcome],
+    pub left_out: &'a [ItemOutcome],
 }
 
 /// A plan that is only shown. It lacks the facts that applying it would need.
-pub struct Forecast {
-    pub items: Vec<Planned<()>>,
-    pub subjects: BTreeMap<Uuid, Subject>,
+pub struct BatchForecast {
+    pub items: Vec<PlannedItem<()>>,
+    pub subjects: BTreeMap<Uuid, ItemSubject>,
 }
 
 /// What the engine needs of a [`Verb`]. Every verb implements it.
 pub trait AnyVerb {
-    fn action(&self) -> Action;
+    fn action(&self) -> ChangeAction;
     fn begin(&self, table: Option<WorkTable>);
     fn overrides(&self) -> Vec<&'static str>;
     fn parameters(&self) -> Value;
@@ -48,23 +48,23 @@ pub trait AnyVerb {
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
-        terms: Terms<'a>,
+        terms: BatchTerms<'a>,
         earlier: &'a BTreeSet<Uuid>,
         describe: bool,
-    ) -> LocalBoxFuture<'a, Result<Forecast>>;
+    ) -> LocalBoxFuture<'a, Result<BatchForecast>>;
 
     /// Locks, plans and applies.
     fn change<'a>(
         &'a self,
         tx: &'a mut AuditedTx<'_>,
-        claim: &'a Claim,
-        terms: Terms<'a>,
+        claim: &'a MemberClaim,
+        terms: BatchTerms<'a>,
         on_locked: OnLocked,
-    ) -> LocalBoxFuture<'a, Result<Vec<Outcome>>>;
+    ) -> LocalBoxFuture<'a, Result<Vec<ItemOutcome>>>;
 }
 
 impl<V: Verb> AnyVerb for V {
-    fn action(&self) -> Action {
+    fn action(&self) -> ChangeAction {
         Verb::action(self)
     }
 
@@ -92,10 +92,10 @@ impl<V: Verb> AnyVerb for V {
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
-        terms: Terms<'a>,
+        terms: BatchTerms<'a>,
         earlier: &'a BTreeSet<Uuid>,
         describe: bool,
-    ) -> LocalBoxFuture<'a, Result<Forecast>> {
+    ) -> LocalBoxFuture<'a, Result<BatchForecast>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ids).await?;
             let subjects = if describe {
@@ -112,17 +112,17 @@ impl<V: Verb> AnyVerb for V {
                 .into_iter()
                 .map(|item| item.map_facts(drop))
                 .collect();
-            Ok(Forecast { items, subjects })
+            Ok(BatchForecast { items, subjects })
         })
     }
 
     fn change<'a>(
         &'a self,
         tx: &'a mut AuditedTx<'_>,
-        claim: &'a Claim,
-        terms: Terms<'a>,
+        claim: &'a MemberClaim,
+        terms: BatchTerms<'a>,
         on_locked: OnLocked,
-    ) -> LocalBoxFuture<'a, Result<Vec<Outcome>>> {
+    ) -> LocalBoxFuture<'a, Result<Vec<ItemOutcome>>> {
         Box::pin(items::change(tx, self, claim, terms, on_locked))
     }
 }

@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::Change;
-use super::plan::{Proposal, StoredPlan};
-use crate::changes::consent::prompt::{Question, agree};
+use super::ChangeRun;
+use super::plan::{ChangeProposal, StoredPlan};
+use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
 use crate::changes::engine::assessment::{Assessment, JudgeOptions};
-use crate::changes::engine::trial::Trial;
+use crate::changes::engine::trial::TrialRun;
 use crate::changes::report;
-use crate::domain::change::{ItemResult, Outcome};
-use crate::domain::request::Confirmed;
+use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::request::ConfirmedPreview;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::operator::bulk::take_all;
-use crate::store::{AuditedTx, Begun, Mode, Next, ReadTx};
+use crate::store::{AuditedTx, CommitMode, ReadTx, TxDecision, TxResult};
 
 /// An id with its work table, if known, because an id can be in two tables.
-pub(super) type Member = (Option<WorkTable>, Uuid);
+pub(super) type MemberKey = (Option<WorkTable>, Uuid);
 
 /// What the operator agreed to.
 #[derive(Default)]
@@ -27,9 +27,9 @@ pub(super) struct Consent {
     /// The override flags that were given, or granted by a yes at the prompt.
     pub overrides: Vec<&'static str>,
     /// The matches of a filter that were shown. No others may change.
-    pub shown: Option<BTreeSet<Member>>,
+    pub shown: Option<BTreeSet<MemberKey>>,
     /// The items that were shown as refused. They stay so if the change is made in one transaction.
-    pub left_out: Vec<Outcome>,
+    pub left_out: Vec<ItemOutcome>,
     pub prompted: bool,
 }
 
@@ -39,20 +39,21 @@ pub(super) enum Confirmation {
     Deferred(Box<StoredPlan>),
 }
 
-impl Change<'_> {
+impl ChangeRun<'_> {
     pub(super) async fn confirm(&self, context: &mut Context<'_>) -> Result<Confirmation> {
         let proposal = if self.flags.yes {
             self.unassessed(context).await?
         } else if let Some(ids) = self.named {
-            self.assess_ids(context, ids, &Trial::default()).await?
+            self.assess_ids(context, ids, &TrialRun::default()).await?
         } else {
             return self.confirm_matches(context).await;
         };
-        self.ask(context, &proposal).map(Confirmation::Given)
+        self.ask_for_consent(context, &proposal)
+            .map(Confirmation::Given)
     }
 
     /// With `--yes` nothing is shown, except for a warning that names the service in production.
-    pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<Proposal> {
+    pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<ChangeProposal> {
         let service = if self.production {
             context
                 .store
@@ -62,7 +63,7 @@ impl Change<'_> {
             String::new()
         };
 
-        Ok(Proposal {
+        Ok(ChangeProposal {
             service,
             assessment: None,
         })
@@ -73,20 +74,20 @@ impl Change<'_> {
         &self,
         context: &mut Context<'_>,
         ids: &[Uuid],
-        trial: &Trial,
-    ) -> Result<Proposal> {
+        trial: &TrialRun,
+    ) -> Result<ChangeProposal> {
         let overrides = self.verb.overrides();
         let options = JudgeOptions {
             overrides: &overrides,
             trial,
-            asked: self.applies_now && ids.len() == 1,
+            prompts_for_one_item: self.applies_now && ids.len() == 1,
         };
         let assess = async |tx: &mut ReadTx<'_>| {
             let malformed = &self.chosen.malformed;
             let expected = self.flags.expect;
             let assessment =
-                Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
-            Ok(Proposal {
+                Assessment::for_ids(tx, self.verb, ids, malformed, &options, expected).await?;
+            Ok(ChangeProposal {
                 service: tx.capabilities().service.clone(),
                 assessment: Some(assessment),
             })
@@ -99,7 +100,7 @@ impl Change<'_> {
 
     async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
         let overrides = self.verb.overrides();
-        let trial = Trial::default();
+        let trial = TrialRun::default();
         let progress = self.progress(context);
         let mut shown = BTreeSet::new();
         let assess = async |tx: &mut AuditedTx<'_>| {
@@ -107,49 +108,55 @@ impl Change<'_> {
             let options = JudgeOptions {
                 overrides: &overrides,
                 trial: &trial,
-                asked: count == 1,
+                prompts_for_one_item: count == 1,
             };
             let proposal = self.propose(tx, count, &options, &progress).await?;
             if count == 0 || !self.fits_one_transaction(count) {
-                return Ok(Next::Keep(proposal));
+                return Ok(TxDecision::SavePlan(proposal));
             }
 
             for claim in take_all(tx).await? {
                 shown.extend(claim.ids.iter().map(|id| (claim.table, *id)));
             }
-            Ok(Next::Leave(proposal))
+            Ok(TxDecision::RollBack(proposal))
         };
 
         let begun = context
             .store
-            .operate(&self.request, Mode::Apply, assess)
+            .operate(&self.request, CommitMode::Apply, assess)
             .await?;
         drop(progress);
         context.adopt_server_clock();
 
-        let Begun::Left(proposal) = begun else {
-            return Ok(Confirmation::Deferred(Box::new(StoredPlan::of(begun)?)));
+        let TxResult::RolledBack(proposal) = begun else {
+            return Ok(Confirmation::Deferred(Box::new(
+                StoredPlan::from_tx_result(begun)?,
+            )));
         };
 
         Ok(Confirmation::Given(Consent {
             shown: Some(shown),
-            ..self.ask(context, &proposal)?
+            ..self.ask_for_consent(context, &proposal)?
         }))
     }
 
     /// Prompts if necessary, and notes what a yes grants and what it leaves out.
-    pub(super) fn ask(&self, context: &mut Context<'_>, proposal: &Proposal) -> Result<Consent> {
+    pub(super) fn ask_for_consent(
+        &self,
+        context: &mut Context<'_>,
+        proposal: &ChangeProposal,
+    ) -> Result<Consent> {
         let action = self.action();
         let assessment = proposal.assessment.as_ref();
-        let question = Question {
+        let question = ConfirmationQuestion {
             action,
             service: &proposal.service,
-            ready: assessment.map_or(1, Assessment::with_a_yes),
+            ready: assessment.map_or(1, Assessment::ready_if_confirmed),
             matched: assessment.map_or(1, |assessment| assessment.members),
         };
-        let prompted = agree(context, &question, self.flags.yes, |console| {
+        let prompted = confirm_change(context, &question, self.flags.yes, |console| {
             if let Some(assessment) = assessment {
-                report::before(console, action, assessment);
+                report::describe_before_prompt(console, action, assessment);
             }
         })?;
 
@@ -160,7 +167,7 @@ impl Change<'_> {
         };
         if let Some(assessment) = assessment {
             if prompted {
-                consent.overrides.extend(&assessment.by_a_yes);
+                consent.overrides.extend(&assessment.granted_at_prompt);
             }
             consent.left_out = assessment
                 .items
@@ -177,7 +184,7 @@ impl Change<'_> {
     }
 
     /// The items that the requester saw as refused, and the named ids that they did not see at all.
-    fn left_out_by_requester(&self, confirmed: &Confirmed) -> Vec<Outcome> {
+    fn left_out_by_requester(&self, confirmed: &ConfirmedPreview) -> Vec<ItemOutcome> {
         let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
         let unseen = self
             .named
@@ -190,7 +197,7 @@ impl Change<'_> {
             .iter()
             .chain(unseen)
             .map(|id| {
-                Outcome::new(
+                ItemOutcome::new(
                     id.to_string(),
                     ItemResult::Skipped,
                     "it would not be changed",

@@ -1,24 +1,24 @@
 //! Applies a change in one transaction.
 
-use super::Change;
+use super::ChangeRun;
 use super::confirmation::Consent;
-use super::plan::{Proposal, StoredPlan};
-use crate::changes::engine::any_verb::Terms;
+use super::plan::{ChangeProposal, StoredPlan};
+use crate::changes::engine::any_verb::BatchTerms;
 use crate::changes::engine::assessment::JudgeOptions;
 use crate::changes::engine::locks::OnLocked;
 use crate::changes::engine::outcome::malformed;
-use crate::changes::engine::trial::Trial;
-use crate::domain::change::{ItemResult, Outcome};
+use crate::changes::engine::trial::TrialRun;
+use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::Result;
-use crate::output::terminal::Progress;
+use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
 use crate::store::operator::approvals;
-use crate::store::operator::bulk::{Claim, take_all};
-use crate::store::{AuditedTx, Begun, Mode, Next, Settled};
+use crate::store::operator::bulk::{MemberClaim, take_all};
+use crate::store::{AuditedTx, CommitMode, OperationResult, TxDecision, TxResult};
 
 /// The result of trying to apply a change in one transaction.
-pub(super) enum Direct {
-    Applied(Settled),
+pub(super) enum DirectResult {
+    Applied(OperationResult),
     /// The matches were stored as a plan instead, so that they need not be selected again.
     TooLarge(Box<StoredPlan>),
     /// Other sessions have locked some of the rows.
@@ -30,21 +30,24 @@ pub(super) enum Direct {
 
 /// Whether a transaction skips a required approval. That is recorded permanently.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Glass {
-    Intact,
-    Broken,
+pub(super) enum ApprovalMode {
+    Enforced,
+    Bypassed,
 }
 
-impl Change<'_> {
+impl ChangeRun<'_> {
     /// `--break-glass` is used only after a first attempt has shown that the change needs it.
     pub(super) async fn apply_directly(
         &self,
         context: &mut Context<'_>,
         consent: &Consent,
-    ) -> Result<Direct> {
-        match self.attempt(context, consent, Glass::Intact).await? {
-            Direct::NeedsApprover if self.flags.break_glass => {
-                self.attempt(context, consent, Glass::Broken).await
+    ) -> Result<DirectResult> {
+        match self
+            .attempt(context, consent, ApprovalMode::Enforced)
+            .await?
+        {
+            DirectResult::NeedsApprover if self.flags.break_glass => {
+                self.attempt(context, consent, ApprovalMode::Bypassed).await
             }
             direct => Ok(direct),
         }
@@ -54,23 +57,23 @@ impl Change<'_> {
         &self,
         context: &mut Context<'_>,
         consent: &Consent,
-        glass: Glass,
-    ) -> Result<Direct> {
+        glass: ApprovalMode,
+    ) -> Result<DirectResult> {
         let progress = self.progress(context);
         let work =
             async |tx: &mut AuditedTx<'_>| self.change_or_plan(tx, consent, glass, &progress).await;
         let result = context
             .store
-            .operate(&self.request, Mode::Apply, work)
+            .operate(&self.request, CommitMode::Apply, work)
             .await?;
 
         Ok(match result {
-            Begun::Done(settled) => Direct::Applied(settled),
-            Begun::Planned(plan, proposal) => {
-                Direct::TooLarge(Box::new(StoredPlan { plan, proposal }))
+            TxResult::Done(settled) => DirectResult::Applied(settled),
+            TxResult::Planned(plan, proposal) => {
+                DirectResult::TooLarge(Box::new(StoredPlan { plan, proposal }))
             }
-            Begun::Left(_) => Direct::RowsLocked,
-            Begun::NeedsApprover(_) => Direct::NeedsApprover,
+            TxResult::RolledBack(_) => DirectResult::RowsLocked,
+            TxResult::NeedsApprover(_) => DirectResult::NeedsApprover,
         })
     }
 
@@ -78,12 +81,18 @@ impl Change<'_> {
         &self,
         tx: &mut AuditedTx<'_>,
         consent: &Consent,
-        glass: Glass,
-        progress: &Progress,
-    ) -> Result<Next<Proposal>> {
+        glass: ApprovalMode,
+        progress: &ProgressIndicator,
+    ) -> Result<TxDecision<ChangeProposal>> {
         if let Some(ids) = self.named {
             return self
-                .change_claims(tx, vec![Claim::named(ids)], OnLocked::Wait, consent, glass)
+                .change_claims(
+                    tx,
+                    vec![MemberClaim::from_ids(ids)],
+                    OnLocked::Wait,
+                    consent,
+                    glass,
+                )
                 .await;
         }
 
@@ -103,11 +112,11 @@ impl Change<'_> {
         if !self.fits_one_transaction(count) {
             let options = JudgeOptions {
                 overrides: &consent.overrides,
-                trial: &Trial::default(),
-                asked: false,
+                trial: &TrialRun::default(),
+                prompts_for_one_item: false,
             };
             let proposal = self.propose(tx, count, &options, progress).await?;
-            return Ok(Next::Keep(proposal));
+            return Ok(TxDecision::SavePlan(proposal));
         }
 
         let claims = take_all(tx).await?;
@@ -120,12 +129,12 @@ impl Change<'_> {
     pub(super) async fn change_claims<T: Default>(
         &self,
         tx: &mut AuditedTx<'_>,
-        claims: Vec<Claim>,
+        claims: Vec<MemberClaim>,
         on_locked: OnLocked,
         consent: &Consent,
-        glass: Glass,
-    ) -> Result<Next<T>> {
-        if glass == Glass::Broken {
+        glass: ApprovalMode,
+    ) -> Result<TxDecision<T>> {
+        if glass == ApprovalMode::Bypassed {
             approvals::break_glass(tx).await?;
         }
 
@@ -135,13 +144,13 @@ impl Change<'_> {
         } else {
             None
         };
-        let terms = Terms {
+        let terms = BatchTerms {
             overrides: &consent.overrides,
             expected,
             left_out: &consent.left_out,
         };
         let mut ordinals: Vec<i32> = Vec::new();
-        let mut outcomes: Vec<Outcome> = Vec::new();
+        let mut outcomes: Vec<ItemOutcome> = Vec::new();
 
         for claim in claims {
             outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
@@ -152,12 +161,12 @@ impl Change<'_> {
             .iter()
             .any(|outcome| outcome.result == ItemResult::Pending)
         {
-            return Ok(Next::Leave(T::default()));
+            return Ok(TxDecision::RollBack(T::default()));
         }
 
         outcomes.extend(self.chosen.malformed.iter().map(|word| malformed(word)));
         let first_malformed = ordinals.len();
         ordinals.extend((0..).take(outcomes.len()).skip(first_malformed));
-        Ok(Next::Done(ordinals, outcomes))
+        Ok(TxDecision::Done(ordinals, outcomes))
     }
 }

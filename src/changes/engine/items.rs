@@ -4,25 +4,25 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::any_verb::Terms;
+use super::any_verb::BatchTerms;
 use super::locks::{self, OnLocked};
 use super::outcome::{refused, refused_by_server};
 use super::precedence::LapsedObjections;
 use super::side_effects;
 use crate::changes::Verb;
-use crate::domain::change::{ItemResult, Objection, Outcome, Planned, Target};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTarget, Objection, PlannedItem};
 use crate::error::{Error, Result};
 use crate::store::AuditedTx;
-use crate::store::operator::bulk::Claim;
+use crate::store::operator::bulk::MemberClaim;
 
 /// Changes or refuses each item of a claim, and returns the outcomes in order.
 pub async fn change<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
-    claim: &Claim,
-    terms: Terms<'_>,
+    claim: &MemberClaim,
+    terms: BatchTerms<'_>,
     on_locked: OnLocked,
-) -> Result<Vec<Outcome>> {
+) -> Result<Vec<ItemOutcome>> {
     let overrides = terms.overrides;
     if verb.action().changes_the_service() {
         tx.require_usable_schema().await?;
@@ -55,19 +55,19 @@ pub async fn change<V: Verb>(
     object_to_count(&mut planned, terms.expected);
     verb.judge_batch(&mut planned, overrides);
 
-    let ready: Vec<(i32, &Planned<V::Facts>)> = claim
+    let ready: Vec<(i32, &PlannedItem<V::Facts>)> = claim
         .ordinals
         .iter()
         .copied()
         .zip(&planned)
-        .filter(|(_, item)| item.ready(overrides))
+        .filter(|(_, item)| item.is_ready(overrides))
         .collect();
-    let precedence = |item: &Planned<V::Facts>| lapsed.of(item, overrides).cloned();
+    let precedence = |item: &PlannedItem<V::Facts>| lapsed.for_item(item, overrides).cloned();
     let mut applied = apply_ready(tx, verb, &ready, precedence).await?.into_iter();
 
     let mut outcomes = Vec::with_capacity(planned.len());
     for (index, item) in planned.iter().enumerate() {
-        let mut outcome = if item.ready(overrides) {
+        let mut outcome = if item.is_ready(overrides) {
             applied.next().ok_or_else(|| lost_an_item(verb))?
         } else {
             refused(item, overrides)
@@ -82,7 +82,10 @@ pub async fn change<V: Verb>(
 
 /// Objects to the items whose row someone else finished or moved while we waited for its lock. If
 /// the id names another row now, we hold no lock on that row.
-fn object_to_moved_rows<F>(planned: &mut [Planned<F>], locked_targets: Vec<Option<Target>>) {
+fn object_to_moved_rows<F>(
+    planned: &mut [PlannedItem<F>],
+    locked_targets: Vec<Option<ItemTarget>>,
+) {
     for (item, locked) in planned.iter_mut().zip(locked_targets) {
         if locked.is_some() && item.target != locked {
             item.target = locked;
@@ -96,12 +99,13 @@ fn object_to_moved_rows<F>(planned: &mut [Planned<F>], locked_targets: Vec<Optio
 /// locks.
 fn object_to_missing_locks<V: Verb>(
     verb: &V,
-    planned: &mut [Planned<V::Facts>],
+    planned: &mut [PlannedItem<V::Facts>],
     overrides: &[&'static str],
     locked_rows: &BTreeSet<Uuid>,
 ) {
     for item in planned {
-        if item.ready(overrides) && !verb.rows(item).iter().all(|row| locked_rows.contains(row)) {
+        if item.is_ready(overrides) && !verb.rows(item).iter().all(|row| locked_rows.contains(row))
+        {
             item.objections
                 .push(locks::objection("the row is locked by another session"));
         }
@@ -115,9 +119,9 @@ fn object_to_missing_locks<V: Verb>(
 async fn apply_ready<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
-    ready: &[(i32, &Planned<V::Facts>)],
-    precedence: impl Fn(&Planned<V::Facts>) -> Option<Objection>,
-) -> Result<Vec<Outcome>> {
+    ready: &[(i32, &PlannedItem<V::Facts>)],
+    precedence: impl Fn(&PlannedItem<V::Facts>) -> Option<Objection>,
+) -> Result<Vec<ItemOutcome>> {
     if ready.is_empty() {
         return Ok(Vec::new());
     }
@@ -132,10 +136,10 @@ async fn apply_ready<V: Verb>(
 async fn apply_one_by_one<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
-    ready: &[(i32, &Planned<V::Facts>)],
-    precedence: impl Fn(&Planned<V::Facts>) -> Option<Objection>,
-) -> Result<Vec<Outcome>> {
-    let mut outcomes: Vec<Option<Outcome>> = vec![None; ready.len()];
+    ready: &[(i32, &PlannedItem<V::Facts>)],
+    precedence: impl Fn(&PlannedItem<V::Facts>) -> Option<Objection>,
+) -> Result<Vec<ItemOutcome>> {
+    let mut outcomes: Vec<Option<ItemOutcome>> = vec![None; ready.len()];
     let mut changed = BTreeSet::new();
     loop {
         let is_next = |&index: &usize| {
@@ -172,11 +176,11 @@ async fn apply_one_by_one<V: Verb>(
 }
 
 /// The outcome of an item that waited for another one in vain.
-fn held_back<F>(item: &Planned<F>, objection: Option<Objection>) -> Outcome {
-    let waiting = Planned::<()> {
+fn held_back<F>(item: &PlannedItem<F>, objection: Option<Objection>) -> ItemOutcome {
+    let waiting = PlannedItem::<()> {
         target: item.target.clone(),
         objections: Vec::from_iter(objection),
-        ..Planned::unknown(item.named, "")
+        ..PlannedItem::unknown(item.requested_id, "")
     };
     refused(&waiting, &[])
 }
@@ -188,24 +192,24 @@ fn lost_an_item(verb: &impl Verb) -> Error {
 async fn apply<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
-    items: &[(i32, &Planned<V::Facts>)],
-) -> Result<Vec<Outcome>> {
+    items: &[(i32, &PlannedItem<V::Facts>)],
+) -> Result<Vec<ItemOutcome>> {
     side_effects::observe(tx, async |tx| verb.apply(tx, items).await).await
 }
 
 /// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was
 /// open, but a yes covers only what was shown to change.
 fn object_to_left_out<F>(
-    planned: &mut [Planned<F>],
+    planned: &mut [PlannedItem<F>],
     overrides: &[&'static str],
-    left_out: &[Outcome],
+    left_out: &[ItemOutcome],
 ) {
-    for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
-        let named = item.named.to_string();
+    for item in planned.iter_mut().filter(|item| item.is_ready(overrides)) {
+        let named = item.requested_id.to_string();
         // A filter can match one id in two tables.
-        let is_item = |shown: &&Outcome| {
+        let is_item = |shown: &&ItemOutcome| {
             let tables = shown.target.as_ref().zip(item.target.as_ref());
-            shown.named == named
+            shown.requested_id == named
                 && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
         };
 
@@ -220,7 +224,7 @@ fn object_to_left_out<F>(
 }
 
 /// Objects to every item if the number of ids that name a row differs from `--expect`.
-pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u64>) {
+pub(super) fn object_to_count<F>(planned: &mut [PlannedItem<F>], expected: Option<u64>) {
     let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
     if let Some(expected) = expected
         && expected != matched
@@ -240,13 +244,13 @@ pub async fn change_all(
     tx: &mut AuditedTx<'_>,
     verb: &dyn super::any_verb::AnyVerb,
     ids: &[Uuid],
-) -> Result<Vec<Outcome>> {
-    let terms = Terms {
+) -> Result<Vec<ItemOutcome>> {
+    let terms = BatchTerms {
         overrides: &verb.overrides(),
-        ..Terms::default()
+        ..BatchTerms::default()
     };
     let outcomes = verb
-        .change(tx, &Claim::named(ids), terms, OnLocked::Wait)
+        .change(tx, &MemberClaim::from_ids(ids), terms, OnLocked::Wait)
         .await?;
 
     match outcomes
@@ -255,7 +259,7 @@ pub async fn change_all(
     {
         Some(unchanged) => Err(Error::conflict(format!(
             "{}: {}",
-            unchanged.named, unchanged.message
+            unchanged.requested_id, unchanged.message
         ))),
         None => Ok(outcomes),
     }

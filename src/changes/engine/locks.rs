@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use crate::domain::change::{Objection, Planned, Target};
+use crate::domain::change::{ItemTarget, Objection, PlannedItem};
 
 const LOCKED: &str = "locked";
 
@@ -29,13 +29,13 @@ pub struct Locks {
     /// The locked rows, as [`Verb::rows`](crate::changes::Verb::rows) names them.
     pub rows: BTreeSet<Uuid>,
     /// The row that each id named before it was locked, in order. Empty if there was no lookup.
-    pub targets: Vec<Option<Target>>,
+    pub targets: Vec<Option<ItemTarget>>,
 }
 
 impl Locks {
     /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused
     /// as `gone`.
-    pub fn new<F>(rows: BTreeSet<Uuid>, found: Vec<Planned<F>>) -> Self {
+    pub fn new<F>(rows: BTreeSet<Uuid>, found: Vec<PlannedItem<F>>) -> Self {
         Self {
             rows,
             targets: found.into_iter().map(|item| item.target).collect(),
@@ -57,7 +57,7 @@ pub fn objection(why: &str) -> Objection {
 
 /// Objects to the followers of locked items, which would overtake them. Returns the indexes of
 /// both.
-pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
+pub(super) fn hold_back_followers<F>(planned: &mut [PlannedItem<F>]) -> BTreeSet<usize> {
     let mut held_back = BTreeSet::new();
     let mut blocked_streams = BTreeSet::new();
     for (index, item) in planned.iter_mut().enumerate() {

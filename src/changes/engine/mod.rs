@@ -41,33 +41,33 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use self::any_verb::AnyVerb;
-use self::bulk::pace::Pace;
-use self::bulk::{BulkFlags, CHUNK};
+use self::bulk::pace::BulkPace;
+use self::bulk::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use self::confirmation::{Confirmation, Consent};
-use self::direct::Direct;
+use self::direct::DirectResult;
 use self::outcome::status;
 use super::consent::requirements::{check_count, has_implied_count, warn_of_unused};
 use super::consent::{approver, prompt};
-use super::report::{self, ItemReport, Stage};
-use super::{Chosen, new_request, reason, requests};
-use crate::domain::change::{Action, Outcome};
+use super::report::{self, ItemReport, ReportStage};
+use super::{SelectedItems, new_request, reason, requests};
+use crate::domain::change::{ChangeAction, ItemOutcome};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::request::Confirmed;
+use crate::domain::request::ConfirmedPreview;
 use crate::error::{Error, Result};
-use crate::flags::reason::ChangeFlags;
-use crate::output::terminal::Progress;
+use crate::flags::reason::ChangeArgs;
+use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{Members, choose, count_no_ops, keep_members};
-use crate::store::{AuditedTx, Request, Settled};
+use crate::store::operator::bulk::{MemberSelection, choose, count_no_ops, keep_members};
+use crate::store::{AuditedTx, OperationResult, OperationSpec};
 
 /// One run of a verb, with its items and flags.
-struct Change<'a> {
+struct ChangeRun<'a> {
     verb: &'a dyn AnyVerb,
-    chosen: &'a Chosen,
-    flags: &'a ChangeFlags,
-    bulk: &'a BulkFlags,
-    request: Request,
-    pace: Pace,
+    chosen: &'a SelectedItems,
+    flags: &'a ChangeArgs,
+    bulk: &'a BulkArgs,
+    request: OperationSpec,
+    pace: BulkPace,
     /// The ids, if the change was given by ids and fits into one transaction.
     named: Option<&'a [Uuid]>,
     production: bool,
@@ -76,7 +76,7 @@ struct Change<'a> {
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
     /// On a runner, what the requester saw before saying yes.
-    confirmed: Option<Confirmed>,
+    confirmed: Option<ConfirmedPreview>,
     /// How many items were left out of the plan because the requester saw them refused.
     left_out: Cell<u64>,
     /// How many matches of the filter are not selected, because they need no change.
@@ -90,11 +90,11 @@ struct Change<'a> {
 pub async fn run(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
-    chosen: &Chosen,
-    flags: &ChangeFlags,
-    bulk: &BulkFlags,
+    chosen: &SelectedItems,
+    flags: &ChangeArgs,
+    bulk: &BulkArgs,
 ) -> Result<Conclusion> {
-    let mut change = Change::new(context, verb, chosen, flags, bulk)?;
+    let mut change = ChangeRun::new(context, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
     if change.named.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
         return change.report_no_ids(context);
@@ -102,14 +102,14 @@ pub async fn run(
 
     // Usage errors are normally reported before a missing approval. But counting and assessing the
     // matches of a filter is slow, so a run that cannot be approved fails first.
-    let cannot_be_confirmed = !flags.yes && !context.console.interactive();
+    let cannot_be_confirmed = !flags.yes && !context.console.is_interactive();
     if change.applies_now && change.named.is_none() && cannot_be_confirmed {
         return Err(prompt::missing(change.action()));
     }
 
     change.count_no_ops(context).await?;
 
-    requests::engine(context, async |context| {
+    requests::with_transcript(context, async |context| {
         if context.is_requester() && !flags.dry_run {
             change.request(context).await
         } else if change.applies_now {
@@ -122,17 +122,17 @@ pub async fn run(
     .await
 }
 
-impl<'a> Change<'a> {
+impl<'a> ChangeRun<'a> {
     fn new(
         context: &Context<'_>,
         verb: &'a dyn AnyVerb,
-        chosen: &'a Chosen,
-        flags: &'a ChangeFlags,
-        bulk: &'a BulkFlags,
+        chosen: &'a SelectedItems,
+        flags: &'a ChangeArgs,
+        bulk: &'a BulkArgs,
     ) -> Result<Self> {
         let applies_now = !flags.dry_run && !bulk.plan_only;
         let named = chosen
-            .few(bulk.chunk.unwrap_or(CHUNK))
+            .ids_up_to(bulk.chunk.unwrap_or(DEFAULT_CHUNK_SIZE))
             .filter(|ids| !bulk.plan_only && !bulk.pace.holds_back(ids.len()));
         let ids = named.unwrap_or_default().iter().map(Uuid::to_string);
         let parameters = if named.is_some() {
@@ -140,7 +140,7 @@ impl<'a> Change<'a> {
         } else {
             json!({})
         };
-        let request = Request {
+        let request = OperationSpec {
             selection: chosen.selection.clone(),
             parameters,
             named: ids.chain(chosen.malformed.iter().cloned()).collect(),
@@ -150,11 +150,11 @@ impl<'a> Change<'a> {
         let pace = match bulk.pace.pace(verb.action(), &Value::Null) {
             Ok(pace) => pace,
             // With a few ids, a pace that makes no sense only draws a warning.
-            Err(_) if named.is_some() => Pace::default(),
+            Err(_) if named.is_some() => BulkPace::default(),
             Err(error) => return Err(error),
         };
         let confirmed = context.confirmed().cloned();
-        let count_is_optional = context.console.interactive()
+        let count_is_optional = context.console.is_interactive()
             || confirmed.is_some()
             || !applies_now
             || has_implied_count(verb.action());
@@ -179,11 +179,11 @@ impl<'a> Change<'a> {
     /// Checks what can be checked without the database, and warns about flags that have no effect.
     fn check_flags(&self, context: &mut Context<'_>) -> Result<()> {
         let stage = if self.applies_now {
-            Stage::Result
+            ReportStage::Result
         } else {
-            Stage::Preview
+            ReportStage::Preview
         };
-        report::check(context.console.layout(), self.named.is_some(), stage)?;
+        report::check_layout(context.console.layout(), self.named.is_some(), stage)?;
 
         let Some(ids) = self.named else {
             self.pace.warn_of_unused(context.console);
@@ -249,27 +249,33 @@ impl<'a> Change<'a> {
         };
 
         match self.apply_directly(context, &consent).await? {
-            Direct::Applied(settled) => self.report(context, &settled, &consent),
-            Direct::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
-            Direct::NeedsApprover if !self.action().can_be_planned() => {
+            DirectResult::Applied(settled) => self.report(context, &settled, &consent),
+            DirectResult::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
+            DirectResult::NeedsApprover if !self.action().can_be_planned() => {
                 Err(approver::cannot_wait(self.action().name()))
             }
-            Direct::NeedsApprover | Direct::RowsLocked => {
+            DirectResult::NeedsApprover | DirectResult::RowsLocked => {
                 self.apply_as_plan(context, Some(&consent)).await
             }
         }
     }
 
-    fn action(&self) -> Action {
+    fn action(&self) -> ChangeAction {
         self.verb.action()
     }
 
     fn needs_plan(&self) -> bool {
-        self.named.is_none() && (self.bulk.reserve || self.pace != Pace::default())
+        self.named.is_none() && (self.bulk.reserve || self.pace != BulkPace::default())
     }
 
     fn fits_one_transaction(&self, count: u64) -> bool {
-        count <= u64::from(self.bulk.chunk.unwrap_or(CHUNK).min(CHUNK))
+        count
+            <= u64::from(
+                self.bulk
+                    .chunk
+                    .unwrap_or(DEFAULT_CHUNK_SIZE)
+                    .min(DEFAULT_CHUNK_SIZE),
+            )
     }
 
     fn require_canary_choice(&self, count: u64) -> Result<()> {
@@ -281,7 +287,7 @@ impl<'a> Change<'a> {
         Ok(())
     }
 
-    fn progress(&self, context: &mut Context<'_>) -> Progress {
+    fn progress(&self, context: &mut Context<'_>) -> ProgressIndicator {
         context
             .console
             .progress(&format!("{}: checking items", self.action().name()), None)
@@ -313,7 +319,7 @@ impl<'a> Change<'a> {
         if self.named.is_none() && self.confirmed.is_none() {
             self.check_matches(count, self.count_is_optional)?;
         }
-        if count == 0 && matches!(self.chosen.members, Members::Tails(..)) {
+        if count == 0 && matches!(self.chosen.members, MemberSelection::Tails(..)) {
             return Err(Error::conflict("no waiting rows match these ids"));
         }
         Ok(count)
@@ -322,14 +328,14 @@ impl<'a> Change<'a> {
     fn report(
         &self,
         context: &mut Context<'_>,
-        settled: &Settled,
+        settled: &OperationResult,
         consent: &Consent,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
         let report = ItemReport {
             overrides: &consent.overrides,
             warn: !consent.prompted,
-            ..ItemReport::new(self.action(), Stage::Result, settled)
+            ..ItemReport::new(self.action(), ReportStage::Result, settled)
         };
         let conclusion = report.print_or_summarize(context, self.named.is_some())?;
 
@@ -350,14 +356,15 @@ impl<'a> Change<'a> {
 
         let nothing = self.settled(Vec::new());
         let overrides = self.verb.overrides();
-        let conclusion = ItemReport::new(self.action(), Stage::of(self.flags), &nothing)
-            .with_overrides(&overrides)
-            .print(context)?;
+        let conclusion =
+            ItemReport::new(self.action(), ReportStage::from_flags(self.flags), &nothing)
+                .with_overrides(&overrides)
+                .print(context)?;
         Ok(conclusion.with_status(context.status_of_list(0)))
     }
 
-    fn settled(&self, outcomes: Vec<Outcome>) -> Settled {
-        Settled {
+    fn settled(&self, outcomes: Vec<ItemOutcome>) -> OperationResult {
+        OperationResult {
             operation_id: self.request.operation_id,
             outcomes,
         }

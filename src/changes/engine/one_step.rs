@@ -6,24 +6,24 @@ use uuid::Uuid;
 
 use super::bulk;
 use crate::changes::consent::approver;
-use crate::changes::consent::prompt::{Question, agree};
-use crate::changes::consent::requirements::{DRY, Requirements, approval};
-use crate::changes::report::{self, ItemReport, Stage};
-use crate::changes::requests::{self, Additions};
+use crate::changes::consent::prompt::{ConfirmationQuestion, confirm_change};
+use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements, confirmation_flags};
+use crate::changes::report::{self, ItemReport, ReportStage};
+use crate::changes::requests::{self, RequestAdditions};
 use crate::changes::{check_expected, new_request, reason, warn_of_unused};
-use crate::domain::change::{Action, ItemResult, Outcome, Tally};
-use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::request::Confirmed;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
+use crate::domain::request::ConfirmedPreview;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::{ActionReason, ChangeFlags};
+use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Operation;
-use crate::store::{AuditedTx, Mode, Request, Settled};
+use crate::store::operator::bulk::OperationProgress;
+use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec};
 
 /// When the operator has to confirm a change.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Prompt {
+pub enum PromptPolicy {
     /// On a terminal, and otherwise with `--yes`.
     Always,
     /// Released scripts run this change without `--yes`.
@@ -34,43 +34,46 @@ pub enum Prompt {
 
 enum OneStepItems {
     /// The predicted outcomes. Those that would be changed are pending.
-    Listed(Vec<Outcome>),
+    Listed(Vec<ItemOutcome>),
     /// The items of a stored operation.
-    Stored(Tally),
+    Stored(ItemTally),
 }
 
-pub struct OneStep {
-    flags: ChangeFlags,
-    request: Request,
+pub struct OneStepChange {
+    flags: ChangeArgs,
+    request: OperationSpec,
     service: String,
     items: OneStepItems,
-    prompt: Prompt,
+    prompt: PromptPolicy,
     /// `None` if no policy applies to this command.
     needs_approver: Option<bool>,
     precondition: Result<()>,
     revision: Option<String>,
 }
 
-impl OneStep {
+impl OneStepChange {
     /// Starts a change of the `whizbang_operator` schema. Fails without a reason, or if the report
     /// lacks a requested column.
-    pub fn new(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
+    pub fn new(context: &Context<'_>, action: ChangeAction, flags: &ChangeArgs) -> Result<Self> {
         let request = new_request(context, action, &reason(context, flags)?)?;
         let step = Self::from_request(request, flags);
-        context.console.layout().shown(Stage::of(flags).kind())?;
+        context
+            .console
+            .layout()
+            .select_columns(ReportStage::from_flags(flags).kind())?;
         Ok(step)
     }
 
     /// Starts a change that has a report of its own, and so only needs [`approve`](Self::approve).
     pub fn with_reason(
         context: &Context<'_>,
-        action: Action,
+        action: ChangeAction,
         why: &ActionReason,
         yes: bool,
     ) -> Result<Self> {
-        let flags = ChangeFlags {
+        let flags = ChangeArgs {
             yes,
-            ..ChangeFlags::default()
+            ..ChangeArgs::default()
         };
         Ok(Self::from_request(
             new_request(context, action, why)?,
@@ -82,8 +85,8 @@ impl OneStep {
     pub fn on_operation(
         context: &mut Context<'_>,
         id: Uuid,
-        operation: &Operation,
-        flags: &ChangeFlags,
+        operation: &OperationProgress,
+        flags: &ChangeArgs,
     ) -> Result<Self> {
         let why = reason(context, flags)?;
         let action = operation.action().ok_or_else(|| {
@@ -94,8 +97,8 @@ impl OneStep {
             .hint("use the version that planned the operation")
         })?;
 
-        context.store.aim_at(&operation.service)?;
-        let request = Request {
+        context.store.narrow_to_service(&operation.service)?;
+        let request = OperationSpec {
             operation_id: id,
             parameters: operation.parameters.clone(),
             ..new_request(context, action, &why)?
@@ -107,20 +110,20 @@ impl OneStep {
         })
     }
 
-    fn from_request(request: Request, flags: &ChangeFlags) -> Self {
+    fn from_request(request: OperationSpec, flags: &ChangeArgs) -> Self {
         Self {
             flags: flags.clone(),
             request,
             service: "whizbang_operator".to_owned(),
             items: OneStepItems::Listed(Vec::new()),
-            prompt: Prompt::Always,
+            prompt: PromptPolicy::Always,
             needs_approver: None,
             precondition: Ok(()),
             revision: None,
         }
     }
 
-    pub fn action(&self) -> Action {
+    pub fn action(&self) -> ChangeAction {
         self.request.action
     }
 
@@ -132,8 +135,8 @@ impl OneStep {
     }
 
     /// The predicted outcomes. Those that would be changed are pending.
-    pub fn items(mut self, items: Vec<Outcome>) -> Self {
-        self.request.named = items.iter().map(|item| item.named.clone()).collect();
+    pub fn items(mut self, items: Vec<ItemOutcome>) -> Self {
+        self.request.named = items.iter().map(|item| item.requested_id.clone()).collect();
         Self {
             items: OneStepItems::Listed(items),
             ..self
@@ -150,7 +153,7 @@ impl OneStep {
         self
     }
 
-    pub fn prompt(self, prompt: Prompt) -> Self {
+    pub fn prompt(self, prompt: PromptPolicy) -> Self {
         Self { prompt, ..self }
     }
 
@@ -182,14 +185,14 @@ impl OneStep {
     pub async fn run(
         self,
         context: &mut Context<'_>,
-        apply: impl AsyncFnOnce(&mut Context<'_>, &Request) -> Result<Conclusion>,
+        apply: impl AsyncFnOnce(&mut Context<'_>, &OperationSpec) -> Result<Conclusion>,
     ) -> Result<Conclusion> {
         self.check_flags(context)?;
         if self.flags.dry_run {
             return self.preview(context).await;
         }
 
-        requests::engine(context, async |context| {
+        requests::with_transcript(context, async |context| {
             if context.is_requester() {
                 return self.submit_to_runner(context).await;
             }
@@ -206,23 +209,23 @@ impl OneStep {
         if will_prompt && self.tally().pending == 0 {
             // There would be nothing to ask about, and the runner might not refuse what is refused
             // here.
-            let refused = Settled {
+            let refused = OperationResult {
                 operation_id: Uuid::nil(),
                 outcomes: self.listed().to_vec(),
             };
-            ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
+            ItemReport::new(self.action(), ReportStage::Preview, &refused).print(context)?;
             self.precondition?;
             return Ok(ExitStatus::Conflict.into());
         }
 
-        let mut additions = Additions::default();
+        let mut additions = RequestAdditions::default();
         if matches!(self.items, OneStepItems::Stored(_)) {
             additions.continues = Some(self.request.operation_id);
         }
         if will_prompt && self.revision.is_some() {
-            additions.confirmed = Some(Confirmed {
+            additions.confirmed = Some(ConfirmedPreview {
                 revision: self.revision.clone(),
-                ..Confirmed::default()
+                ..ConfirmedPreview::default()
             });
         }
 
@@ -239,10 +242,10 @@ impl OneStep {
         context: &mut Context<'_>,
         write: impl AsyncFn(&mut AuditedTx<'_>) -> Result<()>,
     ) -> Result<Conclusion> {
-        let done: Vec<Outcome> = self
+        let done: Vec<ItemOutcome> = self
             .listed()
             .iter()
-            .map(|item| Outcome {
+            .map(|item| ItemOutcome {
                 result: ItemResult::Done,
                 ..item.clone()
             })
@@ -252,12 +255,15 @@ impl OneStep {
         if self.flags.dry_run && !context.is_requester() {
             context
                 .store
-                .mutate(&self.request, Mode::DryRun, work)
+                .mutate(&self.request, CommitMode::DryRun, work)
                 .await?;
         }
 
         self.run(context, async |context, request| {
-            let settled = context.store.mutate(request, Mode::Apply, work).await?;
+            let settled = context
+                .store
+                .mutate(request, CommitMode::Apply, work)
+                .await?;
             Self::report(context, request.action, &settled)
         })
         .await
@@ -266,23 +272,23 @@ impl OneStep {
     /// Prints the result of a change, item by item.
     pub fn report(
         context: &mut Context<'_>,
-        action: Action,
-        settled: &Settled,
+        action: ChangeAction,
+        settled: &OperationResult,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
-        ItemReport::new(action, Stage::Result, settled).print(context)
+        ItemReport::new(action, ReportStage::Result, settled).print(context)
     }
 
-    fn listed(&self) -> &[Outcome] {
+    fn listed(&self) -> &[ItemOutcome] {
         match &self.items {
             OneStepItems::Listed(items) => items,
             OneStepItems::Stored(_) => &[],
         }
     }
 
-    fn tally(&self) -> Tally {
+    fn tally(&self) -> ItemTally {
         match &self.items {
-            OneStepItems::Listed(items) => Tally::of(items),
+            OneStepItems::Listed(items) => ItemTally::from_outcomes(items),
             OneStepItems::Stored(tally) => *tally,
         }
     }
@@ -322,7 +328,7 @@ impl OneStep {
     fn is_confirmed(&self, context: &Context<'_>) -> bool {
         self.flags.yes
             || self.tally().matched() == 0
-            || (self.prompt != Prompt::Always && !context.console.interactive())
+            || (self.prompt != PromptPolicy::Always && !context.console.is_interactive())
     }
 
     async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
@@ -332,21 +338,21 @@ impl OneStep {
         let ready = self.tally().pending;
         let conclusion = match &self.items {
             OneStepItems::Listed(items) => {
-                let settled = Settled {
+                let settled = OperationResult {
                     operation_id: id,
                     outcomes: items.clone(),
                 };
-                ItemReport::new(action, Stage::Preview, &settled).print(context)?
+                ItemReport::new(action, ReportStage::Preview, &settled).print(context)?
             }
             OneStepItems::Stored(tally) => {
                 report::report_recorded(context, id, action.name(), *tally).await?;
-                Previewed::ready(ready).into()
+                PreviewCounts::ready(ready).into()
             }
         };
 
         if let Err(refusal) = &self.precondition {
             context.console.note(&format!(
-                "{DRY}; the real run would be refused: {}",
+                "{DRY_RUN_NOTE}; the real run would be refused: {}",
                 refusal.with_causes()
             ));
             return Ok(conclusion);
@@ -356,16 +362,16 @@ impl OneStep {
             Vec::new()
         } else {
             let count_is_optional = true;
-            approval(context.console, ready, count_is_optional)
+            confirmation_flags(context.console, ready, count_is_optional)
         };
         let also: &[&str] = if self.waits_for_approver() {
             &[approver::NEEDED]
         } else {
             &[]
         };
-        let requirements = Requirements {
+        let requirements = RunRequirements {
             ready,
-            ..Requirements::default()
+            ..RunRequirements::default()
         };
         requirements.print(context.console, &flags, also);
 
@@ -373,7 +379,7 @@ impl OneStep {
     }
 
     /// Gets the approvals that the change needs. Fails with declined (5) if one is missing.
-    pub async fn approve(mut self, context: &mut Context<'_>) -> Result<Request> {
+    pub async fn approve(mut self, context: &mut Context<'_>) -> Result<OperationSpec> {
         std::mem::replace(&mut self.precondition, Ok(()))?;
         if self.waits_for_approver() {
             self.store_plan(context).await?;
@@ -384,23 +390,23 @@ impl OneStep {
             ));
         }
 
-        if self.prompt != Prompt::Never {
+        if self.prompt != PromptPolicy::Never {
             let tally = self.tally();
-            let question = Question {
+            let question = ConfirmationQuestion {
                 action: self.action(),
                 service: &self.service,
                 ready: tally.pending,
                 matched: tally.matched(),
             };
             let yes = self.is_confirmed(context);
-            agree(context, &question, yes, |console| self.describe(console))?;
+            confirm_change(context, &question, yes, |console| self.describe(console))?;
         }
 
         if self.needs_approver == Some(true) {
             self.store_plan(context).await?;
             context
                 .store
-                .break_glass(&self.request, &bulk::by(&self.request))
+                .break_glass(&self.request, &bulk::attribution(&self.request))
                 .await?;
         }
 
@@ -409,7 +415,7 @@ impl OneStep {
 
     fn describe(&self, console: &mut Console) {
         for item in self.listed() {
-            console.note(&format!("{}: {}", item.named, item.message));
+            console.note(&format!("{}: {}", item.requested_id, item.message));
         }
     }
 

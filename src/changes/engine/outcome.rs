@@ -2,15 +2,15 @@
 
 use serde_json::Value;
 
-use crate::domain::change::{ItemResult, Outcome, Planned, Tally};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTally, PlannedItem};
 use crate::error::{Error, ExitStatus};
-use crate::store::Settled;
+use crate::store::OperationResult;
 
 pub(super) const SERVER_REFUSED: &str = "server-refused";
 
-pub fn done<F>(item: &Planned<F>, message: impl Into<String>, after: Value) -> Outcome {
-    Outcome {
-        named: item.named.to_string(),
+pub fn done<F>(item: &PlannedItem<F>, message: impl Into<String>, after: Value) -> ItemOutcome {
+    ItemOutcome {
+        requested_id: item.requested_id.to_string(),
         target: item.target.clone(),
         result: ItemResult::Done,
         code: None,
@@ -25,7 +25,7 @@ pub const HANDED_OVER: &str = "handed-over";
 
 /// Marks the items that were handed to the service as pending, because for the operator they are
 /// not done yet.
-pub fn as_reported(settled: &Settled) -> Settled {
+pub fn as_reported(settled: &OperationResult) -> OperationResult {
     let mut reported = settled.clone();
     for outcome in &mut reported.outcomes {
         if outcome.code.as_deref() == Some(HANDED_OVER) {
@@ -36,9 +36,9 @@ pub fn as_reported(settled: &Settled) -> Settled {
 }
 
 /// The outcome of an item whose row was no longer in the expected state.
-pub fn moved<F>(item: &Planned<F>) -> Outcome {
+pub fn moved<F>(item: &PlannedItem<F>) -> ItemOutcome {
     let message = "the row changed in the meantime, so it was skipped";
-    Outcome {
+    ItemOutcome {
         result: ItemResult::Skipped,
         code: Some("moved".to_owned()),
         ..done(item, message, Value::Null)
@@ -46,8 +46,8 @@ pub fn moved<F>(item: &Planned<F>) -> Outcome {
 }
 
 /// The outcome of an item with objections. Override flags are named only if they would help.
-pub fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outcome {
-    let objections = item.decisive(overrides);
+pub fn refused<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> ItemOutcome {
+    let objections = item.decisive_objections(overrides);
     let reasons: Vec<String> = objections
         .iter()
         .map(|objection| match objection.flag {
@@ -62,7 +62,7 @@ pub fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outcome {
         ItemResult::Failed
     };
 
-    Outcome {
+    ItemOutcome {
         result,
         code: objections
             .first()
@@ -71,8 +71,8 @@ pub fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outcome {
     }
 }
 
-pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
-    Outcome {
+pub(super) fn refused_by_server<F>(item: &PlannedItem<F>, why: &Error) -> ItemOutcome {
+    ItemOutcome {
         result: ItemResult::Failed,
         code: Some(SERVER_REFUSED.to_owned()),
         ..done(item, why.with_causes(), Value::Null)
@@ -80,15 +80,15 @@ pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
 }
 
 /// The outcome of an argument that is not an id.
-pub fn malformed(word: &str) -> Outcome {
-    Outcome {
+pub fn malformed(word: &str) -> ItemOutcome {
+    ItemOutcome {
         code: Some("malformed-id".to_owned()),
-        ..Outcome::new(word, ItemResult::Failed, "not a valid id")
+        ..ItemOutcome::new(word, ItemResult::Failed, "not a valid id")
     }
 }
 
 /// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.
-pub fn status(tally: Tally) -> ExitStatus {
+pub fn status(tally: ItemTally) -> ExitStatus {
     if tally.done == tally.matched() {
         ExitStatus::Ok
     } else if tally.done == 0 {

@@ -2,49 +2,49 @@
 
 use serde_json::json;
 
-use super::Change;
+use super::ChangeRun;
 use super::confirmation::Consent;
 use crate::changes::consent::approver;
 use crate::changes::engine::assessment::{self, Assessment, JudgeOptions};
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::engine::trial::Trial;
-use crate::changes::report::{self, ItemReport, Stage};
-use crate::domain::change::Tally;
+use crate::changes::engine::trial::TrialRun;
+use crate::changes::report::{self, ItemReport, ReportStage};
+use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::recorded;
-use crate::output::terminal::Progress;
+use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{Plan, choose_canary, drop_members, keep_judgement};
-use crate::store::{AuditedTx, Begun, Mode, Next, Unfinished};
+use crate::store::operator::bulk::{SavedPlan, choose_canary, drop_members, save_judged_counts};
+use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult, UnfinishedWork};
 
 pub(super) const RESERVED_LATER: &str =
     "the dead letters will be held once the plan is approved and applied";
 
 /// What the operator is asked to approve.
 #[derive(Default)]
-pub(super) struct Proposal {
+pub(super) struct ChangeProposal {
     pub service: String,
     /// `None` if nobody would see it.
     pub assessment: Option<Assessment>,
 }
 
 pub(super) struct StoredPlan {
-    pub plan: Plan,
-    pub proposal: Proposal,
+    pub plan: SavedPlan,
+    pub proposal: ChangeProposal,
 }
 
 impl StoredPlan {
-    pub fn of(begun: Begun<Proposal>) -> Result<Self> {
+    pub fn from_tx_result(begun: TxResult<ChangeProposal>) -> Result<Self> {
         match begun {
-            Begun::Planned(plan, proposal) => Ok(Self { plan, proposal }),
-            Begun::NeedsApprover(refusal) => Err(refusal),
-            Begun::Done(_) | Begun::Left(_) => Err(Error::bug("a plan was not saved")),
+            TxResult::Planned(plan, proposal) => Ok(Self { plan, proposal }),
+            TxResult::NeedsApprover(refusal) => Err(refusal),
+            TxResult::Done(_) | TxResult::RolledBack(_) => Err(Error::bug("a plan was not saved")),
         }
     }
 }
 
-impl Change<'_> {
+impl ChangeRun<'_> {
     pub(super) async fn apply_as_plan(
         &self,
         context: &mut Context<'_>,
@@ -55,7 +55,7 @@ impl Change<'_> {
             None => self.verb.overrides(),
         };
         let plan = self
-            .store_plan(context, &overrides, &Trial::default())
+            .store_plan(context, &overrides, &TrialRun::default())
             .await?;
         self.apply_plan(context, &plan, consent).await
     }
@@ -65,7 +65,7 @@ impl Change<'_> {
         &self,
         context: &mut Context<'_>,
         overrides: &[&'static str],
-        trial: &Trial,
+        trial: &TrialRun,
     ) -> Result<StoredPlan> {
         let progress = self.progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
@@ -73,18 +73,18 @@ impl Change<'_> {
             let options = JudgeOptions {
                 overrides,
                 trial,
-                asked: false,
+                prompts_for_one_item: false,
             };
             let proposal = self.propose(tx, count, &options, &progress).await?;
-            Ok(Next::Keep(proposal))
+            Ok(TxDecision::SavePlan(proposal))
         };
 
         let mode = if self.flags.dry_run {
-            Mode::DryRun
+            CommitMode::DryRun
         } else {
-            Mode::Apply
+            CommitMode::Apply
         };
-        StoredPlan::of(context.store.operate(&self.request, mode, plan).await?)
+        StoredPlan::from_tx_result(context.store.operate(&self.request, mode, plan).await?)
     }
 
     /// Assesses the `count` selected members, and records the options from which the verb can be
@@ -94,8 +94,8 @@ impl Change<'_> {
         tx: &mut AuditedTx<'_>,
         count: u64,
         options: &JudgeOptions<'_>,
-        progress: &Progress,
-    ) -> Result<Proposal> {
+        progress: &ProgressIndicator,
+    ) -> Result<ChangeProposal> {
         let service = tx.capabilities().service.clone();
 
         // Chunks know nothing of the preview, so what it showed as refused must stay out of the
@@ -107,7 +107,7 @@ impl Change<'_> {
 
         let count = count - self.left_out.get();
         if self.applies_now && count == 0 {
-            return Ok(Proposal {
+            return Ok(ChangeProposal {
                 service,
                 assessment: None,
             });
@@ -124,12 +124,12 @@ impl Change<'_> {
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
             let members = &self.chosen.members;
             let assessment =
-                Assessment::of_members(tx, self.verb, members, canary, options, progress).await?;
+                Assessment::for_members(tx, self.verb, members, canary, options, progress).await?;
             let judged = assessment.judged.cast_signed();
-            keep_judgement(tx, judged, assessment.ready().cast_signed()).await?;
+            save_judged_counts(tx, judged, assessment.ready().cast_signed()).await?;
             Some(assessment)
         } else {
-            assessment::resolve(tx, self.verb).await?;
+            assessment::resolve_options(tx, self.verb).await?;
             None
         };
 
@@ -148,7 +148,7 @@ impl Change<'_> {
             json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
         ]));
 
-        Ok(Proposal {
+        Ok(ChangeProposal {
             service,
             assessment,
         })
@@ -164,7 +164,7 @@ impl Change<'_> {
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
         let request = &self.request;
-        let attribution = bulk::by(request);
+        let attribution = bulk::attribution(request);
 
         if plan.members == 0 {
             let consent = Consent {
@@ -185,10 +185,10 @@ impl Change<'_> {
         context
             .store
             .progress()
-            .under_way(Some(Unfinished::Items(request.operation_id)));
+            .set_unfinished(Some(UnfinishedWork::Items(request.operation_id)));
 
         if consent.is_none()
-            && let Err(declined) = self.ask(context, proposal)
+            && let Err(declined) = self.ask_for_consent(context, proposal)
         {
             context
                 .store
@@ -210,7 +210,7 @@ impl Change<'_> {
     async fn report_waiting(
         &self,
         context: &mut Context<'_>,
-        plan: &Plan,
+        plan: &SavedPlan,
         consent: Option<&Consent>,
     ) -> Result<()> {
         if self.bulk.reserve {
@@ -218,16 +218,16 @@ impl Change<'_> {
         }
 
         let (Some(ids), Some(consent)) = (self.named, consent) else {
-            let tally = Tally {
+            let tally = ItemTally {
                 pending: plan.members.unsigned_abs(),
-                ..Tally::default()
+                ..ItemTally::default()
             };
             let operation = self.request.operation_id;
             return report::report_recorded(context, operation, self.action().name(), tally).await;
         };
 
         let waiting = self.settled(ids.iter().map(approver::waiting).collect());
-        ItemReport::new(self.action(), Stage::Result, &waiting)
+        ItemReport::new(self.action(), ReportStage::Result, &waiting)
             .with_overrides(&consent.overrides)
             .print(context)?;
         Ok(())

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use crate::domain::change::{Objection, Planned};
+use crate::domain::change::{Objection, PlannedItem};
 
 /// The objections that have lapsed, by the id of their item. Each holds again if the earlier item
 /// fails.
@@ -17,7 +17,7 @@ impl LapsedObjections {
     /// Removes the objections that lapse because another item is ready, or is among the dead
     /// letters in `earlier`.
     pub fn take_from<F>(
-        planned: &mut [Planned<F>],
+        planned: &mut [PlannedItem<F>],
         overrides: &[&'static str],
         earlier: &BTreeSet<Uuid>,
     ) -> Self {
@@ -38,8 +38,8 @@ impl LapsedObjections {
         ready_letters.extend(
             planned
                 .iter()
-                .filter(|item| item.ready(overrides))
-                .filter_map(Planned::dead_letter_id),
+                .filter(|item| item.is_ready(overrides))
+                .filter_map(PlannedItem::dead_letter_id),
         );
 
         let mut lapsed = Self::default();
@@ -51,9 +51,9 @@ impl LapsedObjections {
                     .extract_if(.., |objection| objection.lapses_with == Some(letter));
                 lapsed
                     .by_item
-                    .extend(removed.map(|objection| (item.named, objection)));
+                    .extend(removed.map(|objection| (item.requested_id, objection)));
 
-                if item.ready(overrides) {
+                if item.is_ready(overrides) {
                     ready_letters.extend(item.dead_letter_id());
                 }
             }
@@ -63,37 +63,41 @@ impl LapsedObjections {
     }
 
     /// Puts back the objections of the items whose earlier item is no longer ready.
-    pub fn reinstate<F>(&self, planned: &mut [Planned<F>], overrides: &[&'static str]) {
+    pub fn reinstate<F>(&self, planned: &mut [PlannedItem<F>], overrides: &[&'static str]) {
         for item in planned.iter_mut() {
             item.objections
-                .extend(self.by_item.get(&item.named).cloned());
+                .extend(self.by_item.get(&item.requested_id).cloned());
         }
         Self::take_from(planned, overrides, &BTreeSet::new());
     }
 
     /// The objection to an item that holds again unless the dead letter which it names is changed
     /// first.
-    pub fn of<F>(&self, item: &Planned<F>, overrides: &[&'static str]) -> Option<&Objection> {
+    pub fn for_item<F>(
+        &self,
+        item: &PlannedItem<F>,
+        overrides: &[&'static str],
+    ) -> Option<&Objection> {
         self.by_item
-            .get(&item.named)
-            .filter(|objection| objection.stands(overrides))
+            .get(&item.requested_id)
+            .filter(|objection| objection.applies_despite(overrides))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::change::Target;
+    use crate::domain::change::ItemTarget;
 
-    fn item(number: u128, waits_for: Option<u128>) -> Planned<()> {
+    fn item(number: u128, waits_for: Option<u128>) -> PlannedItem<()> {
         let id = Uuid::from_u128(number);
         let objection = |earlier| {
             Objection::unless("--force", "out-of-order", "").lapsing_with(Uuid::from_u128(earlier))
         };
 
-        Planned {
-            named: id,
-            target: Some(Target {
+        PlannedItem {
+            requested_id: id,
+            target: Some(ItemTarget {
                 source_table: String::new(),
                 message_id: id,
                 dead_letter_id: Some(id),
@@ -106,10 +110,10 @@ mod tests {
         }
     }
 
-    fn ready<const N: usize>(mut items: [Planned<()>; N], earlier: &[u128]) -> [bool; N] {
+    fn ready<const N: usize>(mut items: [PlannedItem<()>; N], earlier: &[u128]) -> [bool; N] {
         let earlier = earlier.iter().copied().map(Uuid::from_u128).collect();
         LapsedObjections::take_from(&mut items, &[], &earlier);
-        items.map(|item| item.ready(&[]))
+        items.map(|item| item.is_ready(&[]))
     }
 
     #[test]
@@ -147,7 +151,7 @@ mod tests {
         lapsed.reinstate(&mut items, &[]);
 
         assert_eq!(
-            items.map(|item| item.ready(&[])),
+            items.map(|item| item.is_ready(&[])),
             [false, false, false, true, true]
         );
     }

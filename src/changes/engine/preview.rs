@@ -1,31 +1,31 @@
 //! `--dry-run` and `--plan-only`: what a change would do and what it would need.
 
-use super::Change;
+use super::ChangeRun;
 use super::confirmation::Consent;
-use super::direct::Glass;
+use super::direct::ApprovalMode;
 use super::plan::{RESERVED_LATER, StoredPlan};
 use crate::changes::consent::approver;
-use crate::changes::consent::requirements::{DRY, approval, has_implied_count};
+use crate::changes::consent::requirements::{DRY_RUN_NOTE, confirmation_flags, has_implied_count};
 use crate::changes::engine::assessment::Assessment;
 use crate::changes::engine::bulk;
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::engine::trial::{self, Trial};
-use crate::changes::report::Preview;
+use crate::changes::engine::trial::{self, TrialRun};
+use crate::changes::report::PreviewReport;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{Claim, choose, take_all};
-use crate::store::{AuditedTx, Begun, Mode, Next};
+use crate::store::operator::bulk::{MemberClaim, choose, take_all};
+use crate::store::{AuditedTx, CommitMode, TxDecision, TxResult};
 
-impl Change<'_> {
+impl ChangeRun<'_> {
     pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let dry_run = self.flags.dry_run;
         let overrides = self.verb.overrides();
         let trial = if dry_run && !context.is_requester() {
             self.try_out(context).await?
         } else {
-            Trial::default()
+            TrialRun::default()
         };
         let (plan, proposal) = match self.named {
             Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
@@ -54,7 +54,7 @@ impl Change<'_> {
             }
         }
 
-        let preview = Preview {
+        let preview = PreviewReport {
             action: self.action(),
             assessment: &assessment,
             named: self.named.is_some(),
@@ -99,12 +99,13 @@ impl Change<'_> {
 
     /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
     /// follow it.
-    async fn try_out(&self, context: &mut Context<'_>) -> Result<Trial> {
-        let first = self.try_once(context, Glass::Intact).await;
-        if !matches!(first, Ok(Begun::NeedsApprover(_))) {
-            return Trial::of(first);
+    async fn try_out(&self, context: &mut Context<'_>) -> Result<TrialRun> {
+        let first = self.try_once(context, ApprovalMode::Enforced).await;
+        if !matches!(first, Ok(TxResult::NeedsApprover(_))) {
+            return TrialRun::from_attempt(first);
         }
-        let mut trial = Trial::of(self.try_once(context, Glass::Broken).await)?;
+        let mut trial =
+            TrialRun::from_attempt(self.try_once(context, ApprovalMode::Bypassed).await)?;
         trial.needs_approver = true;
         Ok(trial)
     }
@@ -112,8 +113,8 @@ impl Change<'_> {
     async fn try_once(
         &self,
         context: &mut Context<'_>,
-        glass: Glass,
-    ) -> Result<Begun<trial::NotTried>> {
+        glass: ApprovalMode,
+    ) -> Result<TxResult<trial::NotTried>> {
         let consent = Consent {
             overrides: self.verb.overrides(),
             ..Consent::default()
@@ -123,12 +124,12 @@ impl Change<'_> {
                 Some(ids) => ids.len() as u64,
                 None => choose(tx, &self.chosen.members, self.action()).await?,
             };
-            if count > trial::ITEMS as u64 {
-                return Ok(Next::Leave(trial::NotTried::TooMany));
+            if count > trial::MAX_ITEMS as u64 {
+                return Ok(TxDecision::RollBack(trial::NotTried::TooMany));
             }
 
             let (claims, on_locked) = match self.named {
-                Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
+                Some(ids) => (vec![MemberClaim::from_ids(ids)], OnLocked::Wait),
                 None => (take_all(tx).await?, OnLocked::Defer),
             };
             self.change_claims(tx, claims, on_locked, &consent, glass)
@@ -137,7 +138,7 @@ impl Change<'_> {
 
         context
             .store
-            .operate(&self.request, Mode::DryRun, attempt)
+            .operate(&self.request, CommitMode::DryRun, attempt)
             .await
     }
 
@@ -147,13 +148,13 @@ impl Change<'_> {
         context: &mut Context<'_>,
         assessment: &Assessment,
         awaits: bool,
-        trial: &Trial,
+        trial: &TrialRun,
     ) {
         let count = assessment.members;
         let count_is_optional = has_implied_count(self.action())
             || self.flags.expect.is_some()
             || self.bulk.max_items.is_some();
-        let mut approval = approval(context.console, count, count_is_optional);
+        let mut approval = confirmation_flags(context.console, count, count_is_optional);
         if self.flags.yes {
             approval.retain(|flag| flag != "--yes");
         }
@@ -201,7 +202,7 @@ impl Change<'_> {
             context.console.note(&format!("  hint: {hint}"));
         }
 
-        let preview = Preview {
+        let preview = PreviewReport {
             action: self.action(),
             assessment: &assessment,
             named: false,
@@ -210,9 +211,9 @@ impl Change<'_> {
             kept: None,
         };
         let conclusion = preview.print(context)?;
-        context
-            .console
-            .note(&format!("{DRY}; the real run would be refused: {refusal}"));
+        context.console.note(&format!(
+            "{DRY_RUN_NOTE}; the real run would be refused: {refusal}"
+        ));
 
         Ok(conclusion)
     }

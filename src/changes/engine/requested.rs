@@ -3,47 +3,47 @@
 
 use uuid::Uuid;
 
-use super::Change;
-use super::confirmation::Member;
-use super::plan::Proposal;
+use super::ChangeRun;
+use super::confirmation::MemberKey;
+use super::plan::ChangeProposal;
 use crate::base::text::counted;
 use crate::changes::engine::assessment::{Assessment, JudgeOptions};
-use crate::changes::engine::trial::Trial;
-use crate::changes::requests::{self, Additions};
+use crate::changes::engine::trial::TrialRun;
+use crate::changes::requests::{self, RequestAdditions};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::request::Confirmed;
+use crate::domain::request::ConfirmedPreview;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::bulk::{Members, matches};
+use crate::store::operator::bulk::{MemberSelection, matches};
 
-impl Change<'_> {
+impl ChangeRun<'_> {
     pub(super) async fn request(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let mut additions = Additions::default();
+        let mut additions = RequestAdditions::default();
         match &self.chosen.members {
-            Members::Ids(ids) | Members::Tails(ids, _) => {
+            MemberSelection::Ids(ids) | MemberSelection::Tails(ids, _) => {
                 additions.ids = ids
                     .iter()
                     .map(Uuid::to_string)
                     .chain(self.chosen.malformed.iter().cloned())
                     .collect();
             }
-            Members::DoneBy { operation, .. } => additions.undoes = Some(*operation),
+            MemberSelection::DoneBy { operation, .. } => additions.undoes = Some(*operation),
             _ => {}
         }
 
         if self.applies_now {
-            let (proposal, shown) = if self.flags.yes || !context.console.interactive() {
+            let (proposal, shown) = if self.flags.yes || !context.console.is_interactive() {
                 (self.unassessed(context).await?, Vec::new())
             } else if let Some(ids) = self.named {
-                let proposal = self.assess_ids(context, ids, &Trial::default()).await?;
+                let proposal = self.assess_ids(context, ids, &TrialRun::default()).await?;
                 (proposal, ids.iter().map(|id| (None, *id)).collect())
             } else {
                 self.assess_matches(context).await?
             };
 
-            additions.overrides = self.ask(context, &proposal)?.overrides;
-            additions.confirmed = proposal.assessment.map(|assessment| Confirmed {
+            additions.overrides = self.ask_for_consent(context, &proposal)?.overrides;
+            additions.confirmed = proposal.assessment.map(|assessment| ConfirmedPreview {
                 shown,
                 refused: assessment.refused,
                 revision: None,
@@ -69,7 +69,7 @@ impl Change<'_> {
             counted(left_out, "item", "items")
         ));
 
-        match (conclusion.status, conclusion.made) {
+        match (conclusion.status, conclusion.operation_id) {
             (ExitStatus::Ok, Some(_)) => conclusion.with_status(ExitStatus::Partial),
             (ExitStatus::Ok, None) => conclusion.with_status(ExitStatus::Conflict),
             _ => conclusion,
@@ -80,14 +80,14 @@ impl Change<'_> {
     pub(super) async fn assess_matches(
         &self,
         context: &mut Context<'_>,
-    ) -> Result<(Proposal, Vec<Member>)> {
+    ) -> Result<(ChangeProposal, Vec<MemberKey>)> {
         let overrides = self.verb.overrides();
-        let trial = Trial::default();
+        let trial = TrialRun::default();
         let progress = self.progress(context);
         let assess = async |tx: &mut ReadTx<'_>| {
             let members = &self.chosen.members;
             let claims = matches(tx, members, self.action()).await?;
-            let ids: Vec<Member> = claims
+            let ids: Vec<MemberKey> = claims
                 .iter()
                 .flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id)))
                 .collect();
@@ -97,12 +97,12 @@ impl Change<'_> {
             let options = JudgeOptions {
                 overrides: &overrides,
                 trial: &trial,
-                asked: self.applies_now && ids.len() == 1,
+                prompts_for_one_item: self.applies_now && ids.len() == 1,
             };
             let assessment =
-                Assessment::of_matches(tx, self.verb, members, &claims, &options, &progress)
+                Assessment::for_matches(tx, self.verb, members, &claims, &options, &progress)
                     .await?;
-            let proposal = Proposal {
+            let proposal = ChangeProposal {
                 service: tx.capabilities().service.clone(),
                 assessment: Some(assessment),
             };

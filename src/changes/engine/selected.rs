@@ -4,20 +4,20 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::flags::ids::NamedIds;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 /// The given ids, or the members that a filter or an earlier operation selects.
 #[derive(Clone, Debug)]
-pub struct Chosen {
-    pub members: Members,
+pub struct SelectedItems {
+    pub members: MemberSelection,
     /// Arguments that are not ids, escaped for display.
     pub malformed: Vec<String>,
     /// How the members were selected, for the audit log.
     pub selection: Value,
 }
 
-impl Chosen {
-    pub fn new(members: Members, selection: Value) -> Self {
+impl SelectedItems {
+    pub fn new(members: MemberSelection, selection: Value) -> Self {
         Self {
             members,
             malformed: Vec::new(),
@@ -29,14 +29,14 @@ impl Chosen {
         let count = named.ids.len() + named.malformed.len();
         Self {
             malformed: named.malformed,
-            ..Self::new(Members::Ids(named.ids), json!({"ids": count}))
+            ..Self::new(MemberSelection::Ids(named.ids), json!({"ids": count}))
         }
     }
 
     /// The given ids, unless there are more than `max`.
-    pub(super) fn few(&self, max: u32) -> Option<&[Uuid]> {
+    pub(super) fn ids_up_to(&self, max: u32) -> Option<&[Uuid]> {
         match &self.members {
-            Members::Ids(ids) if ids.len() <= max as usize => Some(ids),
+            MemberSelection::Ids(ids) if ids.len() <= max as usize => Some(ids),
             _ => None,
         }
     }

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::service::writes::table_writes::TableWrites;
@@ -15,8 +15,8 @@ const UNKNOWN: &str = "unknown";
 /// by transaction, so every item gets the side effects of the whole batch.
 pub(super) async fn observe(
     tx: &mut AuditedTx<'_>,
-    write: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
-) -> Result<Vec<Outcome>> {
+    write: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>>,
+) -> Result<Vec<ItemOutcome>> {
     let before = TableWrites::read(tx).await?;
     let mut outcomes = write(tx).await?;
 

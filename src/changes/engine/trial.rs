@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use crate::changes::consent::requirements::{DRY, Requirements};
-use crate::domain::change::Outcome;
+use crate::changes::consent::requirements::{DRY_RUN_NOTE, RunRequirements};
+use crate::domain::change::ItemOutcome;
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::terminal::Console;
-use crate::store::Begun;
+use crate::store::TxResult;
 
 /// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must
 /// stay small.
-pub(super) const ITEMS: usize = 500;
+pub(super) const MAX_ITEMS: usize = 500;
 
 /// Why a change was not tried.
 #[derive(Clone, Copy, Debug, Default)]
@@ -24,9 +24,9 @@ pub(super) enum NotTried {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Trial {
+pub(super) struct TrialRun {
     /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
-    outcomes: BTreeMap<String, Outcome>,
+    outcomes: BTreeMap<String, ItemOutcome>,
     not_tried: Option<NotTried>,
     /// Why the change would be refused as a whole.
     refusal: Option<Error>,
@@ -34,21 +34,23 @@ pub(super) struct Trial {
     pub needs_approver: bool,
 }
 
-impl Trial {
+impl TrialRun {
     /// Takes the result of an attempt that was rolled back. Fails only if its error would also
     /// prevent a plan.
-    pub fn of(attempt: Result<Begun<NotTried>>) -> Result<Self> {
+    pub fn from_attempt(attempt: Result<TxResult<NotTried>>) -> Result<Self> {
         let mut trial = Self::default();
         match attempt {
-            Ok(Begun::Done(settled)) => {
+            Ok(TxResult::Done(settled)) => {
                 trial.outcomes = settled
                     .outcomes
                     .into_iter()
-                    .map(|outcome| (outcome.named.clone(), outcome))
+                    .map(|outcome| (outcome.requested_id.clone(), outcome))
                     .collect();
             }
-            Ok(Begun::Left(why) | Begun::Planned(_, why)) => trial.not_tried = Some(why),
-            Ok(Begun::NeedsApprover(refusal)) => return Err(refusal),
+            Ok(TxResult::RolledBack(why) | TxResult::Planned(_, why)) => {
+                trial.not_tried = Some(why)
+            }
+            Ok(TxResult::NeedsApprover(refusal)) => return Err(refusal),
             Err(error) => match error.status() {
                 // A plan can still be made after these errors, including a lock conflict.
                 ExitStatus::Schema | ExitStatus::Forbidden | ExitStatus::Conflict => {
@@ -60,7 +62,7 @@ impl Trial {
         Ok(trial)
     }
 
-    pub fn outcome(&self, named: Uuid) -> Option<&Outcome> {
+    pub fn outcome(&self, named: Uuid) -> Option<&ItemOutcome> {
         self.outcomes.get(&named.to_string())
     }
 
@@ -85,19 +87,21 @@ impl Trial {
         }
     }
 
-    /// Prints what the real run would need (see [`Requirements::print`]), or that it would be
+    /// Prints what the real run would need (see [`RunRequirements::print`]), or that it would be
     /// refused.
     pub fn conclude(
         &self,
         console: &mut Console,
-        requirements: &Requirements,
+        requirements: &RunRequirements,
         approval: &[String],
         also: &[&str],
     ) {
         match &self.refusal {
             Some(refusal) => {
                 requirements.print_override_flags(console);
-                console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
+                console.note(&format!(
+                    "{DRY_RUN_NOTE}; the real run would be refused: {refusal}"
+                ));
             }
             None => requirements.print(console, approval, also),
         }

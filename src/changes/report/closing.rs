@@ -2,10 +2,10 @@
 
 use uuid::Uuid;
 
-use super::Stage;
-use crate::changes::engine::bulk::pace::lets_run;
+use super::ReportStage;
+use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::engine::outcome::HANDED_OVER;
-use crate::domain::change::{Action, NOT_FOUND, Tally};
+use crate::domain::change::{ChangeAction, ItemTally, NOT_FOUND};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 
@@ -20,7 +20,7 @@ pub(super) struct Subtotals {
 
 impl Subtotals {
     /// Adds up pairs of item code and count.
-    pub fn of<'c>(codes: impl Iterator<Item = (Option<&'c str>, u64)>) -> Self {
+    pub fn from_codes<'c>(codes: impl Iterator<Item = (Option<&'c str>, u64)>) -> Self {
         let mut subtotals = Self::default();
         for (code, count) in codes {
             match code {
@@ -37,10 +37,15 @@ impl Subtotals {
 const MAX_MESSAGES_TO_REPORT: u64 = 10;
 
 /// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
-pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, stage: Stage) -> String {
-    let preview = stage == Stage::Preview;
-    let past = action.parse().map_or("done", Action::past);
-    let Tally {
+pub(super) fn totals(
+    action: &str,
+    tally: ItemTally,
+    subtotals: Subtotals,
+    stage: ReportStage,
+) -> String {
+    let preview = stage == ReportStage::Preview;
+    let past = action.parse().map_or("done", ChangeAction::past_tense);
+    let ItemTally {
         done,
         skipped,
         failed,
@@ -81,26 +86,27 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, stage: St
 
 /// Suggests commands to check the change and to undo it. An operation with pending items cannot be
 /// undone.
-pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: Tally) {
+pub fn follow_up(console: &mut Console, action: ChangeAction, operation: Uuid, tally: ItemTally) {
     if tally.done == 0 {
         return;
     }
 
     let (label, check) = match action {
-        action if lets_run(action) => ("follow:", command!("operation watch {operation}")),
-        Action::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => {
+        action if runs_messages(action) => ("follow:", command!("operation watch {operation}")),
+        ChangeAction::Promote if tally.done <= MAX_MESSAGES_TO_REPORT => {
             ("report:", command!("message report {operation}"))
         }
-        Action::Hold => ("list:  ", command!("dlq list --status held")),
-        Action::Unhold | Action::RetryByService | Action::Sweep | Action::ReleaseCohort => {
-            ("follow:", command!("dlq due"))
-        }
+        ChangeAction::Hold => ("list:  ", command!("dlq list --status held")),
+        ChangeAction::Unhold
+        | ChangeAction::RetryByService
+        | ChangeAction::Sweep
+        | ChangeAction::ReleaseCohort => ("follow:", command!("dlq due")),
         _ => ("audit: ", command!("audit show {operation}")),
     };
     console.note(&format!("{label} {}", check.line()));
 
     let undo = match action {
-        Action::Purge => command!("dlq restore {operation}"),
+        ChangeAction::Purge => command!("dlq restore {operation}"),
         action if action.can_be_undone() => command!("undo {operation}"),
         _ => return,
     };

@@ -3,42 +3,42 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::changes::engine::assessment::Group;
-use crate::domain::change::{Action, Outcome, Target};
-use crate::output::format::{Cell, Column, Field, Kind, Shape};
+use crate::changes::engine::assessment::PlanGroup;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget};
+use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape};
 use crate::store::operator::bulk::ResultGroup;
 
-pub struct ItemRow {
-    pub(super) action: Action,
-    pub(super) outcome: Outcome,
+pub struct ChangeItemRow {
+    pub(super) action: ChangeAction,
+    pub(super) outcome: ItemOutcome,
 }
 
-impl ItemRow {
-    fn target(&self) -> Option<&Target> {
+impl ChangeItemRow {
+    fn target(&self) -> Option<&ItemTarget> {
         self.outcome.target.as_ref()
     }
 }
 
 pub struct PlanRow {
     pub(super) operation: Option<Uuid>,
-    pub(super) group: Group,
+    pub(super) group: PlanGroup,
 }
 
 pub struct ResultRow {
     pub(super) operation: Option<Uuid>,
-    pub(super) ended: ResultGroup,
+    pub(super) group: ResultGroup,
 }
 
-const COLUMNS: &[Field<ItemRow>] = &[
+const COLUMNS: &[Field<ChangeItemRow>] = &[
     Column::new(
         "id",
         "the id as specified; `-o ids` prints only items that are done (in a preview, pending)",
     )
-    .shows(|item| item.outcome.named.as_str().into()),
+    .with_cell(|item| item.outcome.requested_id.as_str().into()),
     Column::new("action", "the requested action")
-        .wide()
-        .shows(|item| item.action.name().into()),
-    Column::new("table", "outbox, inbox, perspective or broker").shows(|item| {
+        .wide_only()
+        .with_cell(|item| item.action.name().into()),
+    Column::new("table", "outbox, inbox, perspective or broker").with_cell(|item| {
         item.target()
             .map(|target| target.source_table.clone())
             .into()
@@ -47,35 +47,35 @@ const COLUMNS: &[Field<ItemRow>] = &[
         "result",
         "done, skipped, failed or pending; in a preview, pending means the item would be changed",
     )
-    .ids_of(&["done", "pending"])
-    .shows(|item| item.outcome.result.name().into()),
+    .ids_only_for(&["done", "pending"])
+    .with_cell(|item| item.outcome.result.name().into()),
     Column::new("code", "stable code for why the item was not changed")
-        .shows(|item| item.outcome.code.clone().into()),
+        .with_cell(|item| item.outcome.code.clone().into()),
     Column::new(
         "message_id",
         "the message id (event_work_id for a perspective event)",
     )
-    .wide()
-    .shows(|item| item.target().map(|target| target.message_id).into()),
+    .wide_only()
+    .with_cell(|item| item.target().map(|target| target.message_id).into()),
     Column::new("dead_letter_id", "the dead letter id, if any")
-        .wide()
-        .shows(|item| {
+        .wide_only()
+        .with_cell(|item| {
             item.target()
                 .and_then(|target| target.dead_letter_id)
                 .into()
         }),
     Column::new("stream_id", "the stream id")
-        .wide()
-        .shows(|item| item.target().and_then(|target| target.stream_id).into()),
+        .wide_only()
+        .with_cell(|item| item.target().and_then(|target| target.stream_id).into()),
     Column::new(
         "lost",
         "columns of a replayed row that could not be restored",
     )
-    .wide()
-    .shows(|item| lost(&item.outcome)),
+    .wide_only()
+    .with_cell(|item| lost(&item.outcome)),
     Column::new("after", "the state of the row after the change")
-        .wide()
-        .shows(|item| match &item.outcome.after {
+        .wide_only()
+        .with_cell(|item| match &item.outcome.after {
             Value::Null => Cell::None,
             after => Cell::Json(after.clone()),
         }),
@@ -83,11 +83,11 @@ const COLUMNS: &[Field<ItemRow>] = &[
         "warnings",
         "warnings about the item (printed to standard error with table output)",
     )
-    .wide()
-    .shows(|item| Cell::List(item.outcome.warnings.clone())),
+    .wide_only()
+    .with_cell(|item| Cell::List(item.outcome.warnings.clone())),
     Column::new("message", "what was done, or why the item was not changed")
-        .whole()
-        .shows(|item| item.outcome.message.as_str().into()),
+        .no_truncate()
+        .with_cell(|item| item.outcome.message.as_str().into()),
 ];
 
 const TOTALS: &[(&str, &str)] = &[
@@ -108,28 +108,28 @@ const TOTALS: &[(&str, &str)] = &[
     ("pending", "in a preview: items that would be changed"),
 ];
 
-pub static KIND: Kind<ItemRow> = Kind {
+pub static KIND: ReportKind<ChangeItemRow> = ReportKind {
     name: "change",
     version: 1,
     doc: "The result of a change for one item",
     columns: COLUMNS,
     id: "id",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: TOTALS,
 };
 
 /// The report of a dry run.
-pub static PREVIEW: Kind<ItemRow> = Kind {
+pub static PREVIEW: ReportKind<ChangeItemRow> = ReportKind {
     name: "preview",
     version: 1,
     doc: "The expected result of a change for one item, in a preview",
     columns: COLUMNS,
     id: "id",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: TOTALS,
 };
 
-pub static PLAN: Kind<PlanRow> = Kind {
+pub static PLAN: ReportKind<PlanRow> = ReportKind {
     name: "plan",
     version: 1,
     doc: "A group of items in a planned change",
@@ -138,41 +138,41 @@ pub static PLAN: Kind<PlanRow> = Kind {
             "operation_id",
             "the id of the planned operation; null if the plan is not saved",
         )
-        .wide()
-        .shows(|row| row.operation.into()),
+        .wide_only()
+        .with_cell(|row| row.operation.into()),
         Column::new(
             "by",
             "all, table, reason, type, canary (changed first), streams, signature, objection (why \
              items would be skipped), warning, would be done, or sample",
         )
-        .shows(|row| row.group.by.into()),
+        .with_cell(|row| row.group.by.into()),
         Column::new(
             "value",
             "the value the group shares, such as a table, reason or objection code",
         )
-        .shows(|row| row.group.value.as_str().into()),
+        .with_cell(|row| row.group.value.as_str().into()),
         Column::new("count", "number of items")
-            .right()
-            .shows(|row| row.group.span.count.into()),
+            .align_right()
+            .with_cell(|row| row.group.span.count.into()),
         Column::new(
             "at_least",
             "whether the count is a lower bound, because not all items were checked before the \
              timeout",
         )
-        .shows(|row| row.group.at_least.into()),
+        .with_cell(|row| row.group.at_least.into()),
         Column::new(
             "oldest_at",
             "when the oldest item was dead-lettered or stored",
         )
-        .shows(|row| row.group.span.oldest_at.into()),
+        .with_cell(|row| row.group.span.oldest_at.into()),
         Column::new(
             "newest_at",
             "when the newest item was dead-lettered or stored",
         )
-        .shows(|row| row.group.span.newest_at.into()),
+        .with_cell(|row| row.group.span.newest_at.into()),
     ],
     id: "operation_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         (
             "operation_id",
@@ -190,30 +190,30 @@ pub static PLAN: Kind<PlanRow> = Kind {
     ],
 };
 
-pub static RESULTS: Kind<ResultRow> = Kind {
+pub static RESULTS: ReportKind<ResultRow> = ReportKind {
     name: "operation-results",
     version: 1,
     doc: "Items of an operation, grouped by result",
     columns: &[
         Column::new("operation_id", "the operation id")
-            .wide()
-            .shows(|row| row.operation.into()),
+            .wide_only()
+            .with_cell(|row| row.operation.into()),
         Column::new("result", "done, skipped, failed or pending")
-            .shows(|row| row.ended.result.clone().into()),
+            .with_cell(|row| row.group.result.clone().into()),
         Column::new("code", "stable code for why the items were not changed")
-            .shows(|row| row.ended.code.clone().into()),
+            .with_cell(|row| row.group.code.clone().into()),
         Column::new("count", "number of items")
-            .right()
-            .shows(|row| row.ended.count.into()),
+            .align_right()
+            .with_cell(|row| row.group.count.into()),
         Column::new(
             "message",
             "what was done to the first item, or why it was not changed",
         )
-        .whole()
-        .shows(|row| row.ended.message.clone().into()),
+        .no_truncate()
+        .with_cell(|row| row.group.message.clone().into()),
     ],
     id: "operation_id",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[
         (
             "operation_id",
@@ -241,7 +241,7 @@ pub static RESULTS: Kind<ResultRow> = Kind {
 };
 
 /// The columns that could not be restored, for verbs that restore rows.
-fn lost(outcome: &Outcome) -> Cell {
+fn lost(outcome: &ItemOutcome) -> Cell {
     let Some(names) = outcome.after.get("lost").and_then(Value::as_array) else {
         return Cell::None;
     };

@@ -13,32 +13,32 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use self::closing::{Subtotals, follow_up, totals};
-use self::kinds::{ItemRow, ResultRow};
+use self::kinds::{ChangeItemRow, ResultRow};
 pub use self::kinds::{KIND, PLAN, PREVIEW, RESULTS};
-pub(super) use self::preview::Preview;
-use self::warnings::Warnings;
+pub(super) use self::preview::PreviewReport;
+use self::warnings::ItemWarnings;
 use super::engine::assessment::Assessment;
 use super::engine::outcome::{HANDED_OVER, as_reported, status};
-use crate::domain::change::{Action, ItemResult, NOT_FOUND, Outcome, Tally};
-use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::group_example::Example;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally, NOT_FOUND};
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
+use crate::domain::group_example::GroupExample;
 use crate::domain::signature::masked;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Format, Kind, Layout, Summary};
+use crate::output::format::{Format, Layout, ReportKind, Summary};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::Settled;
+use crate::store::OperationResult;
 use crate::store::operator::bulk::{self, ResultGroup};
 
 /// A person sees up to this many results one by one, whether ids or a filter selected them.
-pub(super) const FEW: usize = 10;
+pub(super) const MAX_LISTED_ITEMS: usize = 10;
 
 /// Whether a preview for people describes each item. That takes several lines for each.
 fn lists_items(assessment: &Assessment, wide: bool) -> bool {
     let count = assessment.items.len();
-    let max_items = if wide { FEW } else { 2 };
+    let max_items = if wide { MAX_LISTED_ITEMS } else { 2 };
     count as u64 == assessment.members && count <= max_items
 }
 
@@ -48,7 +48,7 @@ fn lists_items(assessment: &Assessment, wide: bool) -> bool {
 /// (`named`) and filters.
 fn one_by_one(layout: &Layout, named: bool, items: usize) -> bool {
     if is_for_people(layout) {
-        items <= FEW
+        items <= MAX_LISTED_ITEMS
     } else {
         named
     }
@@ -60,11 +60,11 @@ fn is_for_people(layout: &Layout) -> bool {
 }
 
 /// Rejects output options that the report cannot satisfy, before anything is changed.
-pub(super) fn check(layout: &Layout, named: bool, stage: Stage) -> Result<()> {
+pub(super) fn check_layout(layout: &Layout, named: bool, stage: ReportStage) -> Result<()> {
     match stage {
-        _ if named => layout.shown(stage.kind())?,
-        Stage::Preview => layout.shown(&PLAN)?,
-        Stage::Result => layout.shown(&RESULTS)?,
+        _ if named => layout.select_columns(stage.kind())?,
+        ReportStage::Preview => layout.select_columns(&PLAN)?,
+        ReportStage::Result => layout.select_columns(&RESULTS)?,
     };
     Ok(())
 }
@@ -78,12 +78,12 @@ fn describe_group(group: &ResultGroup) -> String {
 }
 
 /// Whether the item is, or would be, changed.
-fn is_changed(outcome: &Outcome) -> bool {
+fn is_changed(outcome: &ItemOutcome) -> bool {
     matches!(outcome.result, ItemResult::Done | ItemResult::Pending)
 }
 
 /// Prints the warnings of the items that are, or would be, changed.
-fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
+fn warn_of_items(console: &mut Console, outcomes: &[ItemOutcome]) {
     let changed = outcomes.iter().filter(|outcome| is_changed(outcome));
 
     // With a single item, there is no need to say which one is meant.
@@ -94,9 +94,9 @@ fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
         return;
     }
 
-    let mut warnings = Warnings::default();
+    let mut warnings = ItemWarnings::default();
     for outcome in changed {
-        warnings.add(&outcome.named, &outcome.warnings);
+        warnings.add(&outcome.requested_id, &outcome.warnings);
     }
     for line in warnings.lines() {
         console.warn(&line);
@@ -104,13 +104,17 @@ fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
 }
 
 /// Describes the change before the prompt, with the same numbers as the prompt.
-pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessment) {
+pub(super) fn describe_before_prompt(
+    console: &mut Console,
+    action: ChangeAction,
+    assessment: &Assessment,
+) {
     let wide = console.layout().wide;
-    let totals = assessment.numbers(action.past());
+    let totals = assessment.prompt_totals(action.past_tense());
 
     if lists_items(assessment, wide) {
         for item in &assessment.items {
-            let line = format!("{}: {}", item.named, assessment.describe(item));
+            let line = format!("{}: {}", item.requested_id, assessment.describe(item));
             match item.result {
                 ItemResult::Done => console.note(&line),
                 _ => console.warn(&line),
@@ -134,13 +138,13 @@ pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessm
 
 /// Whether a report tells what would happen, or what did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stage {
+pub(super) enum ReportStage {
     Preview,
     Result,
 }
 
-impl Stage {
-    pub fn of(flags: &ChangeFlags) -> Self {
+impl ReportStage {
+    pub fn from_flags(flags: &ChangeArgs) -> Self {
         if flags.dry_run {
             Self::Preview
         } else {
@@ -148,7 +152,7 @@ impl Stage {
         }
     }
 
-    pub fn kind(self) -> &'static Kind<ItemRow> {
+    pub fn kind(self) -> &'static ReportKind<ChangeItemRow> {
         match self {
             Self::Preview => &PREVIEW,
             Self::Result => &KIND,
@@ -158,16 +162,16 @@ impl Stage {
 
 /// The items of a change or a preview, with totals.
 pub(super) struct ItemReport<'a> {
-    pub action: Action,
-    pub stage: Stage,
-    pub settled: &'a Settled,
+    pub action: ChangeAction,
+    pub stage: ReportStage,
+    pub settled: &'a OperationResult,
     pub overrides: &'a [&'static str],
     /// Whether to print the items' warnings. A prompt may have shown them already.
     pub warn: bool,
 }
 
 impl<'a> ItemReport<'a> {
-    pub fn new(action: Action, stage: Stage, settled: &'a Settled) -> Self {
+    pub fn new(action: ChangeAction, stage: ReportStage, settled: &'a OperationResult) -> Self {
         Self {
             action,
             stage,
@@ -198,10 +202,10 @@ impl<'a> ItemReport<'a> {
         let run = RunResults {
             action: self.action,
             operation: self.recorded_operation(),
-            ended: group_outcomes(outcomes, is_for_people(layout)),
+            groups: group_outcomes(outcomes, is_for_people(layout)),
             tally: self.settled.tally(),
         };
-        report_run(context, run, &Warnings::of(outcomes))
+        report_run(context, run, &ItemWarnings::from_outcomes(outcomes))
     }
 
     /// If standard output fails, the notes still go to standard error, and the error (74) says
@@ -216,11 +220,12 @@ impl<'a> ItemReport<'a> {
             warn_of_items(context.console, outcomes);
         }
 
-        let subtotals = Subtotals::of(outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
+        let subtotals =
+            Subtotals::from_codes(outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
         let totals = totals(self.action.name(), reported.tally(), subtotals, self.stage);
         context.console.note(&totals);
 
-        if self.stage == Stage::Preview {
+        if self.stage == ReportStage::Preview {
             written?;
             let unchanged = changed.skipped + changed.failed;
             return Ok(previewed(changed.pending, unchanged, outcomes).into());
@@ -235,21 +240,21 @@ impl<'a> ItemReport<'a> {
     }
 
     /// Writes the rows and the summary to standard output.
-    fn emit(&self, console: &mut Console, reported: &Settled) -> Result<()> {
+    fn emit(&self, console: &mut Console, reported: &OperationResult) -> Result<()> {
         // The next command of a pipe must not act on what this one left alone.
         let only_changed = console.layout().format == Format::Ids;
         let rows: Vec<_> = reported
             .outcomes
             .iter()
             .filter(|outcome| !only_changed || is_changed(outcome))
-            .map(|outcome| ItemRow {
+            .map(|outcome| ChangeItemRow {
                 action: self.action,
                 outcome: outcome.clone(),
             })
             .collect();
 
         let mut summary = Summary::new();
-        if self.stage == Stage::Result {
+        if self.stage == ReportStage::Result {
             summary.insert("operation_id".to_owned(), json!(self.recorded_operation()));
         }
         summary.insert("action".to_owned(), json!(self.action.name()));
@@ -262,15 +267,15 @@ impl<'a> ItemReport<'a> {
     }
 }
 
-fn conclusion(operation: Uuid, tally: Tally) -> Conclusion {
+fn conclusion(operation: Uuid, tally: ItemTally) -> Conclusion {
     Conclusion {
-        made: (tally.done > 0).then_some(operation),
+        operation_id: (tally.done > 0).then_some(operation),
         ..status(tally).into()
     }
 }
 
 /// Adds to an output error whether the change was made.
-fn output_error(error: Error, operation: Uuid, tally: Tally) -> Error {
+fn output_error(error: Error, operation: Uuid, tally: ItemTally) -> Error {
     let what = if tally.done > 0 {
         "the change was made"
     } else {
@@ -287,11 +292,11 @@ fn output_error(error: Error, operation: Uuid, tally: Tally) -> Error {
 
 /// The results of a run of an operation, which may have stopped early.
 pub(super) struct RunResults {
-    pub action: Action,
+    pub action: ChangeAction,
     /// `None` if nothing was selected.
     pub operation: Option<Uuid>,
-    pub ended: Vec<ResultGroup>,
-    pub tally: Tally,
+    pub groups: Vec<ResultGroup>,
+    pub tally: ItemTally,
 }
 
 /// Prints the results of an operation, and the warnings about the items that this run changed.
@@ -301,12 +306,12 @@ pub(super) struct RunResults {
 pub(super) fn report_run(
     context: &mut Context<'_>,
     run: RunResults,
-    warnings: &Warnings,
+    warnings: &ItemWarnings,
 ) -> Result<Conclusion> {
     let RunResults {
         action,
         operation,
-        ended: mut groups,
+        mut groups,
         tally: changed,
     } = run;
     let tally = count_handed_over_as_pending(&mut groups, changed);
@@ -338,7 +343,12 @@ pub(super) fn report_run(
             console.warn(&line);
         }
     }
-    console.note(&totals(action.name(), tally, subtotals, Stage::Result));
+    console.note(&totals(
+        action.name(),
+        tally,
+        subtotals,
+        ReportStage::Result,
+    ));
 
     let Some(operation) = operation else {
         return written.map(|()| ExitStatus::Ok.into());
@@ -364,7 +374,7 @@ pub async fn report_recorded(
     context: &mut Context<'_>,
     operation: Uuid,
     action: &str,
-    tally: Tally,
+    tally: ItemTally,
 ) -> Result<()> {
     let mut groups = context
         .store
@@ -376,13 +386,13 @@ pub async fn report_recorded(
     let written = emit_groups(context, Some(operation), action, groups, tally, None);
     context
         .console
-        .note(&totals(action, tally, subtotals, Stage::Result));
+        .note(&totals(action, tally, subtotals, ReportStage::Result));
     written
 }
 
 /// Counts the items that were handed to the service as pending, because for the operator they are
 /// not done yet.
-fn count_handed_over_as_pending(groups: &mut [ResultGroup], tally: Tally) -> Tally {
+fn count_handed_over_as_pending(groups: &mut [ResultGroup], tally: ItemTally) -> ItemTally {
     let mut handed_over = 0;
     for group in groups {
         if group.code.as_deref() == Some(HANDED_OVER) {
@@ -392,7 +402,7 @@ fn count_handed_over_as_pending(groups: &mut [ResultGroup], tally: Tally) -> Tal
     }
 
     let handed_over = handed_over.min(tally.done);
-    Tally {
+    ItemTally {
         done: tally.done - handed_over,
         pending: tally.pending + handed_over,
         ..tally
@@ -403,13 +413,13 @@ fn subtotals(groups: &[ResultGroup]) -> Subtotals {
     let codes = groups
         .iter()
         .map(|group| (group.code.as_deref(), group.count.unsigned_abs()));
-    Subtotals::of(codes)
+    Subtotals::from_codes(codes)
 }
 
 /// Groups outcomes by result and code, in the same order as the audit log. `by_reason` also groups
 /// by message.
-fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
-    let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, Example)> = BTreeMap::new();
+fn group_outcomes(outcomes: &[ItemOutcome], by_reason: bool) -> Vec<ResultGroup> {
+    let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, GroupExample)> = BTreeMap::new();
     for outcome in outcomes {
         let reason = if by_reason {
             masked(&outcome.message)
@@ -419,7 +429,7 @@ fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
         let key = (outcome.result.name(), outcome.code.as_ref(), reason);
         let (count, example) = alike
             .entry(key)
-            .or_insert_with(|| (0, Example::new(&outcome.message)));
+            .or_insert_with(|| (0, GroupExample::new(&outcome.message)));
         *count += 1;
         example.add(&outcome.message);
     }
@@ -443,8 +453,8 @@ fn emit_groups(
     operation: Option<Uuid>,
     action: &str,
     mut groups: Vec<ResultGroup>,
-    tally: Tally,
-    warnings: Option<&Warnings>,
+    tally: ItemTally,
+    warnings: Option<&ItemWarnings>,
 ) -> Result<()> {
     if context.console.layout().format == Format::Ids {
         // Print the operation id only once.
@@ -461,10 +471,7 @@ fn emit_groups(
                 example.text
             }
         });
-        rows.push(ResultRow {
-            operation,
-            ended: group,
-        });
+        rows.push(ResultRow { operation, group });
     }
 
     let mut summary = Summary::new();
@@ -473,20 +480,20 @@ fn emit_groups(
     for (key, value) in tally.fields() {
         summary.insert(key.to_owned(), value);
     }
-    let warnings = warnings.map_or(Value::Null, Warnings::value);
+    let warnings = warnings.map_or(Value::Null, ItemWarnings::value);
     summary.insert("warnings".to_owned(), warnings);
 
     context.console.emit(&RESULTS, &rows, None, &summary)
 }
 
 /// `unchanged` counts all items that would not be changed, including unknown ids.
-fn previewed(ready: u64, unchanged: u64, outcomes: &[Outcome]) -> Previewed {
+fn previewed(ready: u64, unchanged: u64, outcomes: &[ItemOutcome]) -> PreviewCounts {
     let unknown = outcomes
         .iter()
         .filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND))
         .count() as u64;
 
-    Previewed {
+    PreviewCounts {
         ready,
         skipped: unchanged.saturating_sub(unknown),
         unknown,

@@ -4,18 +4,18 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
-use super::{ItemReport, Stage, is_for_people, lists_items, previewed};
+use super::{ItemReport, ReportStage, is_for_people, lists_items, previewed};
 use crate::base::text::escape_terminal;
 use crate::changes::engine::assessment::Assessment;
-use crate::domain::change::{Action, ItemResult};
+use crate::domain::change::{ChangeAction, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
 use crate::output::format::{Format, Summary};
 use crate::session::context::Context;
-use crate::store::Settled;
+use crate::store::OperationResult;
 
-pub(in crate::changes) struct Preview<'a> {
-    pub action: Action,
+pub(in crate::changes) struct PreviewReport<'a> {
+    pub action: ChangeAction,
     pub assessment: &'a Assessment,
     /// Whether ids selected the items.
     pub named: bool,
@@ -26,7 +26,7 @@ pub(in crate::changes) struct Preview<'a> {
     pub kept: Option<Uuid>,
 }
 
-impl Preview<'_> {
+impl PreviewReport<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let Assessment {
             members,
@@ -72,11 +72,11 @@ impl Preview<'_> {
             }
         }
 
-        let settled = Settled {
+        let settled = OperationResult {
             operation_id: Uuid::nil(),
             outcomes,
         };
-        ItemReport::new(self.action, Stage::Preview, &settled)
+        ItemReport::new(self.action, ReportStage::Preview, &settled)
             .with_overrides(self.overrides)
             .print(context)?;
         Ok(())
@@ -148,7 +148,7 @@ impl Preview<'_> {
         }
 
         let ready = self.assessment.ready();
-        let past = self.action.past();
+        let past = self.action.past_tense();
         let mut text = format!("{action}: {members} matched, {ready} would be {past}");
         let skipped = judged - ready;
         if skipped > 0 {

@@ -10,15 +10,15 @@ const ERROR_WIDTH: usize = 60;
 
 /// A message, or the work of a projection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Subject {
+pub struct ItemSubject {
     /// The message type, or the name of the projection.
     pub name: String,
     pub error: Option<String>,
 }
 
-impl Subject {
+impl ItemSubject {
     /// The error is passed separately, because most queries for dead letters do not fetch it.
-    pub fn of_letter(letter: &DeadLetter, error: Option<String>) -> Self {
+    pub fn from_dead_letter(letter: &DeadLetter, error: Option<String>) -> Self {
         let name = letter
             .perspective_name
             .as_ref()
@@ -29,7 +29,7 @@ impl Subject {
         }
     }
 
-    pub fn of_row(row: &WorkRow) -> Self {
+    pub fn from_work_row(row: &WorkRow) -> Self {
         let name = row.perspective_name.as_ref().or(row.message_type.as_ref());
         Self {
             name: name.cloned().unwrap_or_default(),
@@ -62,7 +62,7 @@ mod tests {
     #[test]
     fn a_message_is_described_by_its_type_and_the_first_line_of_its_error() {
         let describe = |name: &str, error: Option<&str>| {
-            Subject {
+            ItemSubject {
                 name: name.to_owned(),
                 error: error.map(str::to_owned),
             }

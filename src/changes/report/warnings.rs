@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::domain::change::{ItemResult, Outcome};
-use crate::domain::group_example::Example;
-use crate::domain::replay::restore::NEW;
+use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::group_example::GroupExample;
+use crate::domain::replay::restore::DEFAULTED_COLUMNS;
 use crate::domain::signature::masked;
 
 /// How many kinds a plan records.
@@ -16,7 +16,7 @@ const MAX_RECORDED_KINDS: usize = 8;
 const MAX_PRINTED_KINDS: usize = 3;
 
 #[derive(Clone, Debug, Default)]
-pub struct Warnings {
+pub struct ItemWarnings {
     kinds: BTreeMap<String, WarningKind>,
 }
 
@@ -25,17 +25,17 @@ struct WarningKind {
     count: u64,
     /// The id of the first item with this warning.
     named: String,
-    example: Example,
+    example: GroupExample,
 }
 
-impl Warnings {
+impl ItemWarnings {
     /// Collects the warnings of the items that were changed.
-    pub fn of(outcomes: &[Outcome]) -> Self {
+    pub fn from_outcomes(outcomes: &[ItemOutcome]) -> Self {
         let mut warnings = Self::default();
         for outcome in outcomes {
             if outcome.result == ItemResult::Done {
-                warnings.add(&outcome.named, &lost_columns_warning(outcome));
-                warnings.add(&outcome.named, &outcome.warnings);
+                warnings.add(&outcome.requested_id, &lost_columns_warning(outcome));
+                warnings.add(&outcome.requested_id, &outcome.warnings);
             }
         }
         warnings
@@ -49,7 +49,7 @@ impl Warnings {
                 .or_insert_with(|| WarningKind {
                     count: 0,
                     named: named.to_string(),
-                    example: Example::new(text),
+                    example: GroupExample::new(text),
                 });
             kind.example.add(text);
             kind.count += 1;
@@ -121,12 +121,12 @@ impl WarningKind {
 }
 
 /// Names the columns that a replay could not restore, if there are any.
-fn lost_columns_warning(outcome: &Outcome) -> Option<String> {
+fn lost_columns_warning(outcome: &ItemOutcome) -> Option<String> {
     let lost: Vec<&str> = outcome.after["lost"]
         .as_array()?
         .iter()
         .filter_map(Value::as_str)
-        .filter(|name| !NEW.contains(name))
+        .filter(|name| !DEFAULTED_COLUMNS.contains(name))
         .collect();
     if lost.is_empty() {
         return None;
@@ -141,8 +141,8 @@ mod tests {
 
     #[test]
     fn warnings_that_differ_only_in_numbers_are_grouped() {
-        let outcome = |warning: &str, lost: Value| Outcome {
-            named: Uuid::from_u128(7).to_string(),
+        let outcome = |warning: &str, lost: Value| ItemOutcome {
+            requested_id: Uuid::from_u128(7).to_string(),
             target: None,
             result: ItemResult::Done,
             code: None,
@@ -150,8 +150,9 @@ mod tests {
             warnings: vec![warning.to_owned()],
             after: json!({"lost": lost}),
         };
-        let mut warnings = Warnings::of(&[outcome("it was seen 3 times", json!([]))]);
-        warnings.merge(Warnings::of(&[
+        let mut warnings =
+            ItemWarnings::from_outcomes(&[outcome("it was seen 3 times", json!([]))]);
+        warnings.merge(ItemWarnings::from_outcomes(&[
             outcome("it was seen 41 times", json!(["scope"])),
             outcome("it waits", json!([])),
         ]));

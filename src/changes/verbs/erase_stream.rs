@@ -5,26 +5,26 @@ use uuid::Uuid;
 
 use crate::base::text::counted;
 use crate::changes::{Locks, OnLocked, Verb, done};
-use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::error::Result;
-use crate::store::operator::erasure::{self, Leftovers};
+use crate::store::operator::erasure::{self, StreamLeftovers};
 use crate::store::service::writes::purges;
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Erasing;
+pub struct EraseStreamVerb;
 
-impl Verb for Erasing {
+impl Verb for EraseStreamVerb {
     type Facts = ();
 
-    fn action(&self) -> Action {
-        Action::Erase
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Erase
     }
 
     fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<()>>> {
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<()>>> {
         tx.capabilities().require_erasure()?;
         let purged = erasure::leftovers(tx, Some(ids)).await?;
 
@@ -56,17 +56,17 @@ impl Verb for Erasing {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<()>)],
-    ) -> Result<Vec<Outcome>> {
-        let streams: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
+        items: &[(i32, &PlannedItem<()>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let streams: Vec<Uuid> = items.iter().map(|(_, item)| item.requested_id).collect();
         // Dead letters first. A change that holds one of them commits its copy before the delete
         // can proceed.
         let letters = purges::erase(tx, &streams).await?;
         let rows = erasure::erase_saved_rows(tx, &streams).await?;
 
-        let outcome = |(_, item): &(i32, &Planned<()>)| {
-            let letters = letters.get(&item.named).copied().unwrap_or_default();
-            let rows = rows.get(&item.named).copied().unwrap_or_default();
+        let outcome = |(_, item): &(i32, &PlannedItem<()>)| {
+            let letters = letters.get(&item.requested_id).copied().unwrap_or_default();
+            let rows = rows.get(&item.requested_id).copied().unwrap_or_default();
             let after = json!({"dead_letters": letters, "saved_rows": rows});
             done(item, effect(letters, rows), after)
         };
@@ -76,10 +76,14 @@ impl Verb for Erasing {
 }
 
 /// `leftovers` is `None` if the stream has not been purged.
-fn plan_stream(stream: Uuid, leftovers: Option<&Leftovers>, warnings: &[String]) -> Planned<()> {
-    let mut item = Planned {
-        named: stream,
-        target: Some(Target {
+fn plan_stream(
+    stream: Uuid,
+    leftovers: Option<&StreamLeftovers>,
+    warnings: &[String],
+) -> PlannedItem<()> {
+    let mut item = PlannedItem {
+        requested_id: stream,
+        target: Some(ItemTarget {
             source_table: "stream".to_owned(),
             message_id: stream,
             dead_letter_id: None,

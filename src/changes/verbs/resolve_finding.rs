@@ -7,22 +7,22 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
-use crate::domain::finding::Finding;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::domain::finding::InvariantFinding;
 use crate::error::Result;
 use crate::store::operator::findings;
 use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
-pub struct Resolving {
+pub struct ResolveFindingVerb {
     pub evidence: String,
 }
 
-impl Resolving {
+impl ResolveFindingVerb {
     /// Picks the finding with this id, or else the only open finding about it.
-    fn choose(id: Uuid, found: &[Finding]) -> Planned<Finding> {
+    fn choose(id: Uuid, found: &[InvariantFinding]) -> PlannedItem<InvariantFinding> {
         match Self::candidates(id, found).as_slice() {
-            [] => Planned::unknown(id, "no finding matches this id"),
+            [] => PlannedItem::unknown(id, "no finding matches this id"),
             [finding] => Self::judge(id, finding),
             several => {
                 let candidates: Vec<String> = several
@@ -38,19 +38,19 @@ impl Resolving {
                     "several findings match this id; specify one of: {}",
                     candidates.join(", ")
                 );
-                Planned::ambiguous(id, message)
+                PlannedItem::ambiguous(id, message)
             }
         }
     }
 
     /// The finding with this id, or else the open findings about it, or else all findings about it.
-    fn candidates(id: Uuid, found: &[Finding]) -> Vec<&Finding> {
+    fn candidates(id: Uuid, found: &[InvariantFinding]) -> Vec<&InvariantFinding> {
         if let Some(finding) = found.iter().find(|finding| finding.finding_id == id) {
             return vec![finding];
         }
 
         let key = id.to_string();
-        let mut related: Vec<&Finding> = found
+        let mut related: Vec<&InvariantFinding> = found
             .iter()
             .filter(|finding| finding.key == key || finding.saga_id.as_ref() == Some(&key))
             .collect();
@@ -60,7 +60,7 @@ impl Resolving {
         related
     }
 
-    fn judge(id: Uuid, finding: &Finding) -> Planned<Finding> {
+    fn judge(id: Uuid, finding: &InvariantFinding) -> PlannedItem<InvariantFinding> {
         let mut objections = Vec::new();
         match finding.state.as_str() {
             "open" => {}
@@ -76,9 +76,9 @@ impl Resolving {
             warnings.push("this needs approval because money is at risk".to_owned());
         }
 
-        Planned {
-            named: id,
-            target: Some(Target {
+        PlannedItem {
+            requested_id: id,
+            target: Some(ItemTarget {
                 source_table: "finding".to_owned(),
                 message_id: finding.finding_id,
                 dead_letter_id: None,
@@ -96,17 +96,17 @@ impl Resolving {
 }
 
 /// Reads the findings that have one of these ids, or are about one.
-async fn read_findings(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Finding>> {
+async fn read_findings(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<InvariantFinding>> {
     let service = tx.capabilities().service.clone();
     let keys: Vec<String> = ids.iter().map(Uuid::to_string).collect();
-    findings::named(tx, &[service], ids, &keys).await
+    findings::look_up(tx, &[service], ids, &keys).await
 }
 
-impl Verb for Resolving {
-    type Facts = Finding;
+impl Verb for ResolveFindingVerb {
+    type Facts = InvariantFinding;
 
-    fn action(&self) -> Action {
-        Action::Resolve
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Resolve
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -117,7 +117,11 @@ impl Verb for Resolving {
         json!(self)
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Finding>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<InvariantFinding>>> {
         let found = read_findings(tx, ids).await?;
 
         let mut id_by_finding: BTreeMap<Uuid, Uuid> = BTreeMap::new();
@@ -135,7 +139,7 @@ impl Verb for Resolving {
         Ok(planned)
     }
 
-    fn rows(&self, item: &Planned<Finding>) -> Vec<Uuid> {
+    fn rows(&self, item: &PlannedItem<InvariantFinding>) -> Vec<Uuid> {
         item.facts
             .iter()
             .map(|finding| finding.finding_id)
@@ -144,7 +148,7 @@ impl Verb for Resolving {
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         let found = read_findings(tx, ids).await?;
-        let planned: Vec<Planned<Finding>> =
+        let planned: Vec<PlannedItem<InvariantFinding>> =
             ids.iter().map(|&id| Self::choose(id, &found)).collect();
         let rows: Vec<Uuid> = planned.iter().flat_map(|item| self.rows(item)).collect();
         Ok(Locks::new(findings::lock(tx, &rows).await?, planned))
@@ -153,9 +157,9 @@ impl Verb for Resolving {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Finding>)],
-    ) -> Result<Vec<Outcome>> {
-        let to_resolve: Vec<(i32, &Finding)> = items
+        items: &[(i32, &PlannedItem<InvariantFinding>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let to_resolve: Vec<(i32, &InvariantFinding)> = items
             .iter()
             .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
             .collect();

@@ -4,16 +4,16 @@ use std::collections::HashSet;
 
 use clap::{Arg, Command};
 
-use super::examples::{Example, examples};
+use super::examples::{HelpExample, examples};
 use super::flags::{everyday_flags, own_flags, section, table};
-use super::{Length, WIDTH, heading};
+use super::{PageLength, WIDTH, heading};
 use crate::output::format::wrap;
 
 /// Global flags are listed only on the first page.
 const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang --help";
 
 /// Renders the page of a command, which must already be built.
-pub(super) fn page(command: &mut Command, length: Length) -> String {
+pub(super) fn page(command: &mut Command, length: PageLength) -> String {
     let usage = command.render_usage().to_string();
     let usage = usage.trim_start_matches("Usage:").trim();
     let full_name = command.get_bin_name().unwrap_or_else(|| command.get_name());
@@ -30,13 +30,13 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     text.push_str(&section("Flags", &everyday));
 
     match length {
-        Length::Long => {
+        PageLength::Long => {
             text.push_str(&by_heading(&other_flags));
             text.push('\n');
             text.push_str(&extra_help(command));
         }
-        Length::Short if other_flags.is_empty() => text.push('\n'),
-        Length::Short => {
+        PageLength::Short if other_flags.is_empty() => text.push('\n'),
+        PageLength::Short => {
             let count = other_flags.len();
             text.push_str(&format!("\n{count} more flags: {full_name} --help\n"));
         }
@@ -45,10 +45,10 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     text + GLOBAL_FLAGS_HINT + "\n"
 }
 
-fn about(command: &Command, length: Length) -> String {
+fn about(command: &Command, length: PageLength) -> String {
     let about = match length {
-        Length::Short => command.get_about(),
-        Length::Long => command.get_long_about().or(command.get_about()),
+        PageLength::Short => command.get_about(),
+        PageLength::Long => command.get_long_about().or(command.get_about()),
     };
     let about = about.map(ToString::to_string).unwrap_or_default();
 
@@ -59,13 +59,13 @@ fn about(command: &Command, length: Length) -> String {
         .collect()
 }
 
-fn examples_section(command: &Command, path: &str, length: Length) -> String {
+fn examples_section(command: &Command, path: &str, length: PageLength) -> String {
     let shown = if command.has_subcommands() {
         subcommand_examples(path)
     } else {
         let limit = match length {
-            Length::Short => 3,
-            Length::Long => usize::MAX,
+            PageLength::Short => 3,
+            PageLength::Long => usize::MAX,
         };
         examples()
             .filter(|example| example.command == path)
@@ -84,7 +84,7 @@ fn examples_section(command: &Command, path: &str, length: Length) -> String {
 }
 
 /// The first example of each subcommand of `path`, up to two in all.
-fn subcommand_examples(path: &str) -> Vec<Example> {
+fn subcommand_examples(path: &str) -> Vec<HelpExample> {
     let prefix = format!("{path} ");
     let mut seen = HashSet::new();
     examples()

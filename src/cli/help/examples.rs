@@ -2,7 +2,7 @@
 
 /// A command line that can be pasted, and what it is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Example {
+pub struct HelpExample {
     /// The command that it is an example of, such as `dlq list`.
     pub command: &'static str,
     pub purpose: &'static str,
@@ -10,7 +10,7 @@ pub struct Example {
 }
 
 /// Every example, in the order of the file.
-pub fn examples() -> impl Iterator<Item = Example> {
+pub fn examples() -> impl Iterator<Item = HelpExample> {
     let mut command = "";
     let mut purpose = "";
     let mut examples = Vec::new();
@@ -19,7 +19,7 @@ pub fn examples() -> impl Iterator<Item = Example> {
         match line.split_at_checked(1) {
             None | Some(("#", _)) => {}
             Some(("[", rest)) => command = rest.trim_end_matches(']'),
-            Some((" ", rest)) => examples.push(Example {
+            Some((" ", rest)) => examples.push(HelpExample {
                 command,
                 purpose,
                 line: rest.trim(),

@@ -4,7 +4,7 @@ use clap::{Arg, Command};
 
 use super::command_page::{by_heading, summary};
 use super::flags::{is_builtin, table};
-use super::{Length, WIDTH, heading};
+use super::{PageLength, WIDTH, heading};
 use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
 
@@ -29,7 +29,7 @@ const INCIDENT: [(&str, &[&str]); 2] = [
 /// Subcommands that repeat a top-level command.
 const DUPLICATES: [(&str, &str); 2] = [("dlq", "replay"), ("operation", "undo")];
 
-pub(super) fn page(program: &Command, length: Length) -> String {
+pub(super) fn page(program: &Command, length: PageLength) -> String {
     let mut text = program
         .get_about()
         .map(|about| format!("{about}\n"))
@@ -53,7 +53,7 @@ All commands:  whizbang help all      (sagas, audit log, approvals, setup)
 Try it out:    whizbang demo          (no database needed)\n",
     );
 
-    if length == Length::Short {
+    if length == PageLength::Short {
         return text + "Global flags:  whizbang --help\n";
     }
 

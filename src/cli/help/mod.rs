@@ -18,39 +18,39 @@ pub use examples::examples;
 pub use usage_errors::explain;
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::invocation::suggest::{command, named_page};
+use crate::invocation::suggest::{command, with_program_name};
 use crate::output::terminal::Console;
 
 /// The width that every page fits.
 const WIDTH: usize = 80;
 
 #[derive(Args, Clone, Debug)]
-pub struct Help {
+pub struct HelpArgs {
     /// The command, such as `dlq list`; `all` lists all commands
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Length {
+enum PageLength {
     /// Only the summary, a few examples, and the everyday flags.
     Short,
     Long,
 }
 
-impl Help {
+impl HelpArgs {
     /// Prints the page of a command, as `--help` does.
     pub fn run(&self, console: &mut Console, program: &mut Command) -> Result<ExitStatus> {
         let words: Vec<&str> = self.command.iter().map(String::as_str).collect();
         let text = match words.as_slice() {
-            [] => first_page::page(program, Length::Long),
+            [] => first_page::page(program, PageLength::Long),
             ["all"] => first_page::every_command(program),
             words => {
                 let command = find_command(program, words)?;
-                command_page::page(command, Length::Long)
+                command_page::page(command, PageLength::Long)
             }
         };
-        let text = StyledStr::from(named_page(&text));
+        let text = StyledStr::from(with_program_name(&text));
 
         if console.layout().colour {
             console.print_styled(&text.ansi().to_string())?;
@@ -94,8 +94,8 @@ fn unknown_command(words: &[&str], index: usize) -> Error {
 
 /// Replaces clap's help with our pages. Only commands whose names pass `is_wanted` are rendered.
 pub fn with_pages(program: Command, is_wanted: impl Fn(&str) -> bool) -> Command {
-    let short = first_page::page(&program, Length::Short);
-    let long = first_page::page(&program, Length::Long);
+    let short = first_page::page(&program, PageLength::Short);
+    let long = first_page::page(&program, PageLength::Long);
     attach(program, short, long, &is_wanted)
 }
 
@@ -116,8 +116,8 @@ fn attach(
             return subcommand;
         }
 
-        let short = command_page::page(&mut subcommand, Length::Short);
-        let long = command_page::page(&mut subcommand, Length::Long);
+        let short = command_page::page(&mut subcommand, PageLength::Short);
+        let long = command_page::page(&mut subcommand, PageLength::Long);
         attach(subcommand, short, long, is_wanted)
     })
 }

@@ -3,25 +3,25 @@
 use clap::Args;
 
 use crate::error::{ExitStatus, Result};
-use crate::flags::time::bound;
-use crate::output::format::{Column, Format, Kind, Shape, Summary};
+use crate::flags::time::parse_bound;
+use crate::output::format::{Column, Format, ReportKind, ReportShape, Summary};
 use crate::output::terminal::output_failure;
 use crate::session::context::Context;
-use crate::store::operator::audit::{self, Record};
+use crate::store::operator::audit::{self, AuditRecord};
 
 /// Records per query. This is small because record bodies can be long.
 const CHUNK: i64 = 100;
 
 #[derive(Args, Clone, Debug)]
-pub struct Export {
+pub struct AuditExportArgs {
     /// Export only entries written since this time, such as `2h`
     #[arg(long, alias = "newer-than", value_name = "TIME|DURATION")]
     since: Option<String>,
 }
 
-impl Export {
+impl AuditExportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let since = bound("--since", self.since)?;
+        let since = parse_bound("--since", self.since)?;
         // A table is held in memory until its end and is not a faithful copy, so ndjson is the
         // default.
         if context.console.layout().format == Format::Table {
@@ -58,32 +58,32 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-pub static KIND: Kind<Record> = Kind {
+pub static KIND: ReportKind<AuditRecord> = ReportKind {
     name: "audit-records",
     version: 1,
     doc: "One audit log entry, chained to the previous entry by its hash",
     columns: &[
         Column::new("sequence", "sequence number, starting at 1")
-            .right()
-            .shows(|record| record.sequence.into()),
+            .align_right()
+            .with_cell(|record| record.sequence.into()),
         Column::new("recorded_at", "when the entry was written")
-            .shows(|record| record.recorded_at.into()),
+            .with_cell(|record| record.recorded_at.into()),
         Column::new("operation_id", "ID of the related operation")
-            .shows(|record| record.operation_id.into()),
+            .with_cell(|record| record.operation_id.into()),
         Column::new(
             "previous_hash",
             "hash of the previous entry, in hexadecimal",
         )
-        .shows(|record| hex(&record.previous_hash).into()),
+        .with_cell(|record| hex(&record.previous_hash).into()),
         Column::new(
             "hash",
             "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal",
         )
-        .shows(|record| hex(&record.hash).into()),
+        .with_cell(|record| hex(&record.hash).into()),
         Column::new("body", "the JSON text that was hashed")
-            .shows(|record| record.body.clone().into()),
+            .with_cell(|record| record.body.clone().into()),
     ],
     id: "operation_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

@@ -9,24 +9,24 @@ use crate::base::glob::Glob;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
-use crate::domain::change::Action;
-use crate::domain::scope::Scope;
-use crate::domain::sort_order::{TimeOrder, TimePlace};
+use crate::domain::change::ChangeAction;
+use crate::domain::scope::ServiceScope;
+use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::time::bound;
+use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, InService, Kind, Shape, Shown};
-use crate::reporting::listing::{self, After, PageFlags};
-use crate::reporting::next_steps::{self, Step};
+use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::view_log;
 use crate::session::context::Context;
-use crate::store::operator::audit::{self, Operation, OperationFilter};
-use crate::store::{Decoded, ReadTx};
+use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct List {
+pub struct AuditListArgs {
     #[command(flatten)]
-    filter: FilterFlags,
+    filter: AuditFilterArgs,
     /// Sort order, by start time
     #[arg(
         long,
@@ -37,13 +37,13 @@ pub struct List {
     )]
     sort: TimeOrder,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
 // All conditions must match. A repeated flag matches any of its values.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
-struct FilterFlags {
+struct AuditFilterArgs {
     /// Changes made since this time, such as `12h`
     #[arg(long, alias = "newer-than", value_name = "TIME|DURATION")]
     since: Option<String>,
@@ -58,7 +58,7 @@ struct FilterFlags {
     #[arg(
         long = "action",
         value_name = "ACTION",
-        value_parser = PossibleValuesParser::new(Action::ALL.iter().map(|action| action.name()))
+        value_parser = PossibleValuesParser::new(ChangeAction::ALL.iter().map(|action| action.name()))
     )]
     actions: Vec<String>,
     /// Changes to this message, dead letter, stream or operation
@@ -81,7 +81,7 @@ struct FilterFlags {
     all: bool,
 }
 
-impl List {
+impl AuditListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let flags = self.filter;
         let actor = flags.actor.map(|glob| glob.parse()).transpose();
@@ -90,8 +90,8 @@ impl List {
         let hides_idle = context.console.layout().is_for_people() && !flags.all && !is_specific;
         let filter = OperationFilter {
             services: named_services(context),
-            since: bound("--since", flags.since)?,
-            until: bound("--until", flags.until)?,
+            since: parse_bound("--since", flags.since)?,
+            until: parse_bound("--until", flags.until)?,
             actor: actor.map_err(|problem| Error::usage(format!("--actor: {problem}")))?,
             actions: flags.actions,
             target: flags.target,
@@ -106,7 +106,7 @@ impl List {
             ..filter.clone()
         };
 
-        let mut changes = Operations::new(
+        let mut changes = OperationListing::new(
             context,
             filter,
             self.sort,
@@ -135,7 +135,7 @@ impl List {
 pub async fn operations(
     context: &mut Context<'_>,
     states: Vec<String>,
-    page: &PageFlags,
+    page: &PageArgs,
 ) -> Result<ExitStatus> {
     let filter = OperationFilter {
         services: named_services(context),
@@ -143,7 +143,7 @@ pub async fn operations(
         ..OperationFilter::default()
     };
     let empty_note = "No operations are awaiting approval, planned or running.";
-    let mut open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
+    let mut open = OperationListing::new(context, filter, TimeOrder::Newest, empty_note);
     let status = listing::run(context, &mut open, page).await?;
 
     if let Some((id, state)) = open.unfinished {
@@ -156,13 +156,13 @@ pub async fn operations(
 /// The services to filter by. An empty list matches every service.
 fn named_services(context: &Context<'_>) -> Vec<String> {
     match context.store.scope() {
-        Scope::Named(services) => services.clone(),
-        Scope::Only | Scope::All => Vec::new(),
+        ServiceScope::Named(services) => services.clone(),
+        ServiceScope::Only | ServiceScope::All => Vec::new(),
     }
 }
 
 /// Suggests how to continue or cancel an unfinished operation.
-pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
+pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [NextStep; 2] {
     let cancel = ("cancel", command!("operation cancel {id}"));
     match state {
         "running" => [("resume", command!("operation resume {id}")), cancel],
@@ -171,7 +171,7 @@ pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
     }
 }
 
-struct Operations {
+struct OperationListing {
     filter: OperationFilter,
     order: TimeOrder,
     /// With `--wide`, columns replace the details below each row.
@@ -185,7 +185,7 @@ struct Operations {
     empty_note: &'static str,
 }
 
-impl Operations {
+impl OperationListing {
     fn new(
         context: &Context<'_>,
         filter: OperationFilter,
@@ -205,7 +205,7 @@ impl Operations {
 }
 
 /// The item counts of a settled operation, or the state of any other.
-fn result(row: &Operation) -> String {
+fn result(row: &AuditedOperation) -> String {
     if row.state == "settled" {
         counts(row)
     } else {
@@ -214,12 +214,12 @@ fn result(row: &Operation) -> String {
 }
 
 /// `5 replayed, 3 skipped`.
-pub(in crate::commands) fn counts(row: &Operation) -> String {
-    if row.action == Action::Look.name() {
+pub(in crate::commands) fn counts(row: &AuditedOperation) -> String {
+    if row.action == ChangeAction::Look.name() {
         return view_log::count(&row.selection);
     }
 
-    let past = row.action.parse().map_or("done", Action::past);
+    let past = row.action.parse().map_or("done", ChangeAction::past_tense);
     let counts = [
         (row.done, past),
         (row.skipped, "skipped"),
@@ -240,13 +240,13 @@ pub(in crate::commands) fn counts(row: &Operation) -> String {
 }
 
 /// The lines below a row: the reason, any error, whether it was undone, and how to see more.
-fn details(row: &Operation) -> Vec<String> {
+fn details(row: &AuditedOperation) -> Vec<String> {
     let mut lines = vec![match &row.ticket {
         Some(ticket) => format!("{} ({ticket})", row.reason),
         None => row.reason.clone(),
     }];
 
-    if row.action == Action::Reconcile.name()
+    if row.action == ChangeAction::Reconcile.name()
         && let Some(repair) = row.parameters["repair"].as_str()
     {
         lines.push(format!("repair: {repair}"));
@@ -257,7 +257,7 @@ fn details(row: &Operation) -> Vec<String> {
     if let Some(error) = &row.error {
         lines.push(format!("error: {}", first_line(error)));
     }
-    if row.action == Action::Undo.name()
+    if row.action == ChangeAction::Undo.name()
         && let Some(operation) = row.parameters["operation"].as_str()
     {
         lines.push(format!("undoes {operation}"));
@@ -273,14 +273,14 @@ fn details(row: &Operation) -> Vec<String> {
 }
 
 /// The time at which an operation ran, and its id.
-type OperationCursor = TimePlace<(Instant, Uuid)>;
+type OperationCursor = TimePosition<(Instant, Uuid)>;
 
-impl listing::List for Operations {
-    type Row = Operation;
+impl listing::PagedList for OperationListing {
+    type Row = AuditedOperation;
     type Line = OperationLine;
     type Key = OperationCursor;
 
-    fn kind(&self) -> &'static Kind<InService<OperationLine>> {
+    fn kind(&self) -> &'static ReportKind<InService<OperationLine>> {
         &KIND
     }
 
@@ -295,25 +295,25 @@ impl listing::List for Operations {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<OperationCursor>>,
+        after: Option<&PageStart<OperationCursor>>,
         limit: i64,
-        _shown: &Shown,
-    ) -> Result<Vec<Operation>> {
+        _shown: &ColumnSelection,
+    ) -> Result<Vec<AuditedOperation>> {
         let after = after.map(|after| *after.key.key());
         audit::list(tx, &self.filter, self.order, after, limit).await
     }
 
-    fn key(&self, row: &Operation) -> OperationCursor {
-        OperationCursor::of(self.order, (row.ran_at(), row.operation_id))
+    fn key(&self, row: &AuditedOperation) -> OperationCursor {
+        OperationCursor::new(self.order, (row.ran_at(), row.operation_id))
     }
 
     fn in_order(&self, cursor: &OperationCursor) -> bool {
         cursor.order() == self.order
     }
 
-    fn note_shown(&mut self, row: &Operation) {
+    fn note_shown(&mut self, row: &AuditedOperation) {
         self.showed_own |=
-            row.action != Action::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
+            row.action != ChangeAction::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
 
         let takes_precedence = self
             .unfinished
@@ -328,8 +328,8 @@ impl listing::List for Operations {
         }
     }
 
-    fn line(&self, operation: Operation) -> Decoded<OperationLine> {
-        Decoded::Read(OperationLine {
+    fn line(&self, operation: AuditedOperation) -> DecodedRow<OperationLine> {
+        DecodedRow::Read(OperationLine {
             operation,
             with_details: !self.wide,
         })
@@ -337,13 +337,13 @@ impl listing::List for Operations {
 }
 
 pub struct OperationLine {
-    operation: Operation,
+    operation: AuditedOperation,
     with_details: bool,
 }
 
 /// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or
 /// `NAME@HOST`.
-fn other_role(operation: &Operation) -> Option<String> {
+fn other_role(operation: &AuditedOperation) -> Option<String> {
     let role = operation
         .applied_by_role
         .as_deref()
@@ -354,127 +354,127 @@ fn other_role(operation: &Operation) -> Option<String> {
 }
 
 /// The report of `audit list` and `operation list`.
-pub static KIND: Kind<InService<OperationLine>> = Kind {
+pub static KIND: ReportKind<InService<OperationLine>> = ReportKind {
     name: "operations",
     version: 1,
     doc: "One operation: a change to one or more items, with who made it and why",
     columns: &[
         Column::new("operation_id", "operation ID")
-            .wide()
-            .shows(|line| line.operation.operation_id.into()),
+            .wide_only()
+            .with_cell(|line| line.operation.operation_id.into()),
         Column::new("time", "when the operation ran")
-            .drawn()
-            .shows(|line| line.operation.ran_at().into()),
+            .table_only()
+            .with_cell(|line| line.operation.ran_at().into()),
         Column::new("by", "who ran the operation")
-            .drawn()
-            .shows(|line| line.operation.ran_by().to_owned().into()),
+            .table_only()
+            .with_cell(|line| line.operation.ran_by().to_owned().into()),
         Column::new(
             "started_at",
             "start time, which for a plan is when it was stored",
         )
-        .wide()
-        .shows(|line| line.operation.started_at.into()),
+        .wide_only()
+        .with_cell(|line| line.operation.started_at.into()),
         Column::new("actor", "who started the operation or stored the plan")
-            .wide()
-            .shows(|line| line.operation.actor.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.actor.clone().into()),
         Column::new("role", "the database role, if different from the actor")
-            .drawn()
-            .shows(|line| other_role(&line.operation).into()),
+            .table_only()
+            .with_cell(|line| other_role(&line.operation).into()),
         Column::new("action", "the action performed")
-            .shows(|line| line.operation.action.clone().into()),
+            .with_cell(|line| line.operation.action.clone().into()),
         Column::new("result", "summary of the item results")
-            .drawn()
-            .shows(|line| result(&line.operation).into()),
+            .table_only()
+            .with_cell(|line| result(&line.operation).into()),
         Column::new(
             "state",
             "awaiting-approval, planned, running, settled (finished), refused (nothing was \
              changed), failed or cancelled",
         )
-        .wide()
-        .shows(|line| line.operation.state.clone().into()),
+        .wide_only()
+        .with_cell(|line| line.operation.state.clone().into()),
         Column::new(
             "matched",
             "total number of items: done + skipped + failed + pending",
         )
-        .wide()
-        .right()
-        .shows(|line| line.operation.matched.into()),
+        .wide_only()
+        .align_right()
+        .with_cell(|line| line.operation.matched.into()),
         Column::new("done", "number of items changed")
-            .wide()
-            .right()
-            .shows(|line| line.operation.done.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|line| line.operation.done.into()),
         Column::new("first_item", "ID of the first item, as entered")
-            .wide()
-            .shows(|line| line.operation.first_item.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.first_item.clone().into()),
         Column::new("reason", "reason for the change")
-            .wide()
-            .shows(|line| line.operation.reason.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.reason.clone().into()),
         Column::new("ticket", "incident ticket")
-            .wide()
-            .shows(|line| line.operation.ticket.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.ticket.clone().into()),
         Column::new("service", "service schema")
-            .wide()
-            .shows(|line| line.operation.service.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.service.clone().into()),
         Column::new("skipped", "number of items skipped because of their state")
-            .wide()
-            .right()
-            .shows(|line| line.operation.skipped.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|line| line.operation.skipped.into()),
         Column::new("failed", "number of items that could not be changed")
-            .wide()
-            .right()
-            .shows(|line| line.operation.failed.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|line| line.operation.failed.into()),
         Column::new("pending", "number of items not processed")
-            .wide()
-            .right()
-            .shows(|line| line.operation.pending.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|line| line.operation.pending.into()),
         Column::new("error", "error message")
-            .wide()
-            .shows(|line| line.operation.error.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.error.clone().into()),
         Column::new("settled_at", "end time")
-            .wide()
-            .shows(|line| line.operation.settled_at.into()),
+            .wide_only()
+            .with_cell(|line| line.operation.settled_at.into()),
         Column::new("os_user", "the OS user")
-            .wide()
-            .shows(|line| line.operation.os_user.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.os_user.clone().into()),
         Column::new("host", "host the command ran on")
-            .wide()
-            .shows(|line| line.operation.host.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.host.clone().into()),
         Column::new("database_role", "the database role")
-            .wide()
-            .shows(|line| line.operation.database_role.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.database_role.clone().into()),
         Column::new("tool_version", "whizbang version")
-            .wide()
-            .shows(|line| line.operation.tool_version.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.tool_version.clone().into()),
         Column::new("era", "era (version family) of the service schema")
-            .wide()
-            .shows(|line| line.operation.era.clone().into()),
+            .wide_only()
+            .with_cell(|line| line.operation.era.clone().into()),
         Column::new(
             "undone",
             "number of changed items that were later undone; null if none",
         )
-        .wide()
-        .right()
-        .shows(|line| line.operation.undone.into()),
+        .wide_only()
+        .align_right()
+        .with_cell(|line| line.operation.undone.into()),
         Column::new(
             "applied_at",
             "when a stored plan was first applied; otherwise null",
         )
-        .wide()
-        .shows(|line| line.operation.applied_at.into()),
+        .wide_only()
+        .with_cell(|line| line.operation.applied_at.into()),
         Column::new(
             "applied_by",
             "who first applied a stored plan; otherwise null",
         )
-        .wide()
-        .shows(|line| line.operation.applied_by.clone().into()),
+        .wide_only()
+        .with_cell(|line| line.operation.applied_by.clone().into()),
         Column::new(
             "details",
             "the reason, whether the change was undone, and the command to see more",
         )
-        .drawn()
-        .shows(|line| line.with_details.then(|| details(&line.operation)).into()),
+        .table_only()
+        .with_cell(|line| line.with_details.then(|| details(&line.operation)).into()),
     ],
     id: "operation_id",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[],
 };

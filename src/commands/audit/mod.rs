@@ -14,20 +14,20 @@ use crate::error::Result;
 use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum AuditCommand {
     /// Export the full audit log, oldest first
-    Export(export::Export),
+    Export(export::AuditExportArgs),
     /// List who changed what, when and why, newest first
-    List(list::List),
+    List(list::AuditListArgs),
     /// Delete old saved rows from the audit log
-    Prune(prune::Prune),
+    Prune(prune::AuditPruneArgs),
     /// Show what a change did to each message
-    Show(show::Show),
+    Show(show::AuditShowArgs),
     /// Verify that the audit log has not been altered
-    Verify(verify::Verify),
+    Verify(verify::AuditVerifyArgs),
 }
 
-impl Command {
+impl AuditCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Export(export) => export.run(context).await.map(Conclusion::from),

@@ -12,16 +12,16 @@ use uuid::Uuid;
 
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
-use crate::changes::OneStep;
-use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::changes::OneStepChange;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::settings::LEAST_RETENTION;
-use crate::store::operator::retention::{self, Part, PartKey, PrunedPart};
-use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
+use crate::settings::MIN_RETENTION;
+use crate::store::operator::retention::{self, OperationPart, PartKey, PrunedPart};
+use crate::store::{AuditedTx, CommitMode, OperationResult, OperationSpec, ReadTx};
 
 /// Limits per transaction, which keep both the transaction and its audit record short.
 const MAX_IMAGES: i64 = 10_000;
@@ -37,28 +37,28 @@ const MAX_PARTS: usize = 100;
                        waiting or dead-lettered messages, rows of a purge that is still within its \
                        --keep period, and rows used by an unfinished undo or restore."
 )]
-pub struct Prune {
+pub struct AuditPruneArgs {
     /// Delete saved rows for finished changes older than this [default: `items` under [retention]
     /// in the configuration file]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     older_than: Option<Duration>,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
 struct PrunePlan {
     service: String,
     /// The parts to prune in chronological order, each with its number of deletable images.
-    parts: Vec<(Part, i64)>,
+    parts: Vec<(OperationPart, i64)>,
     /// The number of images that must be kept, by reason.
     kept: BTreeMap<String, i64>,
 }
 
-impl Prune {
+impl AuditPruneArgs {
     /// Prunes the service's operations in batches. Each batch is one transaction and is recorded as
     /// its own operation.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let step = OneStep::new(context, Action::Prune, &self.change)?;
+        let step = OneStepChange::new(context, ChangeAction::Prune, &self.change)?;
         let older_than = self.retention_period(context)?;
 
         let plan = context
@@ -89,7 +89,7 @@ impl Prune {
             Some(period) => period,
             None => configured_retention(context)?,
         };
-        if period < LEAST_RETENTION {
+        if period < MIN_RETENTION {
             return Err(Error::usage("saved rows must be kept for at least one day"));
         }
         Ok(period)
@@ -100,7 +100,7 @@ fn configured_retention(context: &Context<'_>) -> Result<Duration> {
     let setting = context
         .settings
         .retention_items
-        .known("how long saved rows are kept")?;
+        .require("how long saved rows are kept")?;
     let Some(setting) = setting.as_ref() else {
         return Err(Error::usage("no retention period is set").hint(
             "pass `--older-than 180d`, or set items = \"180d\" under [retention] in the \
@@ -112,7 +112,7 @@ fn configured_retention(context: &Context<'_>) -> Result<Duration> {
 
 async fn prune(
     context: &mut Context<'_>,
-    request: &Request,
+    request: &OperationSpec,
     plan: &PrunePlan,
     older_than: Duration,
 ) -> Result<Conclusion> {
@@ -123,7 +123,7 @@ async fn prune(
             .iter()
             .map(|(operation, _)| operation.to_string())
             .collect();
-        let request = Request {
+        let request = OperationSpec {
             operation_id: Uuid::now_v7(),
             named,
             ..request.clone()
@@ -138,7 +138,7 @@ async fn prune(
 
         let settled = context
             .store
-            .mutate(&request, Mode::Apply, work)
+            .mutate(&request, CommitMode::Apply, work)
             .await
             .map_err(|error| {
                 if operations.is_empty() {
@@ -153,11 +153,11 @@ async fn prune(
         operations.push(settled.operation_id);
     }
 
-    let settled = Settled {
+    let settled = OperationResult {
         operation_id: operations.last().copied().unwrap_or(request.operation_id),
         outcomes: pruned_outcomes(&done),
     };
-    let conclusion = OneStep::report(context, Action::Prune, &settled)?;
+    let conclusion = OneStepChange::report(context, ChangeAction::Prune, &settled)?;
 
     if operations.is_empty() {
         return Ok(context.status_of_list(0).into());
@@ -189,7 +189,7 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<PrunePla
     }
 
     for batch in candidates.chunks(MAX_PARTS) {
-        let keys: Vec<PartKey> = batch.iter().map(Part::key).collect();
+        let keys: Vec<PartKey> = batch.iter().map(OperationPart::key).collect();
         let needed = retention::needed(tx, &keys).await?;
         for part in batch {
             let kept = needed
@@ -220,7 +220,7 @@ fn reason_to_keep(code: &str) -> String {
 }
 
 /// Groups the parts into one batch per transaction.
-fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
+fn batches(parts: &[(OperationPart, i64)]) -> Vec<Vec<PartKey>> {
     let mut batches: Vec<Vec<PartKey>> = Vec::new();
     let mut room = 0;
     for (part, images) in parts {
@@ -238,7 +238,7 @@ fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
 }
 
 /// Summarizes the plan as one outcome per operation.
-fn planned_outcomes(parts: &[(Part, i64)]) -> Vec<Outcome> {
+fn planned_outcomes(parts: &[(OperationPart, i64)]) -> Vec<ItemOutcome> {
     parts
         .chunk_by(|(a, _), (b, _)| a.operation_id == b.operation_id)
         .map(|parts| {
@@ -246,13 +246,13 @@ fn planned_outcomes(parts: &[(Part, i64)]) -> Vec<Outcome> {
             let images: i64 = parts.iter().map(|(_, images)| images).sum();
             let items = counted(images, "item", "items");
             let message = format!("would delete the saved rows of {items}");
-            Outcome::new(first.operation_id, ItemResult::Pending, message)
+            ItemOutcome::new(first.operation_id, ItemResult::Pending, message)
         })
         .collect()
 }
 
 /// Summarizes the pruned parts as one outcome per operation.
-fn pruned_outcomes(pruned: &[PrunedPart]) -> Vec<Outcome> {
+fn pruned_outcomes(pruned: &[PrunedPart]) -> Vec<ItemOutcome> {
     let mut totals: Vec<PruneTotals<'_>> = Vec::new();
     for part in pruned {
         let refusal = part.refused.as_deref();
@@ -287,7 +287,7 @@ struct PruneTotals<'a> {
 }
 
 impl PruneTotals<'_> {
-    fn outcome(&self) -> Outcome {
+    fn outcome(&self) -> ItemOutcome {
         let remainder = match (self.refusal, self.kept) {
             (Some(code), _) => format!("; kept the rest: {}", reason_to_keep(code)),
             (None, 0) => String::new(),
@@ -301,10 +301,10 @@ impl PruneTotals<'_> {
         } else {
             (ItemResult::Skipped, self.refusal.map(str::to_owned))
         };
-        Outcome {
+        ItemOutcome {
             code,
             after: json!({"images": self.deleted, "kept": self.kept}),
-            ..Outcome::new(self.operation_id, result, message)
+            ..ItemOutcome::new(self.operation_id, result, message)
         }
     }
 }

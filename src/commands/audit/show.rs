@@ -9,27 +9,27 @@ use uuid::Uuid;
 use super::row_changes::changes;
 use crate::base::text::counted;
 use crate::changes::consent::approver;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::ids::{IdArgs, status_of_shown};
+use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
-use crate::reporting::payload::Payload;
-use crate::reporting::view_log::{self, LookFlags, ViewedMessages};
+use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
+use crate::reporting::payload::PayloadFormatter;
+use crate::reporting::view_log::{self, ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::operator::audit::{self, Item, Operation, OperationFilter};
+use crate::store::operator::audit::{self, AuditedItem, AuditedOperation, OperationFilter};
 use crate::store::operator::bulk;
-use crate::store::operator::retention::{self, Pruned};
+use crate::store::operator::retention::{self, PruneSummary};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help(
     "IDs of operations, or of the messages, dead letters or streams they changed; `-` reads IDs \
      from standard input"
 )))]
-pub struct Show {
+pub struct AuditShowArgs {
     #[command(flatten)]
     ids: IdArgs,
     /// Show at most N operations, newest first
@@ -50,13 +50,13 @@ pub struct Show {
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
-    look: LookFlags,
+    look: ViewReasonArgs,
     /// Print only the IDs of the changed messages, one per line
     #[arg(long, conflicts_with_all = ["items", "raw", "results"])]
     message_ids: bool,
 }
 
-impl Show {
+impl AuditShowArgs {
     /// Shows the given operations, or those that touched the given messages, dead letters or
     /// streams.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -92,10 +92,10 @@ impl Show {
             ));
         }
 
-        let payload = Payload::for_record(&context.settings, self.raw);
+        let payload = PayloadFormatter::for_audit_log(&context.settings, self.raw);
         if self.raw {
             Self::exposed_messages(&shown)
-                .record(context, &self.look.why(&context.settings))
+                .record(context, &self.look.action_reason(&context.settings))
                 .await;
         }
 
@@ -139,7 +139,7 @@ impl Show {
                      more"
                 ));
             }
-            if operation.action == Action::Look.name() {
+            if operation.action == ChangeAction::Look.name() {
                 let selection = view_log::describe_selection(&operation.selection);
                 notes.push(format!("{id}: {selection}"));
             }
@@ -194,7 +194,7 @@ impl Show {
     }
 
     /// Counts the items that match `--result`.
-    fn count_matching(&self, operation: &Operation) -> i64 {
+    fn count_matching(&self, operation: &AuditedOperation) -> i64 {
         if self.results.is_empty() {
             return operation.matched;
         }
@@ -214,15 +214,15 @@ impl Show {
 }
 
 struct RecordedOperation {
-    operation: Operation,
-    items: Vec<Item>,
-    pruned: Option<Pruned>,
+    operation: AuditedOperation,
+    items: Vec<AuditedItem>,
+    pruned: Option<PruneSummary>,
     /// Describes the approval, if one was needed.
     approval: Option<String>,
 }
 
 impl RecordedOperation {
-    fn into_row(self, payload: &Payload) -> OperationRow {
+    fn into_row(self, payload: &PayloadFormatter) -> OperationRow {
         OperationRow {
             operation: self.operation,
             items: self
@@ -236,20 +236,20 @@ impl RecordedOperation {
 }
 
 pub struct OperationRow {
-    operation: Operation,
+    operation: AuditedOperation,
     items: Vec<AuditItemRow>,
-    pruned: Option<Pruned>,
+    pruned: Option<PruneSummary>,
 }
 
 /// An item whose saved rows are redacted, unless `--raw` was given. The changes are worked out
 /// first, because redaction would hide some.
 struct AuditItemRow {
-    item: Item,
+    item: AuditedItem,
     changes: Vec<String>,
 }
 
 impl AuditItemRow {
-    fn new(mut item: Item, payload: &Payload) -> Self {
+    fn new(mut item: AuditedItem, payload: &PayloadFormatter) -> Self {
         let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| {
             payload.shown(column)
         });
@@ -270,10 +270,10 @@ async fn approval_status(tx: &mut ReadTx<'_>, operation_id: Uuid) -> Result<Opti
 
 /// The id to suggest for `undo`, if exactly one change is shown and it can be undone.
 fn undoable_change(shown: &[RecordedOperation]) -> Option<Uuid> {
-    let changes: Vec<&Operation> = shown
+    let changes: Vec<&AuditedOperation> = shown
         .iter()
         .map(|recorded| &recorded.operation)
-        .filter(|operation| operation.action != Action::Look.name())
+        .filter(|operation| operation.action != ChangeAction::Look.name())
         .collect();
     match changes.as_slice() {
         [operation] if can_be_undone(operation) => Some(operation.operation_id),
@@ -281,8 +281,8 @@ fn undoable_change(shown: &[RecordedOperation]) -> Option<Uuid> {
     }
 }
 
-fn can_be_undone(operation: &Operation) -> bool {
-    let action = Action::ALL
+fn can_be_undone(operation: &AuditedOperation) -> bool {
+    let action = ChangeAction::ALL
         .iter()
         .find(|action| action.name() == operation.action);
     action.is_some_and(|action| action.can_be_undone())
@@ -321,7 +321,7 @@ fn warn_of_unknown(
         ));
     }
 
-    status_of_shown(status, any_found, !unknown.is_empty())
+    lookup_status(status, any_found, !unknown.is_empty())
 }
 
 fn json_cell(value: &Value) -> Cell {
@@ -351,133 +351,136 @@ fn command_line(argv: &[String]) -> String {
 
 const ITEM: &[Field<AuditItemRow>] = &[
     Column::new("id", "the ID as entered")
-        .whole()
-        .shows(|row| row.item.named.clone().into()),
+        .no_truncate()
+        .with_cell(|row| row.item.named.clone().into()),
     Column::new("result", "done, skipped, failed or pending")
-        .shows(|row| row.item.result.clone().into()),
+        .with_cell(|row| row.item.result.clone().into()),
     Column::new(
         "code",
         "machine-readable reason why the item was not changed",
     )
-    .shows(|row| row.item.code.clone().into()),
+    .with_cell(|row| row.item.code.clone().into()),
     Column::new("message", "what was done, or why nothing was done")
-        .whole()
-        .shows(|row| row.item.message.clone().into()),
+        .no_truncate()
+        .with_cell(|row| row.item.message.clone().into()),
     Column::new("changes", "the columns that changed: before → after")
-        .whole()
-        .shows(|row| row.changes.clone().into()),
+        .no_truncate()
+        .with_cell(|row| row.changes.clone().into()),
     Column::new("table", "outbox, inbox, perspective or broker")
-        .shows(|row| row.item.source_table.clone().into()),
+        .with_cell(|row| row.item.source_table.clone().into()),
     Column::new(
         "message_id",
         "message ID (event_work_id for a perspective event)",
     )
-    .wide()
-    .shows(|row| row.item.message_id.into()),
+    .wide_only()
+    .with_cell(|row| row.item.message_id.into()),
     Column::new("dead_letter_id", "dead letter ID")
-        .wide()
-        .shows(|row| row.item.dead_letter_id.into()),
+        .wide_only()
+        .with_cell(|row| row.item.dead_letter_id.into()),
     Column::new("stream_id", "stream ID")
-        .wide()
-        .shows(|row| row.item.stream_id.into()),
+        .wide_only()
+        .with_cell(|row| row.item.stream_id.into()),
     Column::new(
         "before",
         "the row before the change; bodies are omitted and secrets redacted unless --raw is used",
     )
-    .wide()
-    .shows(|row| image_cell(row.item.before.as_ref())),
+    .wide_only()
+    .with_cell(|row| image_cell(row.item.before.as_ref())),
     Column::new("after", "the state of the row after the change")
-        .wide()
-        .shows(|row| image_cell(row.item.after.as_ref())),
+        .wide_only()
+        .with_cell(|row| image_cell(row.item.after.as_ref())),
 ];
 
-pub static KIND: Kind<OperationRow> = Kind {
+pub static KIND: ReportKind<OperationRow> = ReportKind {
     name: "operation",
     version: 1,
     doc: "One operation and its result for each item",
     columns: &[
-        Column::new("operation_id", "operation ID").shows(|row| row.operation.operation_id.into()),
+        Column::new("operation_id", "operation ID")
+            .with_cell(|row| row.operation.operation_id.into()),
         Column::new("action", "the action performed")
-            .shows(|row| row.operation.action.clone().into()),
+            .with_cell(|row| row.operation.action.clone().into()),
         Column::new(
             "state",
             "settled (finished), refused (nothing was changed), failed or running",
         )
-        .shows(|row| row.operation.state.clone().into()),
-        Column::new("service", "service schema").shows(|row| row.operation.service.clone().into()),
+        .with_cell(|row| row.operation.state.clone().into()),
+        Column::new("service", "service schema")
+            .with_cell(|row| row.operation.service.clone().into()),
         Column::new("reason", "reason for the change")
-            .shows(|row| row.operation.reason.clone().into()),
-        Column::new("ticket", "incident ticket").shows(|row| row.operation.ticket.clone().into()),
+            .with_cell(|row| row.operation.reason.clone().into()),
+        Column::new("ticket", "incident ticket")
+            .with_cell(|row| row.operation.ticket.clone().into()),
         Column::new("actor", "who ran the operation")
-            .shows(|row| row.operation.actor.clone().into()),
+            .with_cell(|row| row.operation.actor.clone().into()),
         Column::new("os_user", "the OS user")
-            .wide()
-            .shows(|row| row.operation.os_user.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.operation.os_user.clone().into()),
         Column::new("host", "host the command ran on")
-            .wide()
-            .shows(|row| row.operation.host.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.operation.host.clone().into()),
         Column::new("database_role", "the database role")
-            .shows(|row| row.operation.database_role.clone().into()),
-        Column::new("started_at", "start time").shows(|row| row.operation.started_at.into()),
+            .with_cell(|row| row.operation.database_role.clone().into()),
+        Column::new("started_at", "start time").with_cell(|row| row.operation.started_at.into()),
         Column::new("settled_at", "end time")
-            .wide()
-            .shows(|row| row.operation.settled_at.into()),
+            .wide_only()
+            .with_cell(|row| row.operation.settled_at.into()),
         Column::new(
             "matched",
             "total number of items: done + skipped + failed + pending",
         )
-        .shows(|row| row.operation.matched.into()),
-        Column::new("done", "number of items changed").shows(|row| row.operation.done.into()),
+        .with_cell(|row| row.operation.matched.into()),
+        Column::new("done", "number of items changed").with_cell(|row| row.operation.done.into()),
         Column::new("skipped", "number of items skipped because of their state")
-            .shows(|row| row.operation.skipped.into()),
+            .with_cell(|row| row.operation.skipped.into()),
         Column::new("failed", "number of items that could not be changed")
-            .shows(|row| row.operation.failed.into()),
+            .with_cell(|row| row.operation.failed.into()),
         Column::new("pending", "number of items not processed")
-            .shows(|row| row.operation.pending.into()),
-        Column::new("error", "error message").shows(|row| row.operation.error.clone().into()),
+            .with_cell(|row| row.operation.pending.into()),
+        Column::new("error", "error message").with_cell(|row| row.operation.error.clone().into()),
         Column::new("glass_broken_at", "when the required approval was bypassed")
-            .shows(|row| row.operation.glass_broken_at.into()),
+            .with_cell(|row| row.operation.glass_broken_at.into()),
         Column::new("command", "the command line, without secrets")
-            .shows(|row| command_line(&row.operation.argv).into()),
+            .with_cell(|row| command_line(&row.operation.argv).into()),
         Column::new("selection", "what was selected")
-            .wide()
-            .shows(|row| json_cell(&row.operation.selection)),
+            .wide_only()
+            .with_cell(|row| json_cell(&row.operation.selection)),
         Column::new("parameters", "the options that affected the operation")
-            .wide()
-            .shows(|row| json_cell(&row.operation.parameters)),
+            .wide_only()
+            .with_cell(|row| json_cell(&row.operation.parameters)),
         Column::new("tool_version", "whizbang version")
-            .wide()
-            .shows(|row| row.operation.tool_version.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.operation.tool_version.clone().into()),
         Column::new("era", "era (version family) of the service schema")
-            .wide()
-            .shows(|row| row.operation.era.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.operation.era.clone().into()),
         Column::new(
             "pruned_at",
             "when saved rows were last pruned from the audit log; pruned items have null before \
              and after",
         )
-        .shows(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
+        .with_cell(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
         Column::new("pruned_by", "the operation that pruned them")
-            .shows(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
+            .with_cell(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
         Column::nested("items", "the result for each item", &ITEM)
-            .shows(|row| Rows::of(ITEM, &row.items).into()),
+            .with_cell(|row| NestedRows::new(ITEM, &row.items).into()),
         Column::new(
             "undone",
             "number of changed items that were later undone; null if none",
         )
-        .shows(|row| row.operation.undone.into()),
+        .with_cell(|row| row.operation.undone.into()),
         Column::new(
             "applied_at",
             "when a stored plan was first applied; otherwise null",
         )
-        .shows(|row| row.operation.applied_at.into()),
+        .with_cell(|row| row.operation.applied_at.into()),
         Column::new(
             "applied_by",
             "who first applied a stored plan; otherwise null",
         )
-        .shows(|row| row.operation.applied_by.clone().into()),
+        .with_cell(|row| row.operation.applied_by.clone().into()),
     ],
     id: "operation_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -5,20 +5,20 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::audit_chain::{Break, Chain};
+use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Kind, Shape, Summary};
-use crate::output::terminal::Progress;
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::output::terminal::ProgressIndicator;
 use crate::session::context::Context;
 use crate::store::Store;
-use crate::store::operator::audit::{self, Difference, Record};
+use crate::store::operator::audit::{self, AuditMismatch, AuditRecord};
 
 /// Records per query. This is small because record bodies can be long.
 const CHUNK: i64 = 100;
 
 #[derive(Args, Clone, Debug)]
-pub struct Verify {}
+pub struct AuditVerifyArgs {}
 
 struct Alteration {
     /// `None` if the problem is not in a record, such as an operation that was never recorded.
@@ -29,7 +29,7 @@ struct Alteration {
 }
 
 impl Alteration {
-    fn in_chain(sequence: i64, kind: Break, operation_id: Option<Uuid>) -> Self {
+    fn in_chain(sequence: i64, kind: AuditChainBreak, operation_id: Option<Uuid>) -> Self {
         Self {
             sequence: Some(sequence),
             operation_id,
@@ -38,7 +38,7 @@ impl Alteration {
         }
     }
 
-    fn in_contents(difference: Difference) -> Self {
+    fn in_contents(difference: AuditMismatch) -> Self {
         let problem = match difference.code.as_str() {
             "columns" => "its columns don't match its body".to_owned(),
             "operation-missing" => "its operation is missing".to_owned(),
@@ -83,7 +83,7 @@ struct VerifiedRecords {
     last: Option<(i64, Instant)>,
 }
 
-impl Verify {
+impl AuditVerifyArgs {
     /// Verifies the audit log as it was when the command began, and exits with 1 if it was altered.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut verified = VerifiedRecords::default();
@@ -104,20 +104,20 @@ impl Verify {
 async fn verify(
     store: &mut Store,
     verified: &mut VerifiedRecords,
-    progress: &Progress,
+    progress: &ProgressIndicator,
 ) -> Result<Option<Alteration>> {
     let Some(head) = store.read_bare(async |tx| audit::head(tx).await).await? else {
         return Ok(Some(Alteration {
             sequence: None,
             operation_id: None,
-            code: Break::Head.code().to_owned(),
+            code: AuditChainBreak::Head.code().to_owned(),
             problem: "the row that marks the end of the audit log is missing".to_owned(),
         }));
     };
 
     progress.begin(head.sequence.unsigned_abs());
-    progress.say("step 1 of 2");
-    let mut chain = Chain::default();
+    progress.set_detail("step 1 of 2");
+    let mut chain = AuditChain::default();
     let mut broken = None;
     while broken.is_none() {
         // Records added after the head was read are left to the next verification.
@@ -135,7 +135,7 @@ async fn verify(
 
     // Later records vouch for pruned images, so the chain must be verified before the contents.
     progress.begin(chain.sequence().unsigned_abs());
-    progress.say("step 2 of 2");
+    progress.set_detail("step 2 of 2");
     let valid_up_to = broken.is_some().then_some(chain.sequence());
     if let Some(difference) =
         first_difference(store, chain.sequence(), valid_up_to, progress).await?
@@ -148,9 +148,9 @@ async fn verify(
 
     let last_stored = head.last.unwrap_or(0);
     let end = if last_stored > head.sequence {
-        Err((head.sequence + 1, Break::Head))
+        Err((head.sequence + 1, AuditChainBreak::Head))
     } else {
-        chain.finish(head.sequence, &head.hash)
+        chain.verify_head(head.sequence, &head.hash)
     };
     if let Err((sequence, kind)) = end {
         return Ok(Some(Alteration::in_chain(sequence, kind, None)));
@@ -169,12 +169,12 @@ async fn verify(
 
 /// Extends the chain with `records`, counting the valid ones. Returns the first broken link.
 fn follow(
-    chain: &mut Chain,
-    records: &[Record],
+    chain: &mut AuditChain,
+    records: &[AuditRecord],
     verified: &mut VerifiedRecords,
 ) -> Option<Alteration> {
     for record in records {
-        if let Err((sequence, kind)) = chain.follow(&record.link()) {
+        if let Err((sequence, kind)) = chain.verify_next(&record.link()) {
             let operation = (record.sequence == sequence).then_some(record.operation_id);
             return Some(Alteration::in_chain(sequence, kind, operation));
         }
@@ -192,8 +192,8 @@ async fn first_difference(
     store: &mut Store,
     last_sequence: i64,
     valid_up_to: Option<i64>,
-    progress: &Progress,
-) -> Result<Option<Difference>> {
+    progress: &ProgressIndicator,
+) -> Result<Option<AuditMismatch>> {
     for first in (1..=last_sequence).step_by(CHUNK as usize) {
         let last = last_sequence.min(first + CHUNK - 1);
         let difference = store
@@ -226,41 +226,42 @@ impl Verification {
     }
 }
 
-pub static KIND: Kind<Verification> = Kind {
+pub static KIND: ReportKind<Verification> = ReportKind {
     name: "audit-verification",
     version: 1,
     doc: "The result of verifying the audit log",
     columns: &[
         Column::new("result", "whole (unaltered) or broken")
-            .shows(|row| row.broken.as_ref().map_or("whole", |_| "broken").into()),
-        Column::new("records", "number of entries checked").shows(|row| row.verified.count.into()),
+            .with_cell(|row| row.broken.as_ref().map_or("whole", |_| "broken").into()),
+        Column::new("records", "number of entries checked")
+            .with_cell(|row| row.verified.count.into()),
         Column::new("first", "sequence number of the first entry checked")
-            .shows(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
+            .with_cell(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
         Column::new("last", "sequence number of the last entry checked")
-            .shows(|row| row.verified.last.map(|(sequence, _)| sequence).into()),
+            .with_cell(|row| row.verified.last.map(|(sequence, _)| sequence).into()),
         Column::new("first_recorded_at", "when the first entry was written")
-            .shows(|row| row.verified.first.map(|(_, time)| time).into()),
+            .with_cell(|row| row.verified.first.map(|(_, time)| time).into()),
         Column::new("last_recorded_at", "when the last entry was written")
-            .shows(|row| row.verified.last.map(|(_, time)| time).into()),
+            .with_cell(|row| row.verified.last.map(|(_, time)| time).into()),
         Column::new(
             "broken_record",
             "sequence number of the first altered entry",
         )
-        .shows(|row| row.broken_record().into()),
+        .with_cell(|row| row.broken_record().into()),
         Column::new(
             "operation_id",
             "the operation that the altered entry belongs to, if known",
         )
-        .shows(|row| row.broken_operation().into()),
+        .with_cell(|row| row.broken_operation().into()),
         Column::new(
             "code",
             "record-missing, previous-hash, hash, body, head, columns, operation-missing, \
              operation, items or unrecorded",
         )
-        .shows(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
-        Column::new("problem", "description of the problem").shows(|row| row.problem().into()),
+        .with_cell(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
+        Column::new("problem", "description of the problem").with_cell(|row| row.problem().into()),
     ],
     id: "operation_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -7,20 +7,20 @@ use clap::Args;
 use serde_json::json;
 
 use super::run::check_name_parser;
-use crate::changes::{OneStep, Prompt};
-use crate::domain::change::{Action, ItemResult, Outcome};
-use crate::domain::check::{State, numbers};
+use crate::changes::{OneStepChange, PromptPolicy};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::check::{CheckState, numbers_by_label};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
-use crate::flags::reason::ChangeFlags;
-use crate::flags::time::Moment;
-use crate::health::evaluate::Finding;
+use crate::flags::reason::ChangeArgs;
+use crate::flags::time::FutureTime;
+use crate::health::evaluate::CheckResult;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Acknowledge")]
-pub(super) struct Flags {
+pub(super) struct AckArgs {
     /// Silence this check unless it gets worse
     #[arg(
         long,
@@ -52,7 +52,7 @@ pub(super) struct Flags {
     yes: bool,
 }
 
-impl Flags {
+impl AckArgs {
     pub fn name(&self) -> Option<&str> {
         self.ack.as_deref()
     }
@@ -63,17 +63,18 @@ impl Flags {
             return Ok(None);
         }
 
-        let flags = ChangeFlags {
+        let flags = ChangeArgs {
             reason: self.reason.clone(),
             ticket: self.ticket.clone(),
             dry_run: self.dry_run,
             yes: self.yes,
-            ..ChangeFlags::default()
+            ..ChangeArgs::default()
         };
-        let step = OneStep::new(context, Action::Acknowledge, &flags)?.prompt(Prompt::OnTerminal);
+        let step = OneStepChange::new(context, ChangeAction::Acknowledge, &flags)?
+            .prompt(PromptPolicy::OnTerminal);
         context.store.scope().single()?;
 
-        let until = Moment::new(
+        let until = FutureTime::new(
             "--until",
             self.until.clone(),
             "use a time in the future, such as +4h",
@@ -83,20 +84,20 @@ impl Flags {
 }
 
 pub(super) struct AckRequest {
-    until: Moment,
-    step: OneStep,
+    until: FutureTime,
+    step: OneStepChange,
 }
 
 impl AckRequest {
-    pub async fn run(self, context: &mut Context<'_>, finding: &Finding) -> Result<Conclusion> {
+    pub async fn run(self, context: &mut Context<'_>, finding: &CheckResult) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
         let until = self
             .until
-            .fix(now)?
+            .resolve(now)?
             .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
 
         let name = finding.name;
-        if finding.state == State::Ok {
+        if finding.state == CheckState::Ok {
             return Err(Error::conflict(format!(
                 "{name} is OK, so there is nothing to acknowledge"
             )));
@@ -107,7 +108,7 @@ impl AckRequest {
             "until": until,
             "at": now,
             "state": finding.state.word(),
-            "numbers": numbers(&finding.measured),
+            "numbers": numbers_by_label(&finding.measured),
         });
 
         let state = finding.state.name();
@@ -115,9 +116,9 @@ impl AckRequest {
             "{state}, silenced until {until} unless it gets worse: {}",
             finding.message
         );
-        let item = Outcome {
+        let item = ItemOutcome {
             after: parameters.clone(),
-            ..Outcome::new(name, ItemResult::Pending, message)
+            ..ItemOutcome::new(name, ItemResult::Pending, message)
         };
         let step = self
             .step
@@ -126,7 +127,7 @@ impl AckRequest {
             .parameters(parameters);
         let conclusion = step.write(context, async |_| Ok(())).await?;
 
-        if conclusion.made.is_some() {
+        if conclusion.operation_id.is_some() {
             let end_early = command!("check --ack {name} --until +1s");
             context
                 .console

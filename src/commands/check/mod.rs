@@ -4,5 +4,5 @@ mod acknowledge;
 mod report;
 mod run;
 
-pub use report::{KIND, unknown};
-pub use run::Check;
+pub use report::{KIND, report_failure};
+pub use run::CheckArgs;

@@ -6,22 +6,26 @@ use std::cmp::Reverse;
 use serde_json::json;
 
 use crate::base::instant::Instant;
-use crate::domain::alert::{Alert, Problem};
-use crate::domain::check::{Measured, Range, State, Unit, Value, perfdata, plain};
+use crate::domain::alert::{Alert, AlertProblem};
+use crate::domain::check::{
+    CheckState, MeasuredValue, Measurement, MeasurementUnit, ThresholdRange, escape_plugin_output,
+    perfdata,
+};
 use crate::error::{Error, ExitStatus, Result};
-use crate::health::evaluate::Finding;
-use crate::invocation::suggest::Command;
+use crate::health::evaluate::CheckResult;
+use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::{
-    Cell, Column, Field, Format, Kind, Recorded, Rows, Shape, Summary, markdown,
+    Cell, Column, Field, Format, NestedRows, RecordedReport, ReportKind, ReportShape, Summary,
+    markdown,
 };
 use crate::output::terminal::Console;
 use crate::session::context::Context;
 use crate::session::fleet::Fleet;
 
 /// Prints the findings and returns the exit code of the worst.
-pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
+pub(super) fn report(context: &mut Context<'_>, findings: Vec<CheckResult>) -> Result<ExitStatus> {
     let worst = worst(&findings);
-    let several_services = context.store.scope().several();
+    let several_services = context.store.scope().covers_several();
 
     match context.console.layout().format {
         Format::Table => {
@@ -39,7 +43,10 @@ pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Resul
     Ok(status(worst))
 }
 
-pub(super) fn report_fleet(fleet: &mut Fleet<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
+pub(super) fn report_fleet(
+    fleet: &mut Fleet<'_>,
+    findings: Vec<CheckResult>,
+) -> Result<ExitStatus> {
     let worst = worst(&findings);
     let layout = fleet.console.layout();
 
@@ -50,17 +57,18 @@ pub(super) fn report_fleet(fleet: &mut Fleet<'_>, findings: Vec<Finding>) -> Res
         let table = markdown_table(layout.several_services, findings);
         fleet.console.print(&table)?;
     } else {
-        let report = Recorded::by_profile(&KIND, &findings, |finding| finding.profile.as_deref());
+        let report =
+            RecordedReport::by_profile(&KIND, &findings, |finding| finding.profile.as_deref());
         fleet.emit_recorded(report, summary(worst, &findings))?;
     }
     Ok(status(worst))
 }
 
 /// What `--notify` posts: the unacknowledged problems, each with the first command to run.
-pub(super) fn alert(subject: String, several_services: bool, findings: &[Finding]) -> Alert {
+pub(super) fn alert(subject: String, several_services: bool, findings: &[CheckResult]) -> Alert {
     let problems = findings
         .iter()
-        .filter(|finding| finding.counts_as() != State::Ok)
+        .filter(|finding| finding.effective_state() != CheckState::Ok)
         .map(|finding| problem(finding, several_services))
         .collect();
     let notes = findings
@@ -76,8 +84,8 @@ pub(super) fn alert(subject: String, several_services: bool, findings: &[Finding
     }
 }
 
-fn problem(finding: &Finding, several_services: bool) -> Problem {
-    let (message, first_command, remedy) = match &finding.need {
+fn problem(finding: &CheckResult, several_services: bool) -> AlertProblem {
+    let (message, first_command, remedy) = match &finding.advice {
         Some(need) => (&need.text, &need.command, need.remedy.as_ref()),
         None => (&finding.message, &finding.command, None),
     };
@@ -90,15 +98,17 @@ fn problem(finding: &Finding, several_services: bool) -> Problem {
     let count = finding
         .measured
         .iter()
-        .filter(|measured| measured.unit == Unit::Count && measured.state() != State::Ok)
+        .filter(|measured| {
+            measured.unit == MeasurementUnit::Count && measured.state() != CheckState::Ok
+        })
         .filter_map(whole_number)
         .sum();
-    let command = Command::new(first_command)
-        .of(finding.service.as_str())
+    let command = SuggestedCommand::new(first_command)
+        .for_service(finding.service.as_str())
         .in_profile(finding.profile.as_deref())
         .line();
 
-    Problem {
+    AlertProblem {
         key: Some(format!(
             "{}{}",
             origin(finding, several_services, '/'),
@@ -111,24 +121,24 @@ fn problem(finding: &Finding, several_services: bool) -> Problem {
     }
 }
 
-pub(super) fn worst(findings: &[Finding]) -> State {
+pub(super) fn worst(findings: &[CheckResult]) -> CheckState {
     findings
         .iter()
-        .map(Finding::counts_as)
+        .map(CheckResult::effective_state)
         .max()
         .unwrap_or_default()
 }
 
-pub(super) fn state_of(error: &Error, unreachable: State) -> State {
+pub(super) fn state_of(error: &Error, unreachable: CheckState) -> CheckState {
     match error.status() {
         ExitStatus::Unavailable | ExitStatus::Timeout => unreachable,
-        _ => State::Unknown,
+        _ => CheckState::Unknown,
     }
 }
 
 /// The profile and service that a finding comes from, each followed by `separator`. The service is
 /// left out if there is only one.
-fn origin(finding: &Finding, several_services: bool, separator: char) -> String {
+fn origin(finding: &CheckResult, several_services: bool, separator: char) -> String {
     let mut origin = String::new();
     if let Some(profile) = &finding.profile {
         origin.push_str(profile);
@@ -141,29 +151,29 @@ fn origin(finding: &Finding, several_services: bool, separator: char) -> String 
     origin
 }
 
-fn status(state: State) -> ExitStatus {
+fn status(state: CheckState) -> ExitStatus {
     match state {
-        State::Ok => ExitStatus::Ok,
-        State::Warning => ExitStatus::CHECK_WARNING,
-        State::Critical => ExitStatus::CHECK_CRITICAL,
-        State::Unknown => ExitStatus::CHECK_UNKNOWN,
+        CheckState::Ok => ExitStatus::Ok,
+        CheckState::Warning => ExitStatus::CHECK_WARNING,
+        CheckState::Critical => ExitStatus::CHECK_CRITICAL,
+        CheckState::Unknown => ExitStatus::CHECK_UNKNOWN,
     }
 }
 
 /// Reports an error that prevented all checks: as `unreachable` for connection failures and
 /// timeouts, otherwise as UNKNOWN.
-pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> ExitStatus {
+pub fn report_failure(console: &mut Console, error: &Error, unreachable: CheckState) -> ExitStatus {
     let state = state_of(error, unreachable);
     if console.layout().format == Format::Table {
         let hints: String = error
             .hints()
             .iter()
-            .map(|hint| format!("{}\n", plain(hint)))
+            .map(|hint| format!("{}\n", escape_plugin_output(hint)))
             .collect();
         let text = format!(
             "WHIZBANG {}: {}\n{hints}",
             state.name(),
-            plain(&error.with_causes())
+            escape_plugin_output(&error.with_causes())
         );
 
         // If printing fails, the exit code still carries the state.
@@ -175,8 +185,12 @@ pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> Exit
 }
 
 /// The status line with performance data, followed by one line per check if there are several.
-fn plugin_output(several_services: bool, worst: State, mut findings: Vec<Finding>) -> String {
-    let measurements: Vec<Measured> = findings
+fn plugin_output(
+    several_services: bool,
+    worst: CheckState,
+    mut findings: Vec<CheckResult>,
+) -> String {
+    let measurements: Vec<Measurement> = findings
         .iter()
         .flat_map(|finding| labelled_measurements(finding, several_services))
         .collect();
@@ -184,7 +198,7 @@ fn plugin_output(several_services: bool, worst: State, mut findings: Vec<Finding
 
     let headline = match findings.as_slice() {
         [only] => line(only, several_services),
-        [first, ..] if worst != State::Ok => {
+        [first, ..] if worst != CheckState::Ok => {
             format!(
                 "{}; {}{}",
                 tally(&findings),
@@ -209,11 +223,11 @@ fn plugin_output(several_services: bool, worst: State, mut findings: Vec<Finding
     output
 }
 
-fn sort_worst_first(findings: &mut [Finding]) {
-    findings.sort_by_key(|finding| Reverse((finding.counts_as(), finding.state)));
+fn sort_worst_first(findings: &mut [CheckResult]) {
+    findings.sort_by_key(|finding| Reverse((finding.effective_state(), finding.state)));
 }
 
-fn markdown_table(several_services: bool, mut findings: Vec<Finding>) -> String {
+fn markdown_table(several_services: bool, mut findings: Vec<CheckResult>) -> String {
     sort_worst_first(&mut findings);
     let rows = findings
         .iter()
@@ -227,14 +241,14 @@ fn markdown_table(several_services: bool, mut findings: Vec<Finding>) -> String 
     )
 }
 
-fn markdown_row(finding: &Finding, several_services: bool) -> Vec<String> {
+fn markdown_row(finding: &CheckResult, several_services: bool) -> Vec<String> {
     let check = format!("{}{}", origin(finding, several_services, ' '), finding.name);
     let mut state = finding.state.name().to_owned();
     if finding.acknowledged.is_some() {
         state.push_str(" (acknowledged)");
     }
     let command = match finding.state {
-        State::Ok => String::new(),
+        CheckState::Ok => String::new(),
         _ => markdown::code(&command(finding)),
     };
 
@@ -247,7 +261,7 @@ fn markdown_row(finding: &Finding, several_services: bool) -> Vec<String> {
 }
 
 /// A check's measurements, prefixed with the service if there are several services.
-fn labelled_measurements(finding: &Finding, several_services: bool) -> Vec<Measured> {
+fn labelled_measurements(finding: &CheckResult, several_services: bool) -> Vec<Measurement> {
     let prefix = origin(finding, several_services, '/');
     let mut measurements = finding.measured.clone();
     for measured in &mut measurements {
@@ -255,16 +269,16 @@ fn labelled_measurements(finding: &Finding, several_services: bool) -> Vec<Measu
         // Performance data cannot say "at least", so a graph would show a partial count as the
         // total.
         if finding.partial {
-            measured.value = Value::Unknown;
+            measured.value = MeasuredValue::Unknown;
         }
     }
     measurements
 }
 
 /// `1 critical, 2 warning, 5 ok`.
-fn tally(findings: &[Finding]) -> String {
+fn tally(findings: &[CheckResult]) -> String {
     let mut parts = Vec::new();
-    for state in State::ALL.into_iter().rev() {
+    for state in CheckState::ALL.into_iter().rev() {
         let count = count_unacknowledged(findings, state);
         if count > 0 {
             parts.push(format!("{count} {}", state.word()));
@@ -279,14 +293,14 @@ fn tally(findings: &[Finding]) -> String {
     parts.join(", ")
 }
 
-fn count_unacknowledged(findings: &[Finding], state: State) -> usize {
+fn count_unacknowledged(findings: &[CheckResult], state: CheckState) -> usize {
     findings
         .iter()
         .filter(|finding| finding.acknowledged.is_none() && finding.state == state)
         .count()
 }
 
-fn count_acknowledged(findings: &[Finding]) -> usize {
+fn count_acknowledged(findings: &[CheckResult]) -> usize {
     findings
         .iter()
         .filter(|finding| finding.acknowledged.is_some())
@@ -294,28 +308,28 @@ fn count_acknowledged(findings: &[Finding]) -> usize {
 }
 
 /// `poison WARNING: 3 poison candidates ..: whizbang poison list`.
-fn line(finding: &Finding, several_services: bool) -> String {
+fn line(finding: &CheckResult, several_services: bool) -> String {
     let text = describe(finding, several_services);
     match finding.state {
-        State::Ok => text,
+        CheckState::Ok => text,
         _ => format!("{text}{}", command_suffix(finding)),
     }
 }
 
-fn describe(finding: &Finding, several_services: bool) -> String {
-    let service = plain(&origin(finding, several_services, ' '));
+fn describe(finding: &CheckResult, several_services: bool) -> String {
+    let service = escape_plugin_output(&origin(finding, several_services, ' '));
     let acknowledged = finding.acknowledged.as_ref().map(|(record, terms)| {
         format!(
             " (acknowledged by {} until {}: {})",
-            plain(&record.actor),
+            escape_plugin_output(&record.actor),
             terms.until,
-            plain(&record.reason)
+            escape_plugin_output(&record.reason)
         )
     });
 
     let name = finding.name;
     let state = finding.state.name();
-    let message = plain(&finding.message);
+    let message = escape_plugin_output(&finding.message);
     format!(
         "{service}{name} {state}: {message}{}",
         acknowledged.unwrap_or_default()
@@ -323,21 +337,21 @@ fn describe(finding: &Finding, several_services: bool) -> String {
 }
 
 /// The command comes last, where it can be copied.
-fn command_suffix(finding: &Finding) -> String {
-    format!(": {}", plain(&command(finding)))
+fn command_suffix(finding: &CheckResult) -> String {
+    format!(": {}", escape_plugin_output(&command(finding)))
 }
 
-fn command(finding: &Finding) -> String {
-    Command::new(&finding.command)
-        .of(finding.service.as_str())
+fn command(finding: &CheckResult) -> String {
+    SuggestedCommand::new(&finding.command)
+        .for_service(finding.service.as_str())
         .in_profile(finding.profile.as_deref())
         .line()
 }
 
-fn summary(worst: State, findings: &[Finding]) -> Summary {
+fn summary(worst: CheckState, findings: &[CheckResult]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("state".to_owned(), json!(worst.word()));
-    for state in State::ALL {
+    for state in CheckState::ALL {
         let count = count_unacknowledged(findings, state);
         summary.insert(state.word().to_owned(), json!(count));
     }
@@ -351,80 +365,80 @@ fn summary(worst: State, findings: &[Finding]) -> Summary {
     clippy::cast_possible_truncation,
     reason = "a count of rows or seconds"
 )]
-fn whole_number(measured: &Measured) -> Option<i64> {
+fn whole_number(measured: &Measurement) -> Option<i64> {
     measured.value.number().map(|number| number as i64)
 }
 
-fn range_cell(range: Option<&Range>) -> Cell {
-    range.map(Range::to_string).into()
+fn range_cell(range: Option<&ThresholdRange>) -> Cell {
+    range.map(ThresholdRange::to_string).into()
 }
 
-fn acknowledged_by(finding: &Finding) -> Option<String> {
+fn acknowledged_by(finding: &CheckResult) -> Option<String> {
     let (record, _) = finding.acknowledged.as_ref()?;
     Some(record.actor.clone())
 }
 
-fn acknowledged_until(finding: &Finding) -> Option<Instant> {
+fn acknowledged_until(finding: &CheckResult) -> Option<Instant> {
     let (_, terms) = finding.acknowledged.as_ref()?;
     Some(terms.until)
 }
 
-fn acknowledged_reason(finding: &Finding) -> Option<String> {
+fn acknowledged_reason(finding: &CheckResult) -> Option<String> {
     let (record, _) = finding.acknowledged.as_ref()?;
     Some(record.reason.clone())
 }
 
-const MEASURES: &[Field<Measured>] = &[
+const MEASURES: &[Field<Measurement>] = &[
     Column::new("label", "name of the measurement, as used with -w and -c")
-        .shows(|measured| measured.label.clone().into()),
+        .with_cell(|measured| measured.label.clone().into()),
     Column::new("value", "measured value; null if unknown")
-        .right()
-        .shows(|measured| whole_number(measured).into()),
+        .align_right()
+        .with_cell(|measured| whole_number(measured).into()),
     Column::new("unit", "s for seconds, empty for a count")
-        .shows(|measured| measured.unit.uom().into()),
+        .with_cell(|measured| measured.unit.uom().into()),
     Column::new(
         "warning",
         "warning threshold: alerts outside this range (inside, with @)",
     )
-    .shows(|measured| range_cell(measured.thresholds.warning.as_ref())),
+    .with_cell(|measured| range_cell(measured.thresholds.warning.as_ref())),
     Column::new("critical", "critical threshold: alerts outside this range")
-        .shows(|measured| range_cell(measured.thresholds.critical.as_ref())),
+        .with_cell(|measured| range_cell(measured.thresholds.critical.as_ref())),
     Column::new("state", "ok, warning, unknown or critical")
-        .shows(|measured| measured.state().word().into()),
+        .with_cell(|measured| measured.state().word().into()),
 ];
 
 /// The report of `check` in machine formats.
-pub static KIND: Kind<Finding> = Kind {
+pub static KIND: ReportKind<CheckResult> = ReportKind {
     name: "check",
     version: 1,
     doc: "The result of one check for one service",
     columns: &[
-        Column::service().shows(|finding| finding.service.clone().into()),
-        Column::new("check", "check name").shows(|finding| finding.name.into()),
+        Column::service().with_cell(|finding| finding.service.clone().into()),
+        Column::new("check", "check name").with_cell(|finding| finding.name.into()),
         Column::new(
             "state",
             "ok, warning, unknown or critical, whether or not it is acknowledged",
         )
-        .shows(|finding| finding.state.word().into()),
+        .with_cell(|finding| finding.state.word().into()),
         Column::new("message", "the result, or why the check could not run")
-            .shows(|finding| finding.message.clone().into()),
+            .with_cell(|finding| finding.message.clone().into()),
         Column::new("command", "command to investigate or fix the problem")
-            .shows(|finding| command(finding).into()),
+            .with_cell(|finding| command(finding).into()),
         Column::new(
             "acknowledged_by",
             "who acknowledged the check; null if nobody did or it has since gotten worse",
         )
-        .shows(|finding| acknowledged_by(finding).into()),
+        .with_cell(|finding| acknowledged_by(finding).into()),
         Column::new("acknowledged_until", "when the acknowledgement expires")
-            .ahead()
-            .shows(|finding| acknowledged_until(finding).into()),
+            .future_time()
+            .with_cell(|finding| acknowledged_until(finding).into()),
         Column::new("acknowledged_reason", "reason for the acknowledgement")
-            .shows(|finding| acknowledged_reason(finding).into()),
+            .with_cell(|finding| acknowledged_reason(finding).into()),
         Column::nested("measures", "the measurements", &MEASURES)
-            .shows(|finding| Rows::of(MEASURES, &finding.measured).into()),
+            .with_cell(|finding| NestedRows::new(MEASURES, &finding.measured).into()),
     ],
     id: "check",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[
         (
             "state",

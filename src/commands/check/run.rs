@@ -8,21 +8,21 @@ use clap::builder::PossibleValuesParser;
 use super::{acknowledge, report};
 use crate::base::time_input::parse_duration;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::check::State;
+use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::health::cache::CheckOptions;
-use crate::health::checks::{PROBES, Probe};
-use crate::health::evaluate::{Finding, ThresholdOverrides, chosen};
+use crate::health::checks::{CHECKS, HealthCheck};
+use crate::health::evaluate::{CheckResult, ThresholdOverrides, select_checks};
 use crate::health::run;
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
-use crate::session::fleet::{Answer, Fleet};
-use crate::store::Depth;
+use crate::session::fleet::{Fleet, FleetAnswer};
+use crate::store::ReadDepth;
 
 #[derive(Args, Clone, Debug)]
-pub struct Check {
+pub struct CheckArgs {
     /// Checks to run (all by default)
     #[arg(value_name = "NAME", value_parser = check_name_parser())]
     names: Vec<String>,
@@ -59,14 +59,14 @@ pub struct Check {
     #[arg(long, value_name = "NAME", conflicts_with = "ack")]
     pub notify: Option<String>,
     #[command(flatten)]
-    acknowledge: acknowledge::Flags,
+    acknowledge: acknowledge::AckArgs,
 }
 
 pub(super) fn check_name_parser() -> PossibleValuesParser {
-    PossibleValuesParser::new(PROBES.iter().map(|check| check.name))
+    PossibleValuesParser::new(CHECKS.iter().map(|check| check.name))
 }
 
-impl Check {
+impl CheckArgs {
     /// The timeout for the whole command, including closing the connection.
     pub fn limit(&self) -> Option<Duration> {
         self.seconds
@@ -74,8 +74,8 @@ impl Check {
     }
 
     /// The state to report if the server cannot be reached in time.
-    pub fn unreachable(&self) -> State {
-        State::from_word(&self.unreachable).unwrap_or(State::Unknown)
+    pub fn unreachable(&self) -> CheckState {
+        CheckState::from_word(&self.unreachable).unwrap_or(CheckState::Unknown)
     }
 
     pub fn acknowledges(&self) -> bool {
@@ -102,12 +102,12 @@ impl Check {
             Some(name) => vec![name.to_owned()],
             None => self.names.clone(),
         };
-        let checks = chosen(&names);
+        let checks = select_checks(&names);
         let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
-        context.console.layout().shown(&report::KIND)?;
+        context.console.layout().select_columns(&report::KIND)?;
 
         if let Some(ack_request) = self.acknowledge.ack_request(context)? {
-            context.store.set_depth(Depth::Complete);
+            context.store.set_depth(ReadDepth::Complete);
             let finding = self
                 .findings(context, &checks, &overrides)
                 .await?
@@ -130,7 +130,7 @@ impl Check {
             services.join(", "),
             context.settings.target.database.value
         );
-        let alert = report::alert(subject, context.store.scope().several(), &findings);
+        let alert = report::alert(subject, context.store.scope().covers_several(), &findings);
         Ok(Conclusion::from(report::report(context, findings)?).with_alert(alert))
     }
 
@@ -139,20 +139,20 @@ impl Check {
             return Err(fleet.needs_profile("check --ack"));
         }
 
-        let checks = chosen(&self.names);
+        let checks = select_checks(&self.names);
         let overrides = ThresholdOverrides::parse(&checks, &self.warning, &self.critical)?;
 
         let for_people = fleet.console.layout().is_for_people();
-        let answers = fleet.ask(async |context| {
-            partial_reads::choose(context, for_people)?;
+        let answers = fleet.run_on_all(async |context| {
+            partial_reads::choose_depth(context, for_people)?;
             let findings = self.conclusive_findings(context, &checks, &overrides).await;
             partial_reads::warn(context);
             findings
         });
 
         let mut findings = Vec::new();
-        for Answer { profile, value } in answers {
-            findings.extend(value.into_iter().map(|finding| Finding {
+        for FleetAnswer { profile, value } in answers {
+            findings.extend(value.into_iter().map(|finding| CheckResult {
                 profile: Some(profile.clone()),
                 ..finding
             }));
@@ -160,7 +160,7 @@ impl Check {
 
         for (profile, error) in fleet.failures() {
             let state = report::state_of(error, self.unreachable());
-            findings.push(Finding::of_failure(profile, error, state));
+            findings.push(CheckResult::for_failed_profile(profile, error, state));
         }
 
         fleet.pass_on_remarks();
@@ -176,29 +176,29 @@ impl Check {
     async fn conclusive_findings(
         &self,
         context: &mut Context<'_>,
-        checks: &[&'static Probe],
+        checks: &[&'static HealthCheck],
         overrides: &ThresholdOverrides,
-    ) -> Result<Vec<Finding>> {
+    ) -> Result<Vec<CheckResult>> {
         let findings = self.findings(context, checks, overrides).await?;
         // CRITICAL is the only result that the rows which were left out cannot change.
-        if report::worst(&findings) == State::Critical || context.store.left_out().is_empty() {
+        if report::worst(&findings) == CheckState::Critical || context.store.left_out().is_empty() {
             return Ok(findings);
         }
 
-        context.store.set_depth(Depth::Complete);
+        context.store.set_depth(ReadDepth::Complete);
         self.findings(context, checks, overrides).await
     }
 
     async fn findings(
         &self,
         context: &mut Context<'_>,
-        checks: &[&'static Probe],
+        checks: &[&'static HealthCheck],
         overrides: &ThresholdOverrides,
-    ) -> Result<Vec<Finding>> {
+    ) -> Result<Vec<CheckResult>> {
         let options = CheckOptions {
             new_within: self.new_within,
-            named: checks.len() < PROBES.len(),
-            ..CheckOptions::of(context, self.min_attempts)
+            named: checks.len() < CHECKS.len(),
+            ..CheckOptions::new(context, self.min_attempts)
         };
         let rounds = run::run_checks(&mut context.store, &options, checks, overrides).await?;
         context.adopt_server_clock();

@@ -8,7 +8,7 @@ use clap_complete::engine::{CompletionCandidate, complete};
 
 use super::values::{Completer, with_values};
 use crate::base::text::{escape_terminal, first_line, truncate_width};
-use crate::settings::{Env, SettingsFlags};
+use crate::settings::{ConnectionArgs, Env};
 
 const DESCRIPTION_WIDTH: usize = 80;
 
@@ -123,8 +123,8 @@ fn remove_connection_flags(words: &mut Vec<OsString>) {
 }
 
 /// Extracts the connection flags from anywhere in an unfinished command line.
-fn connection_flags(words: &[String]) -> SettingsFlags {
-    let mut flags = SettingsFlags::default();
+fn connection_flags(words: &[String]) -> ConnectionArgs {
+    let mut flags = ConnectionArgs::default();
     let mut words = words.iter().map(String::as_str);
     while let Some(word) = words.next() {
         if word == "--all-schemas" {

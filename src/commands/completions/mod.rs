@@ -18,13 +18,13 @@ use crate::invocation::suggest::program;
 use crate::output::terminal::Console;
 
 #[derive(Args, Clone, Debug)]
-pub struct Completions {
+pub struct CompletionsArgs {
     /// Shell to generate completions for
     #[arg(value_enum)]
     shell: Shell,
 }
 
-impl Completions {
+impl CompletionsArgs {
     /// Prints the script for the name by which whizbang was started.
     pub fn run(&self, console: &mut Console) -> Result<ExitStatus> {
         console.print(&script(self.shell, program()))?;

@@ -14,16 +14,16 @@ use crate::base::time_input::parse_duration;
 use crate::domain::diagnosis::cause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::invariant::BuiltIn;
-use crate::domain::scope::Scope;
+use crate::domain::invariant::BuiltInInvariant;
+use crate::domain::scope::ServiceScope;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
 use crate::output::format::{short_error, short_type};
-use crate::settings::{Env, Settings, SettingsFlags, fleet_names, resolve, usable_profiles};
+use crate::settings::{ConnectionArgs, Env, Settings, fleet_names, resolve, usable_profiles};
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::service::dead_letters::{self, totals};
 use crate::store::service::streams::{self, BlockedFilter};
-use crate::store::{Limits, ReadTx, Store};
+use crate::store::{ReadTx, Store, StoreTimeouts};
 
 /// The timeout for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
 const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
@@ -104,14 +104,14 @@ fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> cla
 
 /// Finds candidates within a deadline.
 pub(super) struct Completer {
-    flags: SettingsFlags,
+    flags: ConnectionArgs,
     env: Env,
     deadline: Instant,
 }
 
 impl Completer {
     /// Starts the clock. The flags and the environment select the database.
-    pub fn new(flags: SettingsFlags, env: Env) -> Self {
+    pub fn new(flags: ConnectionArgs, env: Env) -> Self {
         let timeout = env
             .var("WHIZBANG_COMPLETE_TIMEOUT")
             .and_then(|text| parse_duration(text).ok());
@@ -138,13 +138,13 @@ impl Completer {
     fn query(&self, kind: ValueKind) -> Option<Vec<CompletionCandidate>> {
         let settings = resolve(&self.flags, &self.env).ok()?;
         let remaining = self.deadline.saturating_duration_since(Instant::now());
-        let limits = Limits {
+        let limits = StoreTimeouts {
             connect: remaining,
             statement: remaining,
             lock: remaining,
         };
         let scope = if kind == ValueKind::Services {
-            Scope::All
+            ServiceScope::All
         } else {
             settings.schemas.value.clone()
         };
@@ -290,14 +290,21 @@ fn with_other_reasons(mut current: Vec<CompletionCandidate>) -> Vec<CompletionCa
 }
 
 fn invariants(settings: &Settings) -> Vec<CompletionCandidate> {
-    let configured = &settings.invariants.shown().value;
+    let configured = &settings.invariants.or_default().value;
     let mut candidates = undescribed(configured.iter().map(|invariant| &invariant.name));
-    candidates.extend(BuiltIn::ALL.map(|built_in| candidate(built_in.name(), "built in")));
+    candidates.extend(BuiltInInvariant::ALL.map(|built_in| candidate(built_in.name(), "built in")));
     candidates
 }
 
 fn sagas(settings: &Settings) -> Vec<CompletionCandidate> {
-    undescribed(settings.sagas.shown().value.iter().map(|saga| &saga.name))
+    undescribed(
+        settings
+            .sagas
+            .or_default()
+            .value
+            .iter()
+            .map(|saga| &saga.name),
+    )
 }
 
 fn undescribed(values: impl IntoIterator<Item = impl Into<String>>) -> Vec<CompletionCandidate> {

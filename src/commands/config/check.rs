@@ -4,17 +4,22 @@ use clap::Args;
 use serde_json::json;
 
 use crate::error::{ExitStatus, Result};
-use crate::flags::global::Globals;
-use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::flags::global::GlobalArgs;
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::output::terminal::Console;
-use crate::settings::{self, Env, Finding, Severity};
+use crate::settings::{self, ConfigFinding, ConfigSeverity, Env};
 
 #[derive(Args, Clone, Debug)]
-pub struct Check {}
+pub struct ConfigCheckArgs {}
 
-impl Check {
+impl ConfigCheckArgs {
     /// Prints the findings, and exits with 78 if any of them would make commands fail.
-    pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
+    pub fn run(
+        &self,
+        console: &mut Console,
+        globals: &GlobalArgs,
+        env: &Env,
+    ) -> Result<ExitStatus> {
         let findings = settings::check(&globals.connection, env);
         let count = |severity| {
             findings
@@ -22,8 +27,8 @@ impl Check {
                 .filter(|finding| finding.severity == severity)
                 .count()
         };
-        let warnings = count(Severity::Warning);
-        let problems = count(Severity::Error);
+        let warnings = count(ConfigSeverity::Warning);
+        let problems = count(ConfigSeverity::Error);
 
         let mut summary = Summary::new();
         summary.insert("warnings".to_owned(), json!(warnings));
@@ -38,27 +43,28 @@ impl Check {
     }
 }
 
-fn status(finding: &Finding) -> &'static str {
+fn status(finding: &ConfigFinding) -> &'static str {
     match finding.severity {
-        Severity::Fine => "ok",
-        Severity::Warning => "warning",
-        Severity::Error => "problem",
+        ConfigSeverity::Info => "ok",
+        ConfigSeverity::Warning => "warning",
+        ConfigSeverity::Error => "problem",
     }
 }
 
-pub static KIND: Kind<Finding> = Kind {
+pub static KIND: ReportKind<ConfigFinding> = ReportKind {
     name: "config-finding",
     version: 1,
     doc: "One finding about the configuration",
     columns: &[
         Column::new("status", "ok, warning or problem (commands fail)")
-            .shows(|finding| status(finding).into()),
+            .with_cell(|finding| status(finding).into()),
         Column::new("finding", "description of the finding")
-            .shows(|finding| finding.message.clone().into()),
-        Column::new("remedies", "suggested fixes").shows(|finding| finding.remedies.clone().into()),
+            .with_cell(|finding| finding.message.clone().into()),
+        Column::new("remedies", "suggested fixes")
+            .with_cell(|finding| finding.remedies.clone().into()),
     ],
     id: "status",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[
         ("warnings", "number of warnings"),
         ("problems", "number of problems that make commands fail"),

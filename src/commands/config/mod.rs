@@ -6,21 +6,26 @@ pub mod show;
 use clap::Subcommand;
 
 use crate::error::{ExitStatus, Result};
-use crate::flags::global::Globals;
+use crate::flags::global::GlobalArgs;
 use crate::output::terminal::Console;
 use crate::settings::Env;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum ConfigCommand {
     /// Show the effective settings
-    Show(show::Show),
+    Show(show::ConfigShowArgs),
     /// Check the configuration file and every profile, without connecting
-    Check(check::Check),
+    Check(check::ConfigCheckArgs),
 }
 
-impl Command {
-    pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
+impl ConfigCommand {
+    pub fn run(
+        &self,
+        console: &mut Console,
+        globals: &GlobalArgs,
+        env: &Env,
+    ) -> Result<ExitStatus> {
         match self {
             Self::Show(show) => show.run(console, globals, env),
             Self::Check(check) => check.run(console, globals, env),

@@ -3,23 +3,28 @@
 use clap::Args;
 
 use crate::error::{ExitStatus, Result};
-use crate::flags::global::Globals;
-use crate::output::format::{Column, Kind, Shape, Summary, wrap};
+use crate::flags::global::GlobalArgs;
+use crate::output::format::{Column, ReportKind, ReportShape, Summary, wrap};
 use crate::output::terminal::Console;
 use crate::settings::{Env, SettingRow, resolve};
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct ConfigShowArgs {
     /// Show where each value comes from
     #[arg(long)]
     origin: bool,
 }
 
-impl Show {
+impl ConfigShowArgs {
     /// Prints the settings with passwords masked.
-    pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
+    pub fn run(
+        &self,
+        console: &mut Console,
+        globals: &GlobalArgs,
+        env: &Env,
+    ) -> Result<ExitStatus> {
         let settings = resolve(&globals.connection, env)?;
-        console.warn_of_configuration(settings.left_out.as_deref());
+        console.warn_if_config_ignored(settings.config_file_error.as_deref());
 
         let layout = console.layout_mut();
         let wrap_width = if layout.is_for_people() && !self.origin {
@@ -78,23 +83,23 @@ fn wrap_row(row: SettingRow, width: Option<usize>) -> Vec<SettingRow> {
         .collect()
 }
 
-pub static KIND: Kind<SettingRow> = Kind {
+pub static KIND: ReportKind<SettingRow> = ReportKind {
     name: "setting",
     version: 1,
     doc: "One effective setting",
     columns: &[
-        Column::new("setting", "setting name").shows(|row| row.key.into()),
+        Column::new("setting", "setting name").with_cell(|row| row.key.into()),
         Column::new("value", "setting value; passwords are never shown")
-            .shows(|row| row.value.clone().into()),
+            .with_cell(|row| row.value.clone().into()),
         Column::new(
             "origin",
             "source of the value: a flag, an environment variable, a profile, the configuration \
              file or the default",
         )
-        .wide()
-        .shows(|row| row.origin.clone().into()),
+        .wide_only()
+        .with_cell(|row| row.origin.clone().into()),
     ],
     id: "setting",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

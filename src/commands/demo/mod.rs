@@ -6,6 +6,6 @@ mod steps;
 mod tour;
 mod work;
 
-pub use run::Demo;
+pub use run::DemoArgs;
 pub use server::KIND;
 pub use work::KIND as WORK;

@@ -15,14 +15,14 @@ use crate::output::terminal::Console;
 use crate::settings::Env;
 
 #[derive(Args, Clone, Debug)]
-pub struct Demo {
+pub struct DemoArgs {
     /// Without a subcommand, starts the server with a new incident and runs the tour
     #[command(subcommand)]
-    command: Option<Command>,
+    command: Option<DemoCommand>,
 }
 
 #[derive(Clone, Debug, Subcommand)]
-enum Command {
+enum DemoCommand {
     /// Start the demo server without running the tour
     Start {
         /// Reset the incident if the server is already running
@@ -49,7 +49,7 @@ enum Command {
     Status,
 }
 
-impl Demo {
+impl DemoArgs {
     pub fn run(&self, console: &mut Console, env: &Env) -> Result<ExitStatus> {
         if self.command.is_none() && console.layout().format != Format::Table {
             return Err(
@@ -60,22 +60,24 @@ impl Demo {
             );
         }
 
-        if matches!(self.command, None | Some(Command::Start { .. })) {
-            server::programs(console)?;
+        if matches!(self.command, None | Some(DemoCommand::Start { .. })) {
+            server::ensure_installed(console)?;
         }
 
-        let paths = DemoPaths::of(env)?;
+        let paths = DemoPaths::from_env(env)?;
         match &self.command {
-            Some(Command::Status) => server::report(console, &paths),
-            Some(Command::Stop { delete }) => server::stop(console, &paths, *delete),
-            Some(Command::Start { fresh }) => {
+            Some(DemoCommand::Status) => server::report(console, &paths),
+            Some(DemoCommand::Stop { delete }) => server::stop(console, &paths, *delete),
+            Some(DemoCommand::Start { fresh }) => {
                 runtime()?.block_on(server::start(console, &paths, *fresh))?;
                 server::report(console, &paths)
             }
-            Some(Command::Work { time }) => runtime()?.block_on(work::work(console, &paths, *time)),
+            Some(DemoCommand::Work { time }) => {
+                runtime()?.block_on(work::work(console, &paths, *time))
+            }
             None => runtime()?.block_on(async {
                 let server = server::start(console, &paths, true).await?;
-                tour::take(console, &server).await
+                tour::run(console, &server).await
             }),
         }
     }

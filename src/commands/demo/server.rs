@@ -8,19 +8,19 @@ use serde_json::Map;
 use crate::demo::files::DemoPaths;
 use crate::demo::incident;
 use crate::demo::packages::{self, Installation, Package};
-use crate::demo::server::{Binaries, Listen, Server, ServerSpec, Status, status};
+use crate::demo::server::{Binaries, ListenMode, LocalServer, ServerSpec, ServerStatus, status};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::program;
-use crate::output::format::{Column, Kind, Shape};
+use crate::output::format::{Column, ReportKind, ReportShape};
 use crate::output::terminal::{Console, confirm};
 
 /// How long the server may take to end its sessions.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct ServerRow {
-    state: Status,
+    state: ServerStatus,
     folder: PathBuf,
-    server: Option<Server>,
+    server: Option<LocalServer>,
 }
 
 impl ServerRow {
@@ -45,7 +45,7 @@ impl ServerRow {
     }
 }
 
-pub static KIND: Kind<ServerRow> = Kind {
+pub static KIND: ReportKind<ServerRow> = ReportKind {
     name: "demo",
     version: 1,
     doc: "The demo server.",
@@ -54,29 +54,29 @@ pub static KIND: Kind<ServerRow> = Kind {
             "state",
             "absent, stopped, busy (starting or stopping) or running",
         )
-        .shows(|row| status_name(row.state).into()),
+        .with_cell(|row| status_name(row.state).into()),
         Column::new("folder", "the server's data directory")
-            .shows(|row| row.folder.display().to_string().into()),
-        Column::new("log", "path to the server log").shows(|row| row.log().into()),
-        Column::new("pid", "server process ID").shows(|row| row.pid().into()),
+            .with_cell(|row| row.folder.display().to_string().into()),
+        Column::new("log", "path to the server log").with_cell(|row| row.log().into()),
+        Column::new("pid", "server process ID").with_cell(|row| row.pid().into()),
         Column::new("database", "name of the demo database")
-            .shows(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
+            .with_cell(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
         Column::new("schema", "service schema")
-            .shows(|row| row.server.as_ref().map(|_| incident::SCHEMA).into()),
-        Column::new("url", "database URL").shows(|row| row.url().into()),
-        Column::new("use", "command to run next").shows(|row| row.next_command().into()),
+            .with_cell(|row| row.server.as_ref().map(|_| incident::SCHEMA).into()),
+        Column::new("url", "database URL").with_cell(|row| row.url().into()),
+        Column::new("use", "command to run next").with_cell(|row| row.next_command().into()),
     ],
     id: "state",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };
 
 /// Ensures that PostgreSQL's server programs are installed. If they are not, shows the install
 /// commands and asks first.
-pub(super) fn programs(console: &mut Console) -> Result<()> {
+pub(super) fn ensure_installed(console: &mut Console) -> Result<()> {
     let agree = |installation: &Installation| {
-        let allowed = packages::allowed_beforehand();
-        if !allowed && !console.interactive() {
+        let allowed = packages::is_preapproved();
+        if !allowed && !console.is_interactive() {
             return Ok(false);
         }
 
@@ -89,20 +89,24 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
         Ok(allowed || confirm("Install it now?")?)
     };
 
-    packages::ensure(&[Package::Server], Binaries::look, agree).map(drop)
+    packages::ensure(&[Package::Server], Binaries::search, agree).map(drop)
 }
 
 /// Returns the running server. Creates a new incident if there is none, the server was just
 /// started, or `fresh` is set.
-pub(super) async fn start(console: &mut Console, paths: &DemoPaths, fresh: bool) -> Result<Server> {
-    let (server, started) = match Server::attach(&paths.folder)? {
+pub(super) async fn start(
+    console: &mut Console,
+    paths: &DemoPaths,
+    fresh: bool,
+) -> Result<LocalServer> {
+    let (server, started) = match LocalServer::attach(&paths.folder)? {
         Some(server) => (server, false),
         None => {
             let folder = paths.folder.display();
             console.note(&format!(
                 "Starting a private PostgreSQL server in {folder}. This takes a few seconds."
             ));
-            (Server::start(&spec(paths))?, true)
+            (LocalServer::start(&spec(paths))?, true)
         }
     };
 
@@ -127,7 +131,7 @@ fn spec(paths: &DemoPaths) -> ServerSpec {
     let settings = [("max_connections", "30"), ("shared_buffers", "64MB")];
     ServerSpec {
         folder: paths.folder.clone(),
-        listen: Listen::SocketOnly,
+        listen: ListenMode::SocketOnly,
         settings: settings
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .to_vec(),
@@ -137,7 +141,7 @@ fn spec(paths: &DemoPaths) -> ServerSpec {
 }
 
 pub(super) fn stop(console: &mut Console, paths: &DemoPaths, delete: bool) -> Result<ExitStatus> {
-    match Server::attach(&paths.folder)? {
+    match LocalServer::attach(&paths.folder)? {
         Some(mut server) => {
             server.stop(STOP_TIMEOUT)?;
             console.note("Stopped the demo server.");
@@ -154,8 +158,8 @@ pub(super) fn stop(console: &mut Console, paths: &DemoPaths, delete: bool) -> Re
 
 pub(super) fn report(console: &mut Console, paths: &DemoPaths) -> Result<ExitStatus> {
     let state = status(&paths.folder);
-    let server = if state == Status::Running {
-        Server::attach(&paths.folder)?
+    let server = if state == ServerStatus::Running {
+        LocalServer::attach(&paths.folder)?
     } else {
         None
     };
@@ -169,11 +173,11 @@ pub(super) fn report(console: &mut Console, paths: &DemoPaths) -> Result<ExitSta
     Ok(ExitStatus::Ok)
 }
 
-fn status_name(state: Status) -> &'static str {
+fn status_name(state: ServerStatus) -> &'static str {
     match state {
-        Status::Absent => "absent",
-        Status::Stopped => "stopped",
-        Status::Busy => "busy",
-        Status::Running => "running",
+        ServerStatus::Absent => "absent",
+        ServerStatus::Stopped => "stopped",
+        ServerStatus::Busy => "busy",
+        ServerStatus::Running => "running",
     }
 }

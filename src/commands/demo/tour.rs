@@ -13,8 +13,8 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::steps::STEPS;
 use super::work::TIME_LIMIT;
 use crate::demo::incident;
-use crate::demo::server::Server;
-use crate::demo::work::{Until, work};
+use crate::demo::server::LocalServer;
+use crate::demo::work::{WorkDuration, work};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{self, command};
 use crate::output::terminal::{Console, wait_for_enter};
@@ -27,7 +27,7 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 ///
 /// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change
 /// was made.
-pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
+pub(super) async fn run(console: &mut Console, server: &LocalServer) -> Result<ExitStatus> {
     let mut tour_ids = incident::tour_ids(server).await?;
     let program = env::current_exe().context("could not find the whizbang executable")?;
 
@@ -38,7 +38,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     for (index, step) in STEPS.iter().enumerate() {
         let number = index + 1;
         if index > 0
-            && console.interactive()
+            && console.is_interactive()
             && !wait_for_enter("Press Enter to continue, or q to quit ")?
         {
             break;
@@ -113,7 +113,7 @@ fn interrupted() -> Error {
 
 /// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there
 /// meanwhile.
-async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
+async fn wait(step: &mut Child, server: Option<&LocalServer>) -> Result<bool> {
     let ended = Cell::new(false);
     let waiting = async {
         let status = step.wait().await;
@@ -126,12 +126,12 @@ async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
 
     let (succeeded, worked) = tokio::join!(
         waiting,
-        work(server, Until::Over(TIME_LIMIT), || ended.get())
+        work(server, WorkDuration::Over(TIME_LIMIT), || ended.get())
     );
     worked?;
 
     // The step ends as soon as it has replayed its last messages, so they may still be waiting.
-    work(server, Until::Idle(TIME_LIMIT), || false).await?;
+    work(server, WorkDuration::Idle(TIME_LIMIT), || false).await?;
     Ok(succeeded)
 }
 

@@ -9,36 +9,36 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::base::duration::exact;
 use crate::demo::files::DemoPaths;
-use crate::demo::server::Server;
-use crate::demo::work::{self, Tally, Until};
+use crate::demo::server::LocalServer;
+use crate::demo::work::{self, WorkDuration, WorkerTally};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Kind, Shape};
+use crate::output::format::{Column, ReportKind, ReportShape};
 use crate::output::terminal::Console;
 
-pub static KIND: Kind<Tally> = Kind {
+pub static KIND: ReportKind<WorkerTally> = ReportKind {
     name: "demo-work",
     version: 1,
     doc: "Results for the messages that the demo worker claimed.",
     columns: &[
-        Column::new("processed", "messages processed").shows(|tally| tally.processed.into()),
+        Column::new("processed", "messages processed").with_cell(|tally| tally.processed.into()),
         Column::new(
             "replayed",
             "processed messages that had been replayed from dead letters",
         )
-        .shows(|tally| tally.replayed.into()),
+        .with_cell(|tally| tally.replayed.into()),
         Column::new("retried", "processed messages that had failed before")
-            .shows(|tally| tally.retried.into()),
+            .with_cell(|tally| tally.retried.into()),
         Column::new("failed", "messages that failed again and will be retried")
-            .shows(|tally| tally.failed.into()),
+            .with_cell(|tally| tally.failed.into()),
         Column::new(
             "dead_lettered",
             "messages that were dead-lettered after too many failures",
         )
-        .shows(|tally| tally.dead_lettered.into()),
+        .with_cell(|tally| tally.dead_lettered.into()),
     ],
     id: "processed",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };
 
@@ -51,7 +51,7 @@ pub(super) async fn work(
     paths: &DemoPaths,
     time: Option<Duration>,
 ) -> Result<ExitStatus> {
-    let server = Server::attach(&paths.folder)?.ok_or_else(|| {
+    let server = LocalServer::attach(&paths.folder)?.ok_or_else(|| {
         Error::new(ExitStatus::Unavailable, "the demo server is not running")
             .hint(format!("start it with {}", command!("demo start")))
     })?;
@@ -59,9 +59,9 @@ pub(super) async fn work(
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
 
     let (until, how_long) = match time {
-        Some(time) => (Until::Over(time), format!("for {}", exact(time))),
+        Some(time) => (WorkDuration::Over(time), format!("for {}", exact(time))),
         None => (
-            Until::Idle(TIME_LIMIT),
+            WorkDuration::Idle(TIME_LIMIT),
             "until none are ready to run".to_owned(),
         ),
     };

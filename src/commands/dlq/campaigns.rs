@@ -4,10 +4,10 @@
 use clap::Args;
 
 use crate::base::text::{first_line, truncate_width};
-use crate::domain::campaign::{Campaign, Cohort};
+use crate::domain::campaign::{Campaign, HeldCohort};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, InService, Kind, Shape, Summary};
+use crate::output::format::{Cell, Column, InService, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
 
@@ -15,7 +15,7 @@ use crate::store::service::dead_letters::campaigns;
 const ERROR_WIDTH: usize = 90;
 
 #[derive(Args, Clone, Copy, Debug)]
-pub struct Campaigns {
+pub struct DlqCampaignsArgs {
     /// Maximum number of errors to show
     #[arg(
         long,
@@ -30,10 +30,10 @@ struct ServiceCohorts {
     service: String,
     can_release: bool,
     /// `None` if the service doesn't support campaigns.
-    cohorts: Option<Vec<Cohort>>,
+    cohorts: Option<Vec<HeldCohort>>,
 }
 
-impl Campaigns {
+impl DlqCampaignsArgs {
     /// Lists the campaigns, latest first, and the errors that have held dead letters but no
     /// campaign.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -98,7 +98,7 @@ impl Campaigns {
     }
 }
 
-fn what_happens(cohort: &Cohort) -> String {
+fn what_happens(cohort: &HeldCohort) -> String {
     let status = cohort.sentence();
     match cohort.error.as_deref().map(first_line) {
         Some(error) => format!("{status} ({})", truncate_width(error, ERROR_WIDTH)),
@@ -107,11 +107,11 @@ fn what_happens(cohort: &Cohort) -> String {
 }
 
 /// One field of the cohort's campaign, or null if it has no campaign.
-fn campaign_cell<T: Into<Cell>>(cohort: &Cohort, field: fn(&Campaign) -> T) -> Cell {
+fn campaign_cell<T: Into<Cell>>(cohort: &HeldCohort, field: fn(&Campaign) -> T) -> Cell {
     cohort.campaign.as_ref().map(field).into()
 }
 
-pub static KIND: Kind<InService<Cohort>> = Kind {
+pub static KIND: ReportKind<InService<HeldCohort>> = ReportKind {
     name: "campaign",
     version: 1,
     doc: "The service's canary campaign for one error and build, or an error with held dead \
@@ -119,73 +119,73 @@ pub static KIND: Kind<InService<Cohort>> = Kind {
     columns: &[
         InService::SERVICE,
         Column::new("fingerprint", "error fingerprint computed by the service")
-            .shows(|cohort| cohort.fingerprint.clone().into()),
+            .with_cell(|cohort| cohort.fingerprint.clone().into()),
         Column::new(
             "verdict",
             "probe result: pending, pass, fail, mixed or unknown; null if there is no campaign",
         )
-        .shows(|cohort| campaign_cell(cohort, |campaign| campaign.verdict.name())),
+        .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.verdict.name())),
         Column::new(
             "held",
             "number of dead letters the service still holds for this error, excluding those with \
              an operator decision",
         )
-        .right()
-        .shows(|cohort| cohort.held.into()),
+        .align_right()
+        .with_cell(|cohort| cohort.held.into()),
         Column::new("wave", "current release wave")
-            .right()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
+            .align_right()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave)),
         Column::new("started_at", "when the campaign started")
-            .wide()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.started_at)),
+            .wide_only()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.started_at)),
         Column::new("generation", "service build that runs the campaign")
-            .wide()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.generation.clone())),
+            .wide_only()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.generation.clone())),
         Column::new(
             "running",
             "whether the service is requeuing dead letters automatically, or is about to",
         )
-        .wide()
-        .shows(|cohort| cohort.is_running().into()),
+        .wide_only()
+        .with_cell(|cohort| cohort.is_running().into()),
         Column::new("probes", "number of dead letters used as probes")
-            .wide()
-            .right()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.probes)),
+            .wide_only()
+            .align_right()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.probes)),
         Column::new("probes_succeeded", "number of probes that succeeded")
-            .wide()
-            .right()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded)),
+            .wide_only()
+            .align_right()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.succeeded)),
         Column::new("probes_failed", "number of probes that failed again")
-            .wide()
-            .right()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.failed)),
+            .wide_only()
+            .align_right()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.failed)),
         Column::new("verdict_at", "when the verdict was reached")
-            .wide()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.verdict_at)),
+            .wide_only()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.verdict_at)),
         Column::new("wave_started_at", "when the wave started")
-            .wide()
-            .shows(|cohort| campaign_cell(cohort, |campaign| campaign.wave_started_at)),
+            .wide_only()
+            .with_cell(|cohort| campaign_cell(cohort, |campaign| campaign.wave_started_at)),
         Column::new(
             "error",
             "first line of the error from one of the held dead letters",
         )
-        .wide()
-        .shows(|cohort| cohort.error.as_deref().map(first_line).into()),
+        .wide_only()
+        .with_cell(|cohort| cohort.error.as_deref().map(first_line).into()),
         Column::new(
             "stands",
             "description of the current status and the next step",
         )
-        .wide()
-        .shows(|cohort| cohort.sentence().into()),
+        .wide_only()
+        .with_cell(|cohort| cohort.sentence().into()),
         Column::new(
             "what_happens",
             "status and next step, with the error from one of the held dead letters",
         )
-        .whole()
-        .drawn()
-        .shows(|cohort| what_happens(cohort).into()),
+        .no_truncate()
+        .table_only()
+        .with_cell(|cohort| what_happens(cohort).into()),
     ],
     id: "fingerprint",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

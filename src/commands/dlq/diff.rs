@@ -5,21 +5,21 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
-use crate::base::json_diff::{Difference, Numbers, Side, differences};
+use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::json_path::path_text;
 use crate::domain::incarnation::Incarnation;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Kind, Shape, Summary};
-use crate::reporting::payload::Payload;
-use crate::reporting::view_log::{LookFlags, ViewedMessages};
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::reporting::payload::PayloadFormatter;
+use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::incarnations;
 use crate::store::service::messages::bodies::{self, StoredBody};
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct Diff {
+pub struct DlqDiffArgs {
     /// Dead letter ID, or a message ID to use its newest dead letter
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     left: Uuid,
@@ -30,7 +30,7 @@ pub struct Diff {
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
-    look: LookFlags,
+    look: ViewReasonArgs,
 }
 
 struct ComparedLetter {
@@ -41,13 +41,13 @@ struct ComparedLetter {
     letters_of_message: usize,
 }
 
-impl Diff {
+impl DlqDiffArgs {
     /// Compares body and metadata by value.
     ///
     /// Fails with conflict (6) if an id leads to no dead letter, or if there is no body to compare
     /// with.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let payload = Payload::new(context, self.raw)?;
+        let payload = PayloadFormatter::new(context, self.raw)?;
         let mut viewed = ViewedMessages::default();
         let left = find(context, self.left).await?;
         left.mark_viewed(&mut viewed);
@@ -79,7 +79,7 @@ impl Diff {
         ]);
 
         viewed
-            .record(context, &self.look.why(&context.settings))
+            .record(context, &self.look.action_reason(&context.settings))
             .await;
         let status = context.emit(&KIND, &found, &summary)?;
 
@@ -109,20 +109,20 @@ impl ComparedLetter {
 fn compare(
     left: Map<String, Value>,
     right: Map<String, Value>,
-    payload: &Payload,
-) -> Vec<Difference> {
+    payload: &PayloadFormatter,
+) -> Vec<JsonDifference> {
     let left = Value::Object(left);
     let right = Value::Object(right);
     differences(
-        Side {
+        DiffSide {
             value: &left,
             shown: &payload.shown(&left),
         },
-        Side {
+        DiffSide {
             value: &right,
             shown: &payload.shown(&right),
         },
-        Numbers::ByValue,
+        NumberComparison::ByValue,
     )
 }
 
@@ -142,9 +142,9 @@ async fn find(context: &mut Context<'_>, id: Uuid) -> Result<ComparedLetter> {
 }
 
 async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<ComparedLetter>> {
-    let all = incarnations::of_messages(tx, &[id], false).await?;
+    let all = incarnations::for_messages(tx, &[id], false).await?;
     let letters_of_message = all.len();
-    let (readable, unreadable) = Decoded::split(all);
+    let (readable, unreadable) = DecodedRow::split(all);
     if let Some(row) = unreadable
         .into_iter()
         .find(|row| row.id == id || readable.is_empty())
@@ -240,7 +240,7 @@ async fn event_document(
     let id = incarnation.letter.source_id;
     let found = context
         .store
-        .read_each(async |tx| bodies::of_event(tx, id).await)
+        .read_each(async |tx| bodies::from_event(tx, id).await)
         .await?;
     let Some(stored) = found.into_iter().flatten().next() else {
         let message = format!("event {id} was not found in the event store");
@@ -279,7 +279,7 @@ fn parse_body(stored: Option<&str>) -> Result<Value> {
     })
 }
 
-pub static KIND: Kind<Difference> = Kind {
+pub static KIND: ReportKind<JsonDifference> = ReportKind {
     name: "dead-letter-diff",
     version: 1,
     doc: "One difference between two dead letters, or between a dead letter and its event",
@@ -289,25 +289,25 @@ pub static KIND: Kind<Difference> = Kind {
             "path in `--where` syntax, starting with body, metadata, envelope (its other fields) \
              or own_metadata (the dead letter's own metadata)",
         )
-        .shows(|difference| path_text(&difference.path).into()),
+        .with_cell(|difference| path_text(&difference.path).into()),
         Column::new(
             "change",
             "added (right only), removed (left only) or changed",
         )
-        .shows(|difference| difference.change.name().into()),
+        .with_cell(|difference| difference.change.name().into()),
         Column::new(
             "left",
             "left value; secrets are redacted unless --raw is used",
         )
-        .shows(|difference| difference.left.clone().into()),
+        .with_cell(|difference| difference.left.clone().into()),
         Column::new(
             "right",
             "right value; secrets are redacted unless --raw is used",
         )
-        .shows(|difference| difference.right.clone().into()),
+        .with_cell(|difference| difference.right.clone().into()),
     ],
     id: "path",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("left", "the left side of the comparison"),
         ("right", "the right side of the comparison"),

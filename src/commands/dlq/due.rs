@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 
-use crate::base::cursor::Position;
+use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
+use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::incarnation::scan_note;
 use crate::domain::judgement::Judgement;
@@ -15,27 +15,27 @@ use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::table_name;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::filters::DeadLetterFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{self, Column, InService, Kind, Shape, Shown};
-use crate::reporting::listing::{self, After, PageFlags};
-use crate::reporting::verdicts::judged_letters;
+use crate::output::format::{self, Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::verdicts::judge_letters;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
-use crate::store::service::dead_letters::due::{self, DuePlace};
+use crate::store::service::dead_letters::due::{self, DuePosition};
 use crate::store::service::health::instances;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct Due {
+pub struct DlqDueArgs {
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
-impl Due {
+impl DlqDueArgs {
     /// Lists dead letters in the order in which the service will get to them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let filter = self.filter.filter(&context.settings)?;
@@ -53,7 +53,7 @@ impl Due {
             )));
         }
 
-        let mut list = DueLetters {
+        let mut list = DueListing {
             filter,
             scan_notes: BTreeSet::new(),
             running_campaigns: 0,
@@ -74,7 +74,7 @@ const DUE_STATUSES: [RecoveryStatus; 3] = [
 /// How many of the latest campaigns are checked.
 const MAX_CAMPAIGNS: i64 = 100;
 
-struct DueLetters {
+struct DueListing {
     filter: DeadLetterFilter,
     /// How the services scan for due dead letters, which depends on their versions.
     scan_notes: BTreeSet<String>,
@@ -83,7 +83,7 @@ struct DueLetters {
     without_instance: BTreeSet<String>,
 }
 
-impl DueLetters {
+impl DueListing {
     /// Collects the facts about a service that the notes below the list mention.
     async fn inspect_service(&mut self, tx: &mut ReadTx<'_>) -> Result<()> {
         if instances::live(tx).await?.is_empty() {
@@ -104,7 +104,7 @@ impl DueLetters {
 pub struct DueLetter {
     letter: DeadLetter,
     due_at: Instant,
-    next: Next,
+    next: NextRecovery,
 }
 
 impl DueLetter {
@@ -124,9 +124,9 @@ impl DueLetter {
 
 /// Soonest first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct DueCursor(DuePlace);
+struct DueCursor(DuePosition);
 
-impl Position for DueCursor {
+impl CursorKey for DueCursor {
     fn parts(&self) -> Vec<String> {
         vec![
             self.0.due_at.to_pg_micros().to_string(),
@@ -137,28 +137,28 @@ impl Position for DueCursor {
     fn from_parts(parts: &[&str]) -> Option<Self> {
         let [due_at, id] = parts else { return None };
         let due_at = Instant::from_pg_micros(due_at.parse().ok()?);
-        Some(Self(DuePlace {
+        Some(Self(DuePosition {
             due_at,
             dead_letter_id: parse_uuid(id).ok()?,
         }))
     }
 }
 
-impl listing::List for DueLetters {
-    type Row = (DuePlace, Decoded<(DueLetter, Option<Judgement>)>);
+impl listing::PagedList for DueListing {
+    type Row = (DuePosition, DecodedRow<(DueLetter, Option<Judgement>)>);
     type Line = DueLetter;
     type Key = DueCursor;
 
-    fn kind(&self) -> &'static Kind<InService<DueLetter>> {
+    fn kind(&self) -> &'static ReportKind<InService<DueLetter>> {
         &KIND
     }
 
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<DueCursor>>,
+        after: Option<&PageStart<DueCursor>>,
         limit: i64,
-        _shown: &Shown,
+        _shown: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let now = tx.now();
         let rules = tx.capabilities().recovery();
@@ -169,10 +169,11 @@ impl listing::List for DueLetters {
 
         let after = after.map(|after| (after.key.0, after.inclusive));
         let found = due::list(tx, &self.filter, after, limit).await?;
-        let (places, rows): (Vec<DuePlace>, Vec<Decoded<DeadLetter>>) = found.into_iter().unzip();
+        let (places, rows): (Vec<DuePosition>, Vec<DecodedRow<DeadLetter>>) =
+            found.into_iter().unzip();
 
         let needs_verdicts = !self.filter.messages.verdicts.is_empty();
-        let judgements = judged_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
+        let judgements = judge_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
         let rows = rows
             .into_iter()
             .zip(judgements)
@@ -183,11 +184,11 @@ impl listing::List for DueLetters {
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
-            Decoded::Read((row, judgement)) => self
+            DecodedRow::Read((row, judgement)) => self
                 .filter
                 .messages
                 .admits(row.letter.error_text.as_deref(), judgement.as_ref()),
-            Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
+            DecodedRow::Unreadable(_) => !self.filter.messages.has_client_side_conditions(),
         }
     }
 
@@ -203,11 +204,11 @@ impl listing::List for DueLetters {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn known(&self, (place, _): &Self::Row) -> Vec<(&'static str, format::Cell)> {
+    fn known_cells(&self, (place, _): &Self::Row) -> Vec<(&'static str, format::Cell)> {
         vec![("due_at", place.due_at.into())]
     }
 
-    fn line(&self, (_, row): Self::Row) -> Decoded<DueLetter> {
+    fn line(&self, (_, row): Self::Row) -> DecodedRow<DueLetter> {
         row.map(|(due, _)| due)
     }
 
@@ -237,8 +238,8 @@ impl listing::List for DueLetters {
 
 /// What the recovery policy does next. `None` if a recovery was interrupted, or if the source table
 /// is unknown.
-fn step(row: &DeadLetter, next: Next) -> Option<PolicyStep> {
-    if row.recovery_status == RecoveryStatus::RECOVERING || next == Next::Unknown {
+fn step(row: &DeadLetter, next: NextRecovery) -> Option<PolicyStep> {
+    if row.recovery_status == RecoveryStatus::RECOVERING || next == NextRecovery::Unknown {
         return None;
     }
     Some(next_step(row.failure_reason, row.recovery_attempts))
@@ -246,7 +247,7 @@ fn step(row: &DeadLetter, next: Next) -> Option<PolicyStep> {
 
 fn step_name(due: &DueLetter) -> &'static str {
     match due.next {
-        Next::Unknown => "unknown",
+        NextRecovery::Unknown => "unknown",
         next => step(&due.letter, next).map_or("nothing", PolicyStep::name),
     }
 }
@@ -261,87 +262,87 @@ fn attempt_label(step: PolicyStep) -> Option<String> {
     }
 }
 
-pub static KIND: Kind<InService<DueLetter>> = Kind {
+pub static KIND: ReportKind<InService<DueLetter>> = ReportKind {
     name: "due-dead-letters",
     version: 1,
     doc: "One dead letter that the service will recover automatically",
     columns: &[
         InService::SERVICE,
         Column::new("dead_letter_id", "dead letter ID")
-            .shows(|due| due.letter.dead_letter_id.into()),
+            .with_cell(|due| due.letter.dead_letter_id.into()),
         Column::new(
             "due_at",
             "when it is or was due; the service scans for due dead letters every ten minutes",
         )
-        .ahead()
-        .shows(|due| due.due_at.into()),
+        .future_time()
+        .with_cell(|due| due.due_at.into()),
         Column::new(
             "what",
             "what the recovery policy will do: recover, hold, give-up or nothing; unknown if the \
              source table is not recognized",
         )
-        .shows(|due| step_name(due).into()),
+        .with_cell(|due| step_name(due).into()),
         Column::new(
             "attempt",
             "next recovery attempt number and the maximum allowed",
         )
-        .shows(|due| step(&due.letter, due.next).and_then(attempt_label).into()),
+        .with_cell(|due| step(&due.letter, due.next).and_then(attempt_label).into()),
         Column::new("failure_reason", "why the message was dead-lettered")
-            .shows(|due| due.letter.failure_reason.to_string().into()),
+            .with_cell(|due| due.letter.failure_reason.to_string().into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .spare()
-            .shows(|due| table_name(&due.letter.source_table).into()),
+            .low_priority()
+            .with_cell(|due| table_name(&due.letter.source_table).into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",
         )
-        .type_name()
-        .shows(|due| due.letter.message_type.clone().into()),
+        .strip_namespace()
+        .with_cell(|due| due.letter.message_type.clone().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered")
-            .wide()
-            .right()
-            .shows(|due| due.letter.attempts.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|due| due.letter.attempts.into()),
         Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .spare()
-            .shows(|due| due.letter.dead_lettered_at.into()),
+            .low_priority()
+            .with_cell(|due| due.letter.dead_lettered_at.into()),
         Column::new(
             "next_recovery_at",
             "scheduled recovery time; null means immediately",
         )
-        .ahead()
-        .wide()
-        .shows(|due| due.letter.next_recovery_at.into()),
+        .future_time()
+        .wide_only()
+        .with_cell(|due| due.letter.next_recovery_at.into()),
         Column::new("outlook", "description of what the service will do with it")
-            .wide()
-            .shows(|due| {
+            .wide_only()
+            .with_cell(|due| {
                 due.letter
                     .outlook(due.next, Some(due.service.as_str()))
                     .into()
             }),
         Column::new("recovery_attempts", "number of recovery attempts")
-            .wide()
-            .right()
-            .shows(|due| due.letter.recovery_attempts.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|due| due.letter.recovery_attempts.into()),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",
         )
-        .wide()
-        .shows(|due| due.letter.source_id.into()),
+        .wide_only()
+        .with_cell(|due| due.letter.source_id.into()),
         Column::new("stream_id", "stream ID")
-            .wide()
-            .shows(|due| due.letter.stream_id.into()),
+            .wide_only()
+            .with_cell(|due| due.letter.stream_id.into()),
         Column::new(
             "generation",
             "service build that was running when it was dead-lettered",
         )
-        .wide()
-        .shows(|due| due.letter.generation.clone().into()),
+        .wide_only()
+        .with_cell(|due| due.letter.generation.clone().into()),
         Column::new("error", "first 4,000 characters of the error")
-            .wide()
-            .shows(|due| due.letter.error_text.clone().into()),
+            .wide_only()
+            .with_cell(|due| due.letter.error_text.clone().into()),
     ],
     id: "dead_letter_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

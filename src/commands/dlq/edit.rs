@@ -8,20 +8,20 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
-use crate::base::json_diff::{Difference, Numbers, Side, differences};
+use crate::base::json_diff::{DiffSide, JsonDifference, NumberComparison, differences};
 use crate::base::json_path::path_text;
 use crate::base::text::{escape_terminal, truncate_width};
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::verbs::replay::{Editing, Options, Replaying, object_to_uneditable};
-use crate::changes::{self, Chosen, Verb};
-use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::verbs::replay::{EditVerb, ReplayOptions, ReplayVerb, object_to_uneditable};
+use crate::changes::{self, SelectedItems, Verb};
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::domain::redact::Redactor;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::NamedIds;
-use crate::flags::reason::{ActionReason, ChangeFlags};
+use crate::flags::reason::{ActionReason, ChangeArgs};
 use crate::input::limits::{MESSAGE_BYTES, read_file, read_text};
 use crate::invocation::suggest::{command, quote};
-use crate::output::terminal::{self, Draft};
+use crate::output::terminal::{self, EditorDraft};
 use crate::reporting::payload::redactor;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
@@ -33,7 +33,7 @@ const VALUE_WIDTH: usize = 60;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("reset_observations", |arg| arg.hide(true)))]
-pub struct Edit {
+pub struct DlqEditArgs {
     /// ID of the dead letter or its message
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
@@ -42,9 +42,9 @@ pub struct Edit {
     #[arg(long, value_name = "FILE")]
     body: Option<String>,
     #[command(flatten)]
-    options: Options,
+    options: ReplayOptions,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
 /// A dead letter's body as stored.
@@ -62,7 +62,7 @@ struct Revision {
     changed_paths: Vec<String>,
 }
 
-impl Edit {
+impl DlqEditArgs {
     /// Edits the dead letter. Text from the editor is kept until it has been sent or the user
     /// declines.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
@@ -70,7 +70,7 @@ impl Edit {
         let result = self.edit(context, &mut draft).await;
         if let Some(draft) = &mut draft {
             draft.keep &= match &result {
-                Ok(conclusion) => conclusion.made.is_none(),
+                Ok(conclusion) => conclusion.operation_id.is_none(),
                 Err(error) => !terminal::is_declined(error),
             };
 
@@ -90,18 +90,18 @@ impl Edit {
     async fn edit(
         self,
         context: &mut Context<'_>,
-        draft: &mut Option<Draft>,
+        draft: &mut Option<EditorDraft>,
     ) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
         let actor = context.actor()?.name;
         let redactor = redactor(&context.settings)?;
 
         // The message gets a new id, which has no observations yet.
-        let options = Options {
+        let options = ReplayOptions {
             reset_observations: true,
             ..self.options
         };
-        let replay = Replaying::new(options, &context.settings)?;
+        let replay = ReplayVerb::new(options, &context.settings)?;
         let original = context
             .store
             .read(async |tx| editable_body(tx, &replay, self.id).await)
@@ -124,10 +124,10 @@ impl Edit {
         if let Some(ticket) = &why.ticket {
             note.push_str(&format!(" [{ticket}]"));
         }
-        let verb = Editing {
+        let verb = EditVerb {
             replay,
             options: self.options,
-            edit: edits::Edit {
+            edit: edits::BodyEdit {
                 message_id,
                 old_body: revision.old_body,
                 new_body: revision.new_body,
@@ -136,11 +136,11 @@ impl Edit {
             actor,
             note,
         };
-        let chosen = Chosen::named(NamedIds {
+        let chosen = SelectedItems::named(NamedIds {
             ids: vec![self.id],
             malformed: Vec::new(),
         });
-        changes::run(context, &verb, &chosen, &self.change, &BulkFlags::default()).await
+        changes::run(context, &verb, &chosen, &self.change, &BulkArgs::default()).await
     }
 
     /// Gets the new body and shows the differences. Breaks if there is nothing to send.
@@ -150,7 +150,7 @@ impl Edit {
         original: OriginalBody,
         why: &ActionReason,
         redactor: &Redactor,
-        draft: &mut Option<Draft>,
+        draft: &mut Option<EditorDraft>,
     ) -> Result<ControlFlow<Conclusion, Revision>> {
         // A fleet run writes nothing to the audit log, not even a view, so it shows no values
         // from the body.
@@ -161,7 +161,7 @@ impl Edit {
             context.console.note(
                 "this command opens the body in your editor and sends the result as a new message",
             );
-            return Ok(ControlFlow::Break(Previewed::ready(1).into()));
+            return Ok(ControlFlow::Break(PreviewCounts::ready(1).into()));
         }
 
         let before: Value = serde_json::from_str(&original.text).map_err(|error| {
@@ -177,7 +177,7 @@ impl Edit {
             context
                 .console
                 .note("the body is unchanged, so nothing was sent");
-            return Ok(ControlFlow::Break(Previewed::SKIPPED.into()));
+            return Ok(ControlFlow::Break(PreviewCounts::SKIPPED.into()));
         }
 
         for difference in &found {
@@ -204,13 +204,13 @@ impl Edit {
         &self,
         context: &mut Context<'_>,
         old: &str,
-        draft: &mut Option<Draft>,
+        draft: &mut Option<EditorDraft>,
     ) -> Result<Value> {
         if let Some(file) = &self.body {
             return read_body(context, file);
         }
 
-        if !context.console.interactive() {
+        if !context.console.is_interactive() {
             return Err(Error::usage("can't open an editor without a terminal")
                 .hint("pass the new body with `--body FILE`, or `--body -` for standard input"));
         }
@@ -226,7 +226,7 @@ impl Edit {
         };
 
         let folder = Path::new(context.env.var("TMPDIR").unwrap_or("/tmp"));
-        let draft = draft.insert(Draft::new(folder, old)?);
+        let draft = draft.insert(EditorDraft::new(folder, old)?);
 
         loop {
             let edited = draft.edit(&editor);
@@ -250,15 +250,15 @@ impl Edit {
 /// Reads the body of the dead letter that `id` names. Returns `None` if it cannot be edited.
 async fn editable_body(
     tx: &mut ReadTx<'_>,
-    replay: &Replaying,
+    replay: &ReplayVerb,
     id: Uuid,
 ) -> Result<Option<OriginalBody>> {
     let mut planned = replay.plan(tx, &[id]).await?;
     object_to_uneditable(&mut planned, tx.capabilities().recovery());
     let is_ready = planned.iter().any(|item| {
-        item.decisive(&replay.overrides())
+        item.decisive_objections(&replay.overrides())
             .iter()
-            .all(|objection| objection.ask)
+            .all(|objection| objection.can_be_confirmed)
     });
     if !is_ready {
         return Ok(None);
@@ -346,17 +346,17 @@ fn has_nul(value: &Value) -> bool {
     }
 }
 
-fn compare(before: &Value, after: &Value, redactor: &Redactor) -> Vec<Difference> {
+fn compare(before: &Value, after: &Value, redactor: &Redactor) -> Vec<JsonDifference> {
     differences(
-        Side {
+        DiffSide {
             value: before,
             shown: &redacted(before, redactor),
         },
-        Side {
+        DiffSide {
             value: after,
             shown: &redacted(after, redactor),
         },
-        Numbers::AsWritten,
+        NumberComparison::AsWritten,
     )
 }
 
@@ -367,7 +367,7 @@ fn redacted(body: &Value, redactor: &Redactor) -> Value {
 }
 
 /// The JSON path of a difference, or `body` for the root.
-fn changed_path(difference: &Difference) -> String {
+fn changed_path(difference: &JsonDifference) -> String {
     if difference.path.is_empty() {
         "body".to_owned()
     } else {
@@ -375,7 +375,7 @@ fn changed_path(difference: &Difference) -> String {
     }
 }
 
-fn describe(difference: &Difference) -> String {
+fn describe(difference: &JsonDifference) -> String {
     let value = |value: &Option<Value>| match value {
         None => "nothing".to_owned(),
         Some(value) => {

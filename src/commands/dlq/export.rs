@@ -8,20 +8,20 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::text::counted;
-use crate::changes::selection::Filter;
+use crate::changes::selection::ItemFilter;
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::ids::{IdArgs, status_of_shown};
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::{program, quote};
 use crate::output::format::Format;
-use crate::output::terminal::Destination;
-use crate::reporting::view_log::{self, LookFlags};
+use crate::output::terminal::AtomicFile;
+use crate::reporting::view_log::{self, ViewReasonArgs};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters;
-use crate::store::service::dead_letters::copies::{self, Form, Place, csv_line};
-use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::service::dead_letters::copies::{self, CopyFormat, ExportCursor, csv_line};
+use crate::store::service::filters::verdict_filter::AdmittedCases;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -31,13 +31,13 @@ use crate::store::service::filters::verdict_filter::Admitted;
                        secrets. CSV values are also written as stored, even those that a \
                        spreadsheet would run as a formula."
 )]
-pub struct Export {
+pub struct DlqExportArgs {
     /// IDs of dead letters or their messages; `-` reads IDs from standard input. Defaults to every
     /// dead letter that matches the filter
     #[arg(value_name = "ID")]
     ids: Vec<String>,
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     /// Write the export to a new file
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
@@ -45,16 +45,16 @@ pub struct Export {
     #[arg(long, requires = "to")]
     force: bool,
     #[command(flatten)]
-    look: LookFlags,
+    look: ViewReasonArgs,
 }
 
-impl Export {
+impl DlqExportArgs {
     /// Writes the dead letters of one service, including recovered ones unless the filter excludes
     /// them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let form = match context.console.layout().format {
-            Format::Table | Format::Ndjson => Form::Ndjson,
-            Format::Csv => Form::Csv,
+            Format::Table | Format::Ndjson => CopyFormat::Ndjson,
+            Format::Csv => CopyFormat::Csv,
             Format::Json | Format::Ids | Format::Markdown => {
                 return Err(Error::usage("exports only support ndjson and csv")
                     .hint("use `-o ndjson` or `-o csv`"));
@@ -68,7 +68,7 @@ impl Export {
         } = self.requested(context).await?;
         let filter = self.filter.clone().filter(&context.settings)?;
         let mut file = match &self.to {
-            Some(path) => Some(Destination::create(path, self.force)?),
+            Some(path) => Some(AtomicFile::create(path, self.force)?),
             None => None,
         };
 
@@ -83,7 +83,7 @@ impl Export {
             form,
         };
         let expected = source.expected_count(context).await;
-        let why = self.look.why(&context.settings);
+        let why = self.look.action_reason(&context.settings);
         view_log::record(context, &why, "", selection, expected).await;
 
         let count = source.write_all(context, &mut file, expected).await?;
@@ -92,7 +92,7 @@ impl Export {
         }
 
         self.report(context, count, &unknown);
-        Ok(status_of_shown(
+        Ok(lookup_status(
             context.status_of_list(count),
             count > 0,
             !unknown.is_empty(),
@@ -145,8 +145,8 @@ impl Export {
 struct ExportSource {
     filter: DeadLetterFilter,
     only: Option<Vec<Uuid>>,
-    admitted: Admitted,
-    form: Form,
+    admitted: AdmittedCases,
+    form: CopyFormat,
 }
 
 impl ExportSource {
@@ -167,10 +167,10 @@ impl ExportSource {
     async fn write_all(
         &self,
         context: &mut Context<'_>,
-        file: &mut Option<Destination>,
+        file: &mut Option<AtomicFile>,
         expected: Option<u64>,
     ) -> Result<u64> {
-        if self.form == Form::Csv {
+        if self.form == CopyFormat::Csv {
             let heading = csv_heading(context).await?;
             write(context, file, &heading)?;
         }
@@ -180,7 +180,7 @@ impl ExportSource {
             .then(|| context.console.progress("exporting dead letters", expected));
 
         let mut count = 0;
-        let mut next = Some(Place::default());
+        let mut next = Some(ExportCursor::default());
         while let Some(cursor) = next {
             let read = async |tx: &mut ReadTx<'_>| {
                 let only = self.only.as_deref();
@@ -199,7 +199,7 @@ impl ExportSource {
     }
 }
 
-fn write(context: &mut Context<'_>, file: &mut Option<Destination>, text: &str) -> Result<()> {
+fn write(context: &mut Context<'_>, file: &mut Option<AtomicFile>, text: &str) -> Result<()> {
     match file {
         Some(file) => file.write(text),
         None => context.console.print(text),

@@ -2,34 +2,34 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
-use crate::changes::verbs::dead_letters::Author;
-use crate::changes::verbs::dead_letters::give_up::giving_up;
-use crate::domain::change::Action;
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::give_up::give_up_verb;
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct GiveUp {
+pub struct DlqGiveUpArgs {
     #[command(flatten)]
-    selection: Selection<DeadLetterFlags>,
+    selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl GiveUp {
+impl DlqGiveUpArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = Author::of(context, Action::GiveUp, &self.change)?;
+        let author = NoteAuthor::for_action(context, ChangeAction::GiveUp, &self.change)?;
         let conclusion = self
             .selection
-            .run(context, &giving_up(author), &self.change)
+            .run(context, &give_up_verb(author), &self.change)
             .await?;
 
-        if conclusion.made.is_some() {
+        if conclusion.operation_id.is_some() {
             context.next_step(
                 "to delete old ones later",
                 &command!("dlq purge --older-than 90d"),

@@ -6,33 +6,35 @@ use clap::{Args, ValueEnum};
 
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::histogram::{Group, Histogram, Order, Tally, age_name};
+use crate::domain::histogram::{
+    HistogramBuilder, HistogramGroup, HistogramOrder, RowHistogram, age_name,
+};
 use crate::domain::signature::{normalized, signature};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::output::format::{InService, Kind};
-use crate::reporting::histogram::{self, Bar, GroupFlags, GroupListCommand};
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::output::format::{InService, ReportKind};
+use crate::reporting::histogram::{self, GroupLimitArgs, GroupListCommand, HistogramBar};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letters::counts::{self, CountBy, Counted};
+use crate::store::service::dead_letters::counts::{self, DeadLetterCount, DeadLetterCountBy};
 use crate::store::service::messages::tenants;
 
 #[derive(Args, Clone, Debug)]
 pub struct DlqHistogramArgs {
     /// Field to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
-    by: GroupBy,
+    by: DeadLetterGroupBy,
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     #[command(flatten)]
-    groups: GroupFlags,
+    groups: GroupLimitArgs,
 }
 
 /// What dead letters can be grouped by.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-enum GroupBy {
+enum DeadLetterGroupBy {
     /// Failure reason
     #[default]
     Reason,
@@ -52,21 +54,21 @@ enum GroupBy {
     Tenant,
 }
 
-impl GroupBy {
+impl DeadLetterGroupBy {
     fn name(self) -> &'static str {
         self.into()
     }
 
     /// The column that the database groups by. `None` for tenants, which have no column.
-    const fn column(self) -> Option<CountBy> {
+    const fn column(self) -> Option<DeadLetterCountBy> {
         Some(match self {
-            Self::Reason => CountBy::Reason,
-            Self::Type => CountBy::Type,
-            Self::Status => CountBy::Status,
-            Self::Generation => CountBy::Generation,
-            Self::Age => CountBy::Age,
-            Self::Signature => CountBy::Error,
-            Self::Stream => CountBy::Stream,
+            Self::Reason => DeadLetterCountBy::Reason,
+            Self::Type => DeadLetterCountBy::Type,
+            Self::Status => DeadLetterCountBy::Status,
+            Self::Generation => DeadLetterCountBy::Generation,
+            Self::Age => DeadLetterCountBy::Age,
+            Self::Signature => DeadLetterCountBy::Error,
+            Self::Stream => DeadLetterCountBy::Stream,
             Self::Tenant => return None,
         })
     }
@@ -85,10 +87,10 @@ impl GroupBy {
         }
     }
 
-    const fn order(self) -> Order {
+    const fn order(self) -> HistogramOrder {
         match self {
-            Self::Age => Order::Descending,
-            _ => Order::MostFirst,
+            Self::Age => HistogramOrder::Descending,
+            _ => HistogramOrder::MostFirst,
         }
     }
 
@@ -113,7 +115,10 @@ impl DlqHistogramArgs {
     /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let list = GroupListCommand {
-            command: format!("dlq list{}", self.filter.typed(self.by.flag().as_slice())),
+            command: format!(
+                "dlq list{}",
+                self.filter.format_flags(self.by.flag().as_slice())
+            ),
             flag: self.by.flag(),
         };
         let filter = self.filter.filter(&context.settings)?;
@@ -147,18 +152,18 @@ impl DlqHistogramArgs {
 async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    by: GroupBy,
+    by: DeadLetterGroupBy,
     limit: u32,
-) -> Result<Histogram> {
+) -> Result<RowHistogram> {
     // There can be as many streams as dead letters, so the database applies the limit.
-    let query_limit = (by == GroupBy::Stream).then_some(i64::from(limit));
+    let query_limit = (by == DeadLetterGroupBy::Stream).then_some(i64::from(limit));
 
-    let mut tally = Tally::default();
+    let mut tally = HistogramBuilder::default();
     let mut group_count = 0;
     let mut total = 0;
     match by.column() {
         Some(column) => {
-            let add = |counted: Counted| {
+            let add = |counted: DeadLetterCount| {
                 group_count = counted.groups;
                 total = counted.total;
                 tally.add(group(counted, by));
@@ -168,7 +173,7 @@ async fn count(
         None => tenants::count(tx, filter, |group| tally.add(group)).await?,
     }
 
-    let mut histogram = tally.histogram(by.order(), limit as usize);
+    let mut histogram = tally.build(by.order(), limit as usize);
     if query_limit.is_some() {
         histogram.group_count = group_count;
         histogram.total = total;
@@ -179,9 +184,9 @@ async fn count(
     Ok(histogram)
 }
 
-fn group(counted: Counted, by: GroupBy) -> Group {
+fn group(counted: DeadLetterCount, by: DeadLetterGroupBy) -> HistogramGroup {
     let (key, example) = match by {
-        GroupBy::Signature => {
+        DeadLetterGroupBy::Signature => {
             let error = counted.error.as_deref();
             let key = error
                 .and_then(signature)
@@ -192,7 +197,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         _ => (counted.key, None),
     };
 
-    Group {
+    HistogramGroup {
         key,
         example,
         count: counted.count,
@@ -202,7 +207,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
     }
 }
 
-pub static KIND: Kind<InService<Bar>> = histogram::kind(
+pub static KIND: ReportKind<InService<HistogramBar>> = histogram::kind(
     "dead-letter-histogram",
     "Dead letters that share a value of the grouped field",
 );

@@ -2,42 +2,42 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
-use crate::changes::verbs::dead_letters::hold::{HoldOptions, Holding};
-use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
-use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
-use crate::domain::change::Action;
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
+use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
+use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Hold {
+pub struct DlqHoldArgs {
     // Must come before the flattened flags, whose help heading carries over to later fields.
     /// Hold them only until the next deploy of the service
     #[arg(long)]
     until_deploy: bool,
     #[command(flatten)]
-    selection: Selection<DeadLetterFlags>,
+    selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
     guard: DispositionGuard,
     #[command(flatten)]
     handover: HandoverGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Hold {
+impl DlqHoldArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = Author::of(context, Action::Hold, &self.change)?;
-        let verb = Holding {
+        let author = NoteAuthor::for_action(context, ChangeAction::Hold, &self.change)?;
+        let verb = HoldVerb {
             options: HoldOptions {
                 until_deploy: self.until_deploy,
             },
             guard: self.guard,
-            handover: Handover::new(self.handover, &context.settings),
+            handover: HandoverChecks::new(self.handover, &context.settings),
             author,
         };
 

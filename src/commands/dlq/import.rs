@@ -3,18 +3,18 @@
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::verbs::dead_letters::Author;
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::import::validate::check_values;
-use crate::changes::verbs::import::{Importing, file, scan};
-use crate::changes::{self, Chosen};
-use crate::domain::change::Action;
+use crate::changes::verbs::import::{ImportVerb, file, scan};
+use crate::changes::{self, SelectedItems};
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -22,7 +22,7 @@ use crate::store::operator::bulk::Members;
                        can safely rerun an interrupted import with the same file. Importing does \
                        not run any messages; use `whizbang replay` for that."
 )]
-pub struct Import {
+pub struct DlqImportArgs {
     /// File created by `dlq export`; `-` reads standard input
     #[arg(value_name = "FILE")]
     file: String,
@@ -33,7 +33,7 @@ pub struct Import {
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
     /// Abort if the file contains more than N dead letters
     #[arg(long, value_name = "N", help_heading = "Many items")]
     max_items: Option<u64>,
@@ -48,9 +48,9 @@ pub struct Import {
     chunk: u32,
 }
 
-impl Import {
+impl DlqImportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = Author::of(context, Action::Import, &self.change)?;
+        let author = NoteAuthor::for_action(context, ChangeAction::Import, &self.change)?;
         let file = file::open(&self.file, context.console)?;
         let (lines, ids) = scan(context, &self.file, file).await?;
         let count = ids.len();
@@ -72,7 +72,7 @@ impl Import {
         }
 
         check_values(context, &self.file, &lines, &ids).await?;
-        let verb = Importing {
+        let verb = ImportVerb {
             lines,
             name: absolute_path(self.file),
             as_they_were: self.as_they_were,
@@ -80,12 +80,15 @@ impl Import {
             author,
         };
 
-        let bulk = BulkFlags {
+        let bulk = BulkArgs {
             max_items: self.max_items,
             chunk: Some(self.chunk),
-            ..BulkFlags::default()
+            ..BulkArgs::default()
         };
-        let chosen = Chosen::new(Members::Ids(ids), json!({"file": verb.name, "ids": count}));
+        let chosen = SelectedItems::new(
+            MemberSelection::Ids(ids),
+            json!({"file": verb.name, "ids": count}),
+        );
         changes::run(context, &verb, &chosen, &self.change, &bulk).await
     }
 }

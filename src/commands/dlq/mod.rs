@@ -32,54 +32,54 @@ use crate::session::context::Context;
 )]
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum DlqCommand {
     /// List dead letters, newest first
-    List(list::List),
+    List(list::DlqListArgs),
     /// Show dead letters in full, including earlier failures
-    Show(show::Show),
+    Show(show::DlqShowArgs),
     /// Group dead letters by error
-    Groups(groups::ByError),
+    Groups(groups::DlqGroupsArgs),
     /// Count dead letters by reason, type, tenant, age or stream
     Histogram(histogram::DlqHistogramArgs),
     /// Compare two dead letters, or one with its event
-    Diff(diff::Diff),
+    Diff(diff::DlqDiffArgs),
     /// Export complete dead letters to a file or pipe
-    Export(export::Export),
+    Export(export::DlqExportArgs),
     /// List dead letters that are due for automatic recovery
-    Due(due::Due),
+    Due(due::DlqDueArgs),
     /// List the service's canary campaigns for held dead letters
-    Campaigns(campaigns::Campaigns),
+    Campaigns(campaigns::DlqCampaignsArgs),
     /// Replay dead letters so that their messages run again
     ///
     /// A replayed message keeps its id, so a receiver that has already seen it drops it as a
     /// duplicate (within 30 days by default). A replayed inbox message goes behind any that are
     /// waiting in its stream.
-    Replay(Box<crate::commands::replay::Replay>),
+    Replay(Box<crate::commands::replay::ReplayArgs>),
     /// Edit a dead letter's body and send it as a new message
-    Edit(Box<edit::Edit>),
+    Edit(Box<edit::DlqEditArgs>),
     /// Stop the service from recovering dead letters
-    Hold(hold::Hold),
+    Hold(hold::DlqHoldArgs),
     /// Release a hold so that automatic recovery resumes
-    Unhold(unhold::Unhold),
+    Unhold(unhold::DlqUnholdArgs),
     /// Mark dead letters as given up, so they are never retried
-    GiveUp(give_up::GiveUp),
+    GiveUp(give_up::DlqGiveUpArgs),
     /// Ask the service to recover dead letters itself
-    RetryByService(retry_by_service::RetryByService),
+    RetryByService(retry_by_service::DlqRetryByServiceArgs),
     /// Import dead letters from a `dlq export` file
-    Import(import::Import),
+    Import(import::DlqImportArgs),
     /// Add a note to a dead letter
-    Note(note::Note),
+    Note(note::DlqNoteArgs),
     /// Trigger the recovery that the service runs after a deploy
-    Sweep(sweep::Sweep),
+    Sweep(sweep::DlqSweepArgs),
     /// Release dead letters the service holds for an error
-    ReleaseCohort(release_cohort::ReleaseCohort),
+    ReleaseCohort(release_cohort::DlqReleaseCohortArgs),
     /// Delete old dead letters that were recovered or given up
-    Purge(purge::Purge),
+    Purge(purge::DlqPurgeArgs),
     /// Restore dead letters deleted by `dlq purge`
-    Restore(restore::Restore),
+    Restore(restore::DlqRestoreArgs),
 }
 
-impl Command {
+impl DlqCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Campaigns(campaigns) => campaigns.run(context).await.map(Conclusion::from),

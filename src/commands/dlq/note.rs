@@ -4,13 +4,13 @@ use clap::Args;
 
 use crate::base::ids::parse_uuid;
 use crate::base::text::contains_control;
-use crate::changes::selection::Selection;
-use crate::changes::verbs::dead_letters::Author;
-use crate::changes::verbs::dead_letters::note::{NoteOptions, Noting};
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::note::{NoteOptions, NoteVerb};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 
@@ -20,33 +20,33 @@ use crate::session::context::Context;
     "Dead letter IDs, followed by a one-line note; `-` reads IDs from standard input. Without IDs, \
      applies to every dead letter that matches the filter"
 )))]
-pub struct Note {
+pub struct DlqNoteArgs {
     #[command(flatten)]
-    selection: Selection<DeadLetterFlags>,
+    selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Note {
+impl DlqNoteArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         let last_argument = self.selection.ids.pop().unwrap_or_default();
         let text = last_argument.trim().to_owned();
         validate(&text)?;
 
-        let author = Author::with_text(context, text.clone())?;
+        let author = NoteAuthor::with_text(context, text.clone())?;
         let first_id = self
             .selection
             .ids
             .first()
             .filter(|id| parse_uuid(id).is_ok())
             .cloned();
-        let verb = Noting {
+        let verb = NoteVerb {
             options: NoteOptions { text },
             author,
         };
         let conclusion = self.selection.run(context, &verb, &self.change).await?;
 
-        if conclusion.made.is_some()
+        if conclusion.operation_id.is_some()
             && let Some(id) = first_id
         {
             context.next_step("to read the notes", &command!("dlq show {id}"));

@@ -7,35 +7,35 @@ use clap::Args;
 use serde_json::json;
 
 use crate::base::time_input::parse_duration;
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::selection::Filter;
-use crate::changes::verbs::dead_letters::purge::{OwnerGuard, PurgeOptions, Purging};
-use crate::changes::{self, Chosen};
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::selection::ItemFilter;
+use crate::changes::verbs::dead_letters::purge::{OwnerGuard, PurgeOptions, PurgeVerb};
+use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 #[derive(Args, Clone, Debug)]
-pub struct Purge {
+pub struct DlqPurgeArgs {
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     /// How long purged dead letters can be restored with `dlq restore`
     #[arg(long, value_name = "DURATION", default_value = "30d", value_parser = parse_duration)]
     keep: Duration,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
     guard: OwnerGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Purge {
+impl DlqPurgeArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        if !self.filter.given().contains_key("older-than") {
+        if !self.filter.conditions_by_flag().contains_key("older-than") {
             return Err(Error::usage(
                 "purge requires --older-than because it only deletes old dead letters",
             )
@@ -49,14 +49,14 @@ impl Purge {
             json!({"filter": self.filter.recorded(&context.settings), "finished": true});
         self.filter.messages.refuse_empty_text()?;
 
-        let members = Members::Finished(Box::new(self.filter.filter(&context.settings)?));
-        let verb = Purging {
+        let members = MemberSelection::Finished(Box::new(self.filter.filter(&context.settings)?));
+        let verb = PurgeVerb {
             options: PurgeOptions {
                 keep_seconds: self.keep.as_secs(),
             },
             guard: self.guard,
         };
-        let chosen = Chosen::new(members, selection);
+        let chosen = SelectedItems::new(members, selection);
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

@@ -7,22 +7,22 @@ use clap::Args;
 use serde_json::json;
 
 use crate::base::time_input::parse_duration;
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::verbs::dead_letters::Author;
-use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, Releasing};
-use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
-use crate::changes::{self, Chosen};
-use crate::domain::change::Action;
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, ReleaseCohortVerb};
+use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::{self, SelectedItems};
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::campaigns;
 
 #[derive(Args, Clone, Debug)]
-pub struct ReleaseCohort {
+pub struct DlqReleaseCohortArgs {
     /// The service's error fingerprint, as shown by `whizbang dlq campaigns`
     #[arg(value_name = "FINGERPRINT")]
     fingerprint: String,
@@ -30,14 +30,14 @@ pub struct ReleaseCohort {
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = parse_duration)]
     stagger: Duration,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
     handover: HandoverGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl ReleaseCohort {
+impl DlqReleaseCohortArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.bulk.splits() {
             return Err(Error::usage(
@@ -47,7 +47,7 @@ impl ReleaseCohort {
         }
 
         let fingerprint = self.fingerprint.trim().to_owned();
-        let author = Author::of(context, Action::ReleaseCohort, &self.change)?;
+        let author = NoteAuthor::for_action(context, ChangeAction::ReleaseCohort, &self.change)?;
         let held = context
             .store
             .read(async |tx| campaigns::cohort(tx, &fingerprint).await)
@@ -64,8 +64,8 @@ impl ReleaseCohort {
 
         let selection = json!({"fingerprint": fingerprint});
         let stagger_seconds = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);
-        let handover = Handover::new(self.handover, &context.settings);
-        let verb = Releasing {
+        let handover = HandoverChecks::new(self.handover, &context.settings);
+        let verb = ReleaseCohortVerb {
             options: CohortOptions {
                 fingerprint,
                 stagger_seconds,
@@ -73,7 +73,7 @@ impl ReleaseCohort {
             handover,
             author,
         };
-        let chosen = Chosen::new(Members::Ids(held), selection);
+        let chosen = SelectedItems::new(MemberSelection::Ids(held), selection);
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

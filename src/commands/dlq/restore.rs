@@ -7,17 +7,17 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::verbs::dead_letters::restore::Restoring;
-use crate::changes::{self, Chosen};
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::verbs::dead_letters::restore::RestoreVerb;
+use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 #[derive(Args, Clone, Debug)]
-pub struct Restore {
+pub struct DlqRestoreArgs {
     /// ID of the purge operation, as shown by `audit list --action purge`
     #[arg(value_name = "OPERATION", value_parser = parse_uuid)]
     purge: Uuid,
@@ -25,22 +25,25 @@ pub struct Restore {
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     ids: Vec<Uuid>,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Restore {
+impl DlqRestoreArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let chosen = if self.ids.is_empty() {
-            Chosen::new(Members::Purged(self.purge), json!({"purge": self.purge}))
+            SelectedItems::new(
+                MemberSelection::Purged(self.purge),
+                json!({"purge": self.purge}),
+            )
         } else {
             let ids: BTreeSet<Uuid> = self.ids.into_iter().collect();
             let selection = json!({"purge": self.purge, "ids": ids.len()});
-            Chosen::new(Members::Ids(ids.into_iter().collect()), selection)
+            SelectedItems::new(MemberSelection::Ids(ids.into_iter().collect()), selection)
         };
 
-        let verb = Restoring { purge: self.purge };
+        let verb = RestoreVerb { purge: self.purge };
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

@@ -2,42 +2,42 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
-use crate::changes::verbs::dead_letters::retry_by_service::Retrying;
-use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
-use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
-use crate::domain::change::Action;
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::retry_by_service::RetryByServiceVerb;
+use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
+use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
-use crate::flags::time::Moment;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
+use crate::flags::time::FutureTime;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct RetryByService {
+pub struct DlqRetryByServiceArgs {
     // Must come before the flattened flags, whose help heading carries over to later fields.
     /// When the service should recover them, such as `+2h` [default: now]
     #[arg(long, value_name = "TIME")]
     at: Option<String>,
     #[command(flatten)]
-    selection: Selection<DeadLetterFlags>,
+    selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
     guard: DispositionGuard,
     #[command(flatten)]
     handover: HandoverGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl RetryByService {
+impl DlqRetryByServiceArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let at = Moment::new("--at", self.at, "omit it to retry now")?;
-        let author = Author::of(context, Action::RetryByService, &self.change)?;
-        let verb = Retrying {
+        let at = FutureTime::new("--at", self.at, "omit it to retry now")?;
+        let author = NoteAuthor::for_action(context, ChangeAction::RetryByService, &self.change)?;
+        let verb = RetryByServiceVerb {
             at,
             guard: self.guard,
-            handover: Handover::new(self.handover, &context.settings),
+            handover: HandoverChecks::new(self.handover, &context.settings),
             author,
         };
 

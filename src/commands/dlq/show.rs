@@ -7,37 +7,38 @@ use uuid::Uuid;
 
 use super::list::{next_at, next_cell};
 use crate::base::text::{counted, first_line};
-use crate::changes::Subject;
-use crate::changes::verbs::replay::{Outlook, outlooks};
-use crate::domain::campaign::Cohort;
-use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
+use crate::changes::ItemSubject;
+use crate::changes::verbs::replay::{ReplayOutlook, outlooks};
+use crate::domain::campaign::HeldCohort;
+use crate::domain::dead_letter::{DeadLetter, NextRecovery, RecoveryRules};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::tables::table_name;
 use crate::error::{ExitStatus, Result};
-use crate::flags::ids::{IdArgs, NamedIds, status_of_shown};
+use crate::flags::ids::{IdArgs, NamedIds, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, InService, Kind, Lookup, Shape, Summary, short_error, short_type,
+    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_error,
+    short_type,
 };
 use crate::output::terminal::output_failure;
 use crate::reporting::listing::placeholder;
-use crate::reporting::next_steps::{self, Step};
+use crate::reporting::next_steps::{self, NextStep};
 use crate::reporting::other_ids;
-use crate::reporting::payload::{Payload, PayloadFlags};
+use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::verdicts::signature_cell;
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::service::dead_letters::campaigns;
-use crate::store::service::dead_letters::incarnations::{self, Copy, OtherSchemaCopies};
+use crate::store::service::dead_letters::incarnations::{self, OtherSchemaCopies, OtherSchemaCopy};
 use crate::store::service::messages::bodies::StoredBody;
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct DlqShowArgs {
     #[command(flatten)]
     ids: IdArgs,
     #[command(flatten)]
-    payload: PayloadFlags,
+    payload: PayloadArgs,
 }
 
 /// What one service has on the requested dead letters.
@@ -45,19 +46,19 @@ struct ServiceLetters {
     service: String,
     home: String,
     recovery: RecoveryRules,
-    incarnations: Vec<Decoded<Incarnation>>,
+    incarnations: Vec<DecodedRow<Incarnation>>,
     stacks: BTreeMap<String, Vec<String>>,
     envelopes: BTreeMap<Uuid, StoredBody>,
     elsewhere: OtherSchemaCopies,
     /// For each dead letter, the campaign for its error and whether it is one of the probes.
-    campaigns: BTreeMap<Uuid, (Cohort, bool)>,
+    campaigns: BTreeMap<Uuid, (HeldCohort, bool)>,
 }
 
-impl Show {
+impl DlqShowArgs {
     /// Shows all dead letters of each message, newest first.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
-        let payload = self.payload.wanted(context)?;
+        let payload = self.payload.formatter(context)?;
         let ids = &named.ids;
         let with_bodies = payload.is_some();
         let found = context
@@ -77,7 +78,7 @@ impl Show {
         let unknown = unknown_id_warnings(context, &named, &report.found_ids).await?;
 
         let any_found = !report.rows.is_empty();
-        let why = self.payload.look.why(&context.settings);
+        let why = self.payload.look.action_reason(&context.settings);
         report.viewed.record(context, &why).await;
         let status = print(context, report.rows)?;
 
@@ -85,31 +86,31 @@ impl Show {
             context.console.warn(warning);
         }
         next_steps::print(context.console, &report.steps);
-        Ok(status_of_shown(status, any_found, !unknown.is_empty()))
+        Ok(lookup_status(status, any_found, !unknown.is_empty()))
     }
 }
 
 /// Everything that the command prints and records, collected from all services.
 #[derive(Default)]
 struct LetterReport {
-    rows: Vec<InService<Decoded<LetterDetails>>>,
+    rows: Vec<InService<DecodedRow<LetterDetails>>>,
     /// The ids of the dead letters in `rows`, and of their messages.
     found_ids: BTreeSet<Uuid>,
     viewed: ViewedMessages,
     warnings: Vec<String>,
-    steps: Vec<Step>,
+    steps: Vec<NextStep>,
 }
 
 impl LetterReport {
     fn add(
         &mut self,
         mut letters: ServiceLetters,
-        replays: &BTreeMap<Uuid, Outlook>,
-        payload: Option<&Payload>,
+        replays: &BTreeMap<Uuid, ReplayOutlook>,
+        payload: Option<&PayloadFormatter>,
     ) {
         for row in std::mem::take(&mut letters.incarnations) {
             let row = match row {
-                Decoded::Read(incarnation) => {
+                DecodedRow::Read(incarnation) => {
                     let id = incarnation.letter.dead_letter_id;
                     let message_id = incarnation.letter.source_id;
                     self.found_ids.extend([id, message_id]);
@@ -122,15 +123,15 @@ impl LetterReport {
                     if self.steps.is_empty() {
                         self.steps = details.suggestions(&letters.service);
                     }
-                    Decoded::Read(details)
+                    DecodedRow::Read(details)
                 }
-                Decoded::Unreadable(unreadable) => {
+                DecodedRow::Unreadable(unreadable) => {
                     self.found_ids.insert(unreadable.id);
                     self.warnings.push(format!(
                         "dead letter {} could not be read: {}",
                         unreadable.id, unreadable.why
                     ));
-                    Decoded::Unreadable(unreadable)
+                    DecodedRow::Unreadable(unreadable)
                 }
             };
             self.rows.push(InService::new(&letters.home, row));
@@ -149,15 +150,15 @@ impl LetterReport {
 async fn replay_outlooks(
     context: &mut Context<'_>,
     found: &[ServiceLetters],
-) -> Result<BTreeMap<Uuid, Outlook>> {
-    let columns = context.console.layout().shown(&KIND)?;
-    if !columns.needs(Lookup::ReplayPlan) {
+) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
+    let columns = context.console.layout().select_columns(&KIND)?;
+    if !columns.needs(ColumnLookup::ReplayPlan) {
         return Ok(BTreeMap::new());
     }
 
     let mut ids = Vec::new();
     for letters in found {
-        for row in letters.incarnations.iter().filter_map(Decoded::as_read) {
+        for row in letters.incarnations.iter().filter_map(DecodedRow::as_read) {
             ids.push((letters.service.clone(), row.letter.dead_letter_id));
         }
     }
@@ -190,17 +191,17 @@ async fn unknown_id_warnings(
 }
 
 async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<ServiceLetters> {
-    let incarnations = incarnations::of_messages(tx, ids, true).await?;
+    let incarnations = incarnations::for_messages(tx, ids, true).await?;
     let dead_letters: Vec<Uuid> = incarnations
         .iter()
         .map(|row| match row {
-            Decoded::Read(row) => row.letter.dead_letter_id,
-            Decoded::Unreadable(unreadable) => unreadable.id,
+            DecodedRow::Read(row) => row.letter.dead_letter_id,
+            DecodedRow::Unreadable(unreadable) => unreadable.id,
         })
         .collect();
 
     let mut stacks = BTreeMap::new();
-    for row in incarnations.iter().filter_map(Decoded::as_read) {
+    for row in incarnations.iter().filter_map(DecodedRow::as_read) {
         if let Some(id) = &row.stack_id
             && !stacks.contains_key(id)
         {
@@ -212,7 +213,7 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
         service: tx.capabilities().service.clone(),
         home: tx.capabilities().dead_letter_home().to_owned(),
         recovery: tx.capabilities().recovery(),
-        campaigns: campaigns::of_dead_letters(tx, &dead_letters, true).await?,
+        campaigns: campaigns::by_dead_letter(tx, &dead_letters, true).await?,
         incarnations,
         stacks,
         envelopes: if with_bodies {
@@ -231,21 +232,21 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
 /// A dead letter with everything that was looked up about it.
 pub struct LetterDetails {
     incarnation: Incarnation,
-    next: Next,
-    replay: Option<Outlook>,
-    copies: Option<Vec<Copy>>,
-    campaign: Option<(Cohort, bool)>,
+    next: NextRecovery,
+    replay: Option<ReplayOutlook>,
+    copies: Option<Vec<OtherSchemaCopy>>,
+    campaign: Option<(HeldCohort, bool)>,
     stack: Option<Vec<String>>,
     stored: StoredBody,
-    payload: Option<Payload>,
+    payload: Option<PayloadFormatter>,
 }
 
 impl LetterDetails {
     fn new(
         incarnation: Incarnation,
         letters: &mut ServiceLetters,
-        payload: Option<&Payload>,
-        replay: Option<&Outlook>,
+        payload: Option<&PayloadFormatter>,
+        replay: Option<&ReplayOutlook>,
     ) -> Self {
         let id = incarnation.letter.dead_letter_id;
         let stack = incarnation
@@ -271,7 +272,8 @@ impl LetterDetails {
 
     fn summary(&self) -> String {
         let letter = self.letter();
-        let Subject { name, error } = Subject::of_letter(letter, letter.error_text.clone());
+        let ItemSubject { name, error } =
+            ItemSubject::from_dead_letter(letter, letter.error_text.clone());
         let error = error
             .as_deref()
             .map(first_line)
@@ -325,23 +327,23 @@ impl LetterDetails {
     }
 
     /// The commands to suggest if this is the first dead letter that is shown.
-    fn suggestions(&self, service: &str) -> Vec<Step> {
+    fn suggestions(&self, service: &str) -> Vec<NextStep> {
         let id = self.letter().dead_letter_id;
         let message_id = self.letter().source_id;
 
         let mut steps = Vec::new();
         if self.replay.as_ref().is_some_and(|replay| replay.replayable) {
-            steps.push(("replay it", command!("replay {id}").of(service)));
+            steps.push(("replay it", command!("replay {id}").for_service(service)));
         }
         if self.payload.is_none() {
             steps.push((
                 "view the payload",
-                command!("dlq show {id} --payload").of(service),
+                command!("dlq show {id} --payload").for_service(service),
             ));
         }
         steps.push((
             "trace the message",
-            command!("message show {message_id}").of(service),
+            command!("message show {message_id}").for_service(service),
         ));
         steps
     }
@@ -350,7 +352,7 @@ impl LetterDetails {
 /// Prints the dead letters, with a placeholder for each unreadable one.
 fn print(
     context: &mut Context<'_>,
-    rows: Vec<InService<Decoded<LetterDetails>>>,
+    rows: Vec<InService<DecodedRow<LetterDetails>>>,
 ) -> Result<ExitStatus> {
     context.adopt_server_clock();
     let status = context.status_of_list(rows.len() as u64);
@@ -358,8 +360,8 @@ fn print(
     let mut writer = context.console.report(&KIND)?;
     for InService { service, row } in rows {
         let written = match row {
-            Decoded::Read(details) => writer.row(&KIND, &InService::new(service, details)),
-            Decoded::Unreadable(unreadable) => {
+            DecodedRow::Read(details) => writer.row(&KIND, &InService::new(service, details)),
+            DecodedRow::Unreadable(unreadable) => {
                 writer.cells(placeholder(&KIND, &unreadable, &service, Vec::new()))
             }
         };
@@ -373,7 +375,7 @@ fn print(
     Ok(status)
 }
 
-fn describe_copy(copy: &Copy) -> String {
+fn describe_copy(copy: &OtherSchemaCopy) -> String {
     let state = if copy.recovered {
         "recovered"
     } else {
@@ -382,163 +384,163 @@ fn describe_copy(copy: &Copy) -> String {
     format!("{} ({state})", copy.schema)
 }
 
-pub static KIND: Kind<InService<LetterDetails>> = Kind {
+pub static KIND: ReportKind<InService<LetterDetails>> = ReportKind {
     name: "dead-letter",
     version: 1,
     doc: "One dead letter in full",
     columns: &[
         InService::SERVICE,
         Column::new("summary", "what failed, when and with which error")
-            .drawn()
+            .table_only()
             .headline()
-            .shows(|row| row.summary().into()),
+            .with_cell(|row| row.summary().into()),
         Column::new("dead_letter_id", "dead letter ID")
-            .shows(|row| row.letter().dead_letter_id.into()),
+            .with_cell(|row| row.letter().dead_letter_id.into()),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",
         )
-        .shows(|row| row.letter().source_id.into()),
+        .with_cell(|row| row.letter().source_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .shows(|row| table_name(&row.letter().source_table).into()),
+            .with_cell(|row| table_name(&row.letter().source_table).into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",
         )
-        .shows(|row| row.letter().message_type.clone().into()),
-        Column::new("stream_id", "stream ID").shows(|row| row.letter().stream_id.into()),
+        .with_cell(|row| row.letter().message_type.clone().into()),
+        Column::new("stream_id", "stream ID").with_cell(|row| row.letter().stream_id.into()),
         Column::new("destination", "destination of an outbox message")
-            .shows(|row| row.letter().destination.clone().into()),
+            .with_cell(|row| row.letter().destination.clone().into()),
         Column::new("perspective_name", "perspective name, for a projection")
-            .shows(|row| row.letter().perspective_name.clone().into()),
+            .with_cell(|row| row.letter().perspective_name.clone().into()),
         Column::new("event_id", "ID of the event, for a projection")
-            .shows(|row| row.incarnation.event_id.into()),
+            .with_cell(|row| row.incarnation.event_id.into()),
         Column::new(
             "at_most_once",
             "the schedule, if the message is a scheduled occurrence that must run at most once",
         )
-        .shows(|row| row.incarnation.at_most_once.clone().into()),
+        .with_cell(|row| row.incarnation.at_most_once.clone().into()),
         Column::new("failure_reason", "why the message was dead-lettered")
-            .shows(|row| row.letter().failure_reason.to_string().into()),
+            .with_cell(|row| row.letter().failure_reason.to_string().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered")
-            .shows(|row| row.letter().attempts.into()),
+            .with_cell(|row| row.letter().attempts.into()),
         Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .labelled("Dead-lettered")
-            .shows(|row| row.letter().dead_lettered_at.into()),
+            .with_label("Dead-lettered")
+            .with_cell(|row| row.letter().dead_lettered_at.into()),
         Column::new(
             "dead_lettered_by",
             "instance that dead-lettered the message; null if an operator did",
         )
-        .wide()
-        .shows(|row| row.letter().dead_lettered_by.into()),
+        .wide_only()
+        .with_cell(|row| row.letter().dead_lettered_by.into()),
         Column::new(
             "generation",
             "service build that was running when it was dead-lettered",
         )
-        .shows(|row| row.letter().generation.clone().into()),
+        .with_cell(|row| row.letter().generation.clone().into()),
         Column::new("status", "pending, recovering, held, recovered or given-up")
-            .shows(|row| row.letter().recovery_status.to_string().into()),
+            .with_cell(|row| row.letter().recovery_status.to_string().into()),
         Column::new(
             "next",
             "what happens next: service (automatic recovery), held, held-until-deploy, \
              held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
              started but did not finish), given-up, done or unknown",
         )
-        .labelled("Recovery")
-        .shows(|row| next_cell(row.next)),
+        .with_label("Recovery")
+        .with_cell(|row| next_cell(row.next)),
         Column::new(
             "next_at",
             "when the service will recover it; if next is service, null means at the next scan",
         )
-        .ahead()
-        .wide()
-        .shows(|row| next_at(row.next).into()),
+        .future_time()
+        .wide_only()
+        .with_cell(|row| next_at(row.next).into()),
         Column::new(
             "outlook",
             "description of what the service will do with it automatically",
         )
-        .lead()
-        .labelled("What's next")
-        .shows(|row| row.outlook().into()),
+        .leading()
+        .with_label("What's next")
+        .with_cell(|row| row.outlook().into()),
         Column::new(
             "never_ran",
             "true if maintenance marked it as recovered without running it; otherwise null",
         )
-        .shows(|row| row.incarnation.never_ran().then_some(true).into()),
+        .with_cell(|row| row.incarnation.never_ran().then_some(true).into()),
         Column::new(
             "replay",
             "what `replay` would do without extra flags, or why it would refuse; null if this \
              could not be determined",
         )
-        .lead()
-        .needs(Lookup::ReplayPlan)
-        .shows(|row| row.replay.as_ref().map(Outlook::sentence).into()),
+        .leading()
+        .requires_lookup(ColumnLookup::ReplayPlan)
+        .with_cell(|row| row.replay.as_ref().map(ReplayOutlook::sentence).into()),
         Column::new("recovery_attempts", "number of recovery attempts")
-            .wide()
-            .shows(|row| row.letter().recovery_attempts.into()),
+            .wide_only()
+            .with_cell(|row| row.letter().recovery_attempts.into()),
         Column::new("last_recovery_at", "when the last recovery started")
-            .shows(|row| row.incarnation.last_recovery_at.into()),
+            .with_cell(|row| row.incarnation.last_recovery_at.into()),
         Column::new("recovered_at", "when it was recovered")
-            .shows(|row| row.letter().recovered_at.into()),
+            .with_cell(|row| row.letter().recovered_at.into()),
         Column::new(
             "retried_on_generations",
             "service builds on which it was retried",
         )
-        .labelled("Retried on")
-        .shows(|row| row.incarnation.retried_on_generations.clone().into()),
+        .with_label("Retried on")
+        .with_cell(|row| row.incarnation.retried_on_generations.clone().into()),
         Column::new("disposition", "the operator's decision")
-            .wide()
-            .shows(|row| row.letter().disposition.to_string().into()),
+            .wide_only()
+            .with_cell(|row| row.letter().disposition.to_string().into()),
         Column::new("operator_actor", "the last operator to act on it")
-            .labelled("Operator")
-            .shows(|row| row.incarnation.operator_actor.clone().into()),
+            .with_label("Operator")
+            .with_cell(|row| row.incarnation.operator_actor.clone().into()),
         Column::new("operator_notes", "notes added by operators")
-            .labelled("Notes")
-            .shows(|row| row.incarnation.operator_notes.clone().into()),
+            .with_label("Notes")
+            .with_cell(|row| row.incarnation.operator_notes.clone().into()),
         Column::new(
             "also_in",
             "other schemas that contain the same dead letter, and whether it was recovered there",
         )
-        .shows(|row| row.copies().into()),
+        .with_cell(|row| row.copies().into()),
         Column::new(
             "envelope_bytes",
             "size of the stored envelope on disk, in bytes",
         )
-        .wide()
-        .shows(|row| row.incarnation.body_bytes.into()),
+        .wide_only()
+        .with_cell(|row| row.incarnation.body_bytes.into()),
         Column::new(
             "signature",
             "error signature, computed from the first 4,000 characters",
         )
-        .shows(|row| signature_cell(row.letter().error_text.as_deref())),
+        .with_cell(|row| signature_cell(row.letter().error_text.as_deref())),
         Column::new("fingerprint", "error fingerprint computed by the service")
-            .wide()
-            .shows(|row| row.letter().error_fingerprint.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.letter().error_fingerprint.clone().into()),
         Column::new(
             "campaign",
             "verdict, build and status of the service's latest canary campaign for this error; \
              null if there is none",
         )
-        .shows(|row| row.campaign().into()),
+        .with_cell(|row| row.campaign().into()),
         Column::new("error", "full error text")
-            .shows(|row| row.incarnation.whole_error.clone().into()),
+            .with_cell(|row| row.incarnation.whole_error.clone().into()),
         Column::new(
             "stack",
             "stack frames that the service stored separately, innermost first",
         )
-        .shows(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
+        .with_cell(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
         Column::new(
             "envelope",
             "the body with its metadata; only with --payload (redacted) or --raw (as stored)",
         )
-        .shows(|row| row.payload_cell(row.stored.body.as_ref())),
+        .with_cell(|row| row.payload_cell(row.stored.body.as_ref())),
         Column::new(
             "metadata",
             "metadata of the dead letter itself; only with --payload or --raw",
         )
-        .shows(|row| row.payload_cell(row.stored.metadata.as_ref())),
+        .with_cell(|row| row.payload_cell(row.stored.metadata.as_ref())),
     ],
     id: "dead_letter_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -5,39 +5,39 @@ use clap::Args;
 use serde_json::json;
 
 use crate::base::text::contains_control;
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::selection::Filter;
-use crate::changes::verbs::dead_letters::Author;
-use crate::changes::verbs::dead_letters::sweep::{SweepOptions, Sweeping};
-use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
-use crate::changes::{self, Chosen};
-use crate::domain::change::Action;
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::selection::ItemFilter;
+use crate::changes::verbs::dead_letters::NoteAuthor;
+use crate::changes::verbs::dead_letters::sweep::{SweepOptions, SweepVerb};
+use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::{self, SelectedItems};
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("generations", |arg| arg.long("died-under")))]
-pub struct Sweep {
+pub struct DlqSweepArgs {
     /// Service build to run the sweep for; dead letters already swept for this build are left
     /// unchanged
     #[arg(long, value_name = "TAG")]
     generation: String,
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
     handover: HandoverGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Sweep {
+impl DlqSweepArgs {
     /// Without a filter, sweeps everything that the service's own sweep would take.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
@@ -49,13 +49,13 @@ impl Sweep {
             );
         }
 
-        let author = Author::of(context, Action::Sweep, &self.change)?;
+        let author = NoteAuthor::for_action(context, ChangeAction::Sweep, &self.change)?;
         let selection =
             json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
 
         let filter = self.filter.filter(&context.settings)?;
-        let members = Members::Swept(Box::new(filter), generation.clone());
+        let members = MemberSelection::Swept(Box::new(filter), generation.clone());
 
         context.console.warn(&format!(
             "the service requeues recovered messages at the end of their streams, and Whizbang \
@@ -64,12 +64,12 @@ impl Sweep {
             command!("replay")
         ));
 
-        let verb = Sweeping {
+        let verb = SweepVerb {
             options: SweepOptions { generation },
-            handover: Handover::new(self.handover, &context.settings),
+            handover: HandoverChecks::new(self.handover, &context.settings),
             author,
         };
-        let chosen = Chosen::new(members, selection);
+        let chosen = SelectedItems::new(members, selection);
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

@@ -2,35 +2,35 @@
 
 use clap::Args;
 
-use crate::changes::selection::Selection;
-use crate::changes::verbs::dead_letters::unhold::Unholding;
-use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
-use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
-use crate::domain::change::Action;
+use crate::changes::selection::SelectionArgs;
+use crate::changes::verbs::dead_letters::unhold::UnholdVerb;
+use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
+use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::domain::change::ChangeAction;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::filters::DeadLetterFlags;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Unhold {
+pub struct DlqUnholdArgs {
     #[command(flatten)]
-    selection: Selection<DeadLetterFlags>,
+    selection: SelectionArgs<DeadLetterFilterArgs>,
     #[command(flatten)]
     guard: DispositionGuard,
     #[command(flatten)]
     handover: HandoverGuard,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Unhold {
+impl DlqUnholdArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let author = Author::of(context, Action::Unhold, &self.change)?;
-        let verb = Unholding {
+        let author = NoteAuthor::for_action(context, ChangeAction::Unhold, &self.change)?;
+        let verb = UnholdVerb {
             guard: self.guard,
-            handover: Handover::new(self.handover, &context.settings),
+            handover: HandoverChecks::new(self.handover, &context.settings),
             author,
         };
         self.selection.run(context, &verb, &self.change).await

@@ -1,11 +1,11 @@
 //! A finding of `doctor`, and the report of all of them.
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::output::format::{Column, Kind, Shape};
+use crate::output::format::{Column, ReportKind, ReportShape};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Status {
+pub enum DoctorStatus {
     Ok,
     /// Worth knowing.
     Note,
@@ -15,23 +15,23 @@ pub enum Status {
     Problem,
 }
 
-impl Status {
+impl DoctorStatus {
     fn name(self) -> &'static str {
         self.into()
     }
 }
 
 #[derive(Clone, Debug)]
-pub struct Finding {
-    pub status: Status,
+pub struct DoctorFinding {
+    pub status: DoctorStatus,
     check: &'static str,
     service: Option<String>,
     text: String,
     remedies: Vec<String>,
 }
 
-impl Finding {
-    pub fn new(status: Status, check: &'static str, text: impl Into<String>) -> Self {
+impl DoctorFinding {
+    pub fn new(status: DoctorStatus, check: &'static str, text: impl Into<String>) -> Self {
         Self {
             status,
             check,
@@ -42,19 +42,19 @@ impl Finding {
     }
 
     pub fn ok(check: &'static str, text: impl Into<String>) -> Self {
-        Self::new(Status::Ok, check, text)
+        Self::new(DoctorStatus::Ok, check, text)
     }
 
     pub fn note(check: &'static str, text: impl Into<String>) -> Self {
-        Self::new(Status::Note, check, text)
+        Self::new(DoctorStatus::Note, check, text)
     }
 
     pub fn warning(check: &'static str, text: impl Into<String>) -> Self {
-        Self::new(Status::Warning, check, text)
+        Self::new(DoctorStatus::Warning, check, text)
     }
 
     pub fn problem(check: &'static str, text: impl Into<String>) -> Self {
-        Self::new(Status::Problem, check, text)
+        Self::new(DoctorStatus::Problem, check, text)
     }
 
     #[must_use]
@@ -70,7 +70,7 @@ impl Finding {
     }
 
     #[must_use]
-    pub fn of(mut self, service: &str) -> Self {
+    pub fn in_service(mut self, service: &str) -> Self {
         self.service = Some(service.to_owned());
         self
     }
@@ -78,7 +78,10 @@ impl Finding {
 
 /// Turns a failed check into a finding so that the others still run. Only an unavailable server
 /// (exit code 8) remains an error.
-pub fn isolated(check: &'static str, result: Result<Vec<Finding>>) -> Result<Vec<Finding>> {
+pub fn isolated(
+    check: &'static str,
+    result: Result<Vec<DoctorFinding>>,
+) -> Result<Vec<DoctorFinding>> {
     match result {
         Ok(findings) => Ok(findings),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
@@ -86,27 +89,27 @@ pub fn isolated(check: &'static str, result: Result<Vec<Finding>>) -> Result<Vec
     }
 }
 
-fn failed(check: &'static str, error: &Error) -> Finding {
+fn failed(check: &'static str, error: &Error) -> DoctorFinding {
     let text = format!("could not be checked: {}", error.with_causes());
-    Finding::problem(check, text).remedies(error.hints())
+    DoctorFinding::problem(check, text).remedies(error.hints())
 }
 
-pub static KIND: Kind<Finding> = Kind {
+pub static KIND: ReportKind<DoctorFinding> = ReportKind {
     name: "finding",
     version: 1,
     doc: "One finding about the server, the session or a service",
     columns: &[
         Column::new("status", "ok, note, warning or problem")
-            .shows(|finding| finding.status.name().into()),
-        Column::new("check", "stable name of the check").shows(|finding| finding.check.into()),
-        Column::service().shows(|finding| finding.service.clone().into()),
+            .with_cell(|finding| finding.status.name().into()),
+        Column::new("check", "stable name of the check").with_cell(|finding| finding.check.into()),
+        Column::service().with_cell(|finding| finding.service.clone().into()),
         Column::new("finding", "description of the finding")
-            .shows(|finding| finding.text.clone().into()),
+            .with_cell(|finding| finding.text.clone().into()),
         Column::new("remedies", "suggested fixes, as text or statements to run")
-            .shows(|finding| finding.remedies.clone().into()),
+            .with_cell(|finding| finding.remedies.clone().into()),
     ],
     id: "check",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[
         ("ok", "number of checks that passed"),
         ("note", "number of informational findings"),

@@ -2,18 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use super::finding::Finding;
+use super::finding::DoctorFinding;
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::ReadTx;
-use crate::store::service::schema::privileges::{self, ConfiguredSql, Privilege, Purpose};
+use crate::store::service::schema::privileges::{self, ConfiguredSql, Privilege, RolePurpose};
 
 const CHECK: &str = "privileges";
 
-pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Finding>> {
+pub async fn check(
+    tx: &mut ReadTx<'_>,
+    configured: &[ConfiguredSql<'_>],
+) -> Result<Vec<DoctorFinding>> {
     let role = privileges::role(tx).await?;
     let needed = privileges::needed(tx, configured).await?;
-    let purposes = Purpose::of_role(&needed);
+    let purposes = RolePurpose::for_role(&needed);
     let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) =
         needed.iter().partition(|privilege| {
             purposes
@@ -25,21 +28,24 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
 
     let mut findings = Vec::new();
     if !allowed.is_empty() {
-        findings.push(Finding::ok(CHECK, format!("allowed: {}", list(&allowed))));
+        findings.push(DoctorFinding::ok(
+            CHECK,
+            format!("allowed: {}", list(&allowed)),
+        ));
     }
 
     let incomplete = verbs(expected.iter().copied().filter(|privilege| !privilege.held));
     if !incomplete.is_empty() {
         let text = format!("missing grants for: {}", list(&incomplete));
         let statements = privileges::missing(expected.into_iter(), &role);
-        findings.push(Finding::warning(CHECK, text).remedies(statements));
+        findings.push(DoctorFinding::warning(CHECK, text).remedies(statements));
     }
 
-    if purposes.contains(&Purpose::Acting) {
+    if purposes.contains(&RolePurpose::Acting) {
         return Ok(findings);
     }
-    if purposes.contains(&Purpose::Requesting) {
-        findings.push(Finding::ok(
+    if purposes.contains(&RolePurpose::Requesting) {
+        findings.push(DoctorFinding::ok(
             CHECK,
             "this role has no write access and submits changes to a runner",
         ));
@@ -47,7 +53,7 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
         let grants = command!("migrate grants --role NAME");
         let text =
             format!("this role can't change messages; run {grants} to print the required grants");
-        findings.push(Finding::ok(CHECK, text));
+        findings.push(DoctorFinding::ok(CHECK, text));
     }
 
     Ok(findings)

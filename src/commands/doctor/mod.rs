@@ -9,4 +9,4 @@ mod service;
 mod visibility;
 
 pub use finding::KIND;
-pub use run::Doctor;
+pub use run::DoctorArgs;

@@ -5,10 +5,10 @@ use std::cmp::Reverse;
 use clap::Args;
 use serde_json::json;
 
-use super::finding::{Finding, KIND, Status, isolated};
+use super::finding::{DoctorFinding, DoctorStatus, KIND, isolated};
 use super::{server, service};
 use crate::base::text::counted;
-use crate::domain::scope::Scope;
+use crate::domain::scope::ServiceScope;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::format::Summary;
@@ -17,9 +17,9 @@ use crate::store::operator::migrate;
 use crate::store::service::schema::capabilities::run_migrations;
 
 #[derive(Args, Clone, Debug)]
-pub struct Doctor {}
+pub struct DoctorArgs {}
 
-impl Doctor {
+impl DoctorArgs {
     /// Prints all findings. Once connected, it exits with 0 whatever it finds.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut findings = server::check(context).await?;
@@ -28,8 +28,8 @@ impl Doctor {
             .read_bare(async |tx| Ok(tx.capabilities().clone()))
             .await?;
         let services = match context.store.scope() {
-            Scope::Named(schemas) => schemas.clone(),
-            Scope::Only | Scope::All => capabilities.services.clone(),
+            ServiceScope::Named(schemas) => schemas.clone(),
+            ServiceScope::Only | ServiceScope::All => capabilities.services.clone(),
         };
         findings.push(found_services(&capabilities.services));
 
@@ -41,7 +41,11 @@ impl Doctor {
 
         for name in &services {
             let service_findings = service::check(context, name).await?;
-            findings.extend(service_findings.into_iter().map(|finding| finding.of(name)));
+            findings.extend(
+                service_findings
+                    .into_iter()
+                    .map(|finding| finding.in_service(name)),
+            );
         }
 
         context.console.layout_mut().several_services = services.len() > 1;
@@ -50,13 +54,13 @@ impl Doctor {
     }
 }
 
-fn summary(findings: &[Finding]) -> Summary {
+fn summary(findings: &[DoctorFinding]) -> Summary {
     let mut summary = Summary::new();
     for (key, status) in [
-        ("ok", Status::Ok),
-        ("note", Status::Note),
-        ("warning", Status::Warning),
-        ("problem", Status::Problem),
+        ("ok", DoctorStatus::Ok),
+        ("note", DoctorStatus::Note),
+        ("warning", DoctorStatus::Warning),
+        ("problem", DoctorStatus::Problem),
     ] {
         let count = findings
             .iter()
@@ -67,10 +71,10 @@ fn summary(findings: &[Finding]) -> Summary {
     summary
 }
 
-fn found_services(services: &[String]) -> Finding {
+fn found_services(services: &[String]) -> DoctorFinding {
     let list = services.join(", ");
     match services.len() {
-        0 => Finding::problem(
+        0 => DoctorFinding::problem(
             "services",
             "no Whizbang service found in this database (no schema has a wh_outbox table)",
         )
@@ -82,28 +86,28 @@ fn found_services(services: &[String]) -> Finding {
             "run {} to create a Whizbang schema in an empty database",
             command!("migrate run --stand-alone")
         )),
-        1 => Finding::ok("services", format!("one service: {list}")),
-        count => Finding::note("services", format!("{count} services: {list}"))
+        1 => DoctorFinding::ok("services", format!("one service: {list}")),
+        count => DoctorFinding::note("services", format!("{count} services: {list}"))
             .remedy("choose one with `--schema`; read-only commands also accept `--all-schemas`"),
     }
 }
 
-fn operator_schema(status: &migrate::Status) -> Finding {
+fn operator_schema(status: &migrate::MigrationStatus) -> DoctorFinding {
     const CHECK: &str = "operator-schema";
 
     if let Err(error) = status.require_known() {
-        return Finding::problem(CHECK, error.to_string()).remedies(error.hints());
+        return DoctorFinding::problem(CHECK, error.to_string()).remedies(error.hints());
     }
     if !status.schema_exists {
         let text = "the whizbang_operator schema is missing, so all changes are refused";
-        return Finding::warning(CHECK, text).remedy(run_migrations());
+        return DoctorFinding::warning(CHECK, text).remedy(run_migrations());
     }
 
     let pending = status.pending().count();
     if pending > 0 {
         let pending = counted(pending, "pending migration", "pending migrations");
         let text = format!("the whizbang_operator schema has {pending}");
-        return Finding::warning(CHECK, text).remedy(run_migrations());
+        return DoctorFinding::warning(CHECK, text).remedy(run_migrations());
     }
 
     let version = status
@@ -112,7 +116,7 @@ fn operator_schema(status: &migrate::Status) -> Finding {
         .map(|migration| migration.version)
         .max()
         .unwrap_or_default();
-    Finding::ok(
+    DoctorFinding::ok(
         CHECK,
         format!("the whizbang_operator schema is at version {version}"),
     )

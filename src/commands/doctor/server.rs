@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::finding::{Finding, isolated};
+use super::finding::{DoctorFinding, isolated};
 use super::visibility;
 use crate::error::Result;
 use crate::invocation::suggest::command;
@@ -10,12 +10,12 @@ use crate::session::context::Context;
 use crate::settings::Host;
 use crate::store::Store;
 use crate::store::postgres::quoting::quoted;
-use crate::store::service::health::doctor::{self, Server};
+use crate::store::service::health::doctor::{self, ServerInfo};
 
 /// Clocks closer than this count as equal.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 
-pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
+pub async fn check(context: &mut Context<'_>) -> Result<Vec<DoctorFinding>> {
     // Connect first, so that the time to connect is not mistaken for clock skew.
     context.store.read_bare(async |_| Ok(())).await?;
 
@@ -27,7 +27,7 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
     let after = local_micros();
 
     let target = context.store.target();
-    let mut findings = vec![Finding::ok(
+    let mut findings = vec![DoctorFinding::ok(
         "connection",
         format!("{target} is {} ({})", target.protection(), target.origins()),
     )];
@@ -57,11 +57,11 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
 }
 
 /// Checks for a pooler and for encryption.
-async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
+async fn transport(store: &mut Store, server: &ServerInfo) -> Result<Vec<DoctorFinding>> {
     if store.is_direct().await? {
         return Ok(vec![
             tls(server.tls, server.local, &encryption(server)),
-            Finding::ok("pooler", "none (direct connection to the server)"),
+            DoctorFinding::ok("pooler", "none (direct connection to the server)"),
         ]);
     }
 
@@ -82,20 +82,21 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
     );
     Ok(vec![
         tls(is_encrypted, is_local, "encrypted up to the pooler"),
-        Finding::note("pooler", text).remedy("connect directly to the server for `migrate run`"),
+        DoctorFinding::note("pooler", text)
+            .remedy("connect directly to the server for `migrate run`"),
     ])
 }
 
-fn version(server: &Server) -> Finding {
+fn version(server: &ServerInfo) -> DoctorFinding {
     let version = format!("PostgreSQL {}", server.version);
     match server.version_number / 10_000 {
-        14..=18 => Finding::ok("server", version),
-        ..14 => Finding::problem(
+        14..=18 => DoctorFinding::ok("server", version),
+        ..14 => DoctorFinding::problem(
             "server",
             format!("{version} is not supported; the minimum version is 14"),
         )
         .remedy("upgrade the server"),
-        _ => Finding::warning(
+        _ => DoctorFinding::warning(
             "server",
             format!("{version} is untested; the latest tested version is 18"),
         )
@@ -103,32 +104,32 @@ fn version(server: &Server) -> Finding {
     }
 }
 
-fn encryption(server: &Server) -> String {
+fn encryption(server: &ServerInfo) -> String {
     let version = server.tls_version.as_deref().unwrap_or_default();
     let cipher = server.tls_cipher.as_deref().unwrap_or_default();
     format!("encrypted: {version}, {cipher}")
 }
 
 /// Reports on the encryption of whizbang's own connection.
-fn tls(is_encrypted: bool, is_local: bool, description: &str) -> Finding {
+fn tls(is_encrypted: bool, is_local: bool, description: &str) -> DoctorFinding {
     if is_encrypted {
-        Finding::ok("tls", description)
+        DoctorFinding::ok("tls", description)
     } else if is_local {
-        Finding::ok("tls", "not used (Unix socket)")
+        DoctorFinding::ok("tls", "not used (Unix socket)")
     } else {
-        Finding::warning("tls", "the connection is not encrypted").remedy(
+        DoctorFinding::warning("tls", "the connection is not encrypted").remedy(
             "enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert",
         )
     }
 }
 
-fn role(server: &Server) -> Finding {
+fn role(server: &ServerInfo) -> DoctorFinding {
     let role = &server.role;
     if !server.superuser {
-        return Finding::ok("role", format!("role {role} is not a superuser"));
+        return DoctorFinding::ok("role", format!("role {role} is not a superuser"));
     }
 
-    Finding::warning(
+    DoctorFinding::warning(
         "role",
         format!("role {role} is a superuser and bypasses all privilege checks"),
     )
@@ -138,31 +139,31 @@ fn role(server: &Server) -> Finding {
     ))
 }
 
-fn access(server: &Server) -> Finding {
+fn access(server: &ServerInfo) -> DoctorFinding {
     let remedy = "connect to the primary to make changes; read-only commands work here";
     if server.in_recovery {
-        Finding::note(
+        DoctorFinding::note(
             "access",
             "this server is a standby, so it refuses changes and may lag behind",
         )
         .remedy(remedy)
     } else if server.read_only {
-        Finding::note(
+        DoctorFinding::note(
             "access",
             "default_transaction_read_only is on, so changes are refused",
         )
         .remedy(remedy)
     } else {
-        Finding::ok("access", "the server accepts changes")
+        DoctorFinding::ok("access", "the server accepts changes")
     }
 }
 
-fn sessions(server: &Server) -> Finding {
+fn sessions(server: &ServerInfo) -> DoctorFinding {
     if server.sees_sessions {
-        return Finding::ok("sessions", "other roles' sessions are visible");
+        return DoctorFinding::ok("sessions", "other roles' sessions are visible");
     }
 
-    Finding::note(
+    DoctorFinding::note(
         "sessions",
         "other roles' sessions are not visible, so live instances are detected only by heartbeat \
          and lock",
@@ -174,7 +175,7 @@ fn sessions(server: &Server) -> Finding {
 }
 
 /// `server` was read at some moment between `before` and `after`, all in microseconds since 1970.
-fn clock(server: i64, before: i64, after: i64) -> Finding {
+fn clock(server: i64, before: i64, after: i64) -> DoctorFinding {
     let micros = if server < before {
         before - server
     } else {
@@ -182,7 +183,7 @@ fn clock(server: i64, before: i64, after: i64) -> Finding {
     };
     let difference = Duration::from_micros(micros.unsigned_abs());
     if difference < CLOCK_TOLERANCE {
-        return Finding::ok("clock", "the local and server clocks agree");
+        return DoctorFinding::ok("clock", "the local and server clocks agree");
     }
 
     let skew = humantime::format_duration(Duration::from_secs(difference.as_secs()));
@@ -192,7 +193,7 @@ fn clock(server: i64, before: i64, after: i64) -> Finding {
         "ahead of"
     };
 
-    Finding::warning(
+    DoctorFinding::warning(
         "clock",
         format!("the server clock is {skew} {direction} the local clock"),
     )
@@ -209,7 +210,7 @@ fn local_micros() -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::doctor::finding::Status;
+    use crate::commands::doctor::finding::DoctorStatus;
 
     const SECOND: i64 = 1_000_000;
 
@@ -217,19 +218,19 @@ mod tests {
     fn query_latency_does_not_count_as_clock_skew() {
         assert_eq!(
             clock(105 * SECOND, 100 * SECOND, 110 * SECOND).status,
-            Status::Ok
+            DoctorStatus::Ok
         );
         assert_eq!(
             clock(111 * SECOND, 100 * SECOND, 110 * SECOND).status,
-            Status::Ok
+            DoctorStatus::Ok
         );
         assert_eq!(
             clock(170 * SECOND, 100 * SECOND, 110 * SECOND).status,
-            Status::Warning
+            DoctorStatus::Warning
         );
         assert_eq!(
             clock(40 * SECOND, 100 * SECOND, 110 * SECOND).status,
-            Status::Warning
+            DoctorStatus::Warning
         );
     }
 }

@@ -3,19 +3,21 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::finding::{Finding, Status, isolated};
+use super::finding::{DoctorFinding, DoctorStatus, isolated};
 use super::{grants, health, visibility};
 use crate::base::text::counted;
-use crate::domain::diagnosis::{Circumstances, InstanceFacts};
+use crate::domain::diagnosis::{InstanceFacts, ServiceCircumstances};
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::{erasure, requests};
-use crate::store::service::health::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
+use crate::store::service::health::doctor::{
+    self, InconsistentRows, IndexReport, REQUIRED_FUNCTIONS, ServiceFunction, TwinDeadLetters,
+};
 use crate::store::service::health::instances;
 use crate::store::service::messages::rerun::PURGE_MARKERS;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::schema::privileges::{self, ConfiguredSql};
 use crate::store::service::streams::{self, BlockedFilter};
@@ -25,11 +27,11 @@ use crate::store::{ReadTx, Store};
 const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Checks a service, using a separate transaction for each check.
-pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Finding>> {
+pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<DoctorFinding>> {
     let settings = &context.settings;
     let configured = privileges::configured_sql(
-        &settings.sagas.shown().value,
-        &settings.invariants.shown().value,
+        &settings.sagas.or_default().value,
+        &settings.invariants.or_default().value,
     );
 
     let mut checker = ServiceChecker {
@@ -48,15 +50,15 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
 struct ServiceChecker<'a> {
     store: &'a mut Store,
     service: &'a str,
-    findings: Vec<Finding>,
+    findings: Vec<DoctorFinding>,
 }
 
 impl ServiceChecker<'_> {
     async fn read<T>(&mut self, read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>) -> Result<T> {
-        self.store.read_of(self.service, read).await
+        self.store.read_service(self.service, read).await
     }
 
-    fn add(&mut self, check: &'static str, result: Result<Vec<Finding>>) -> Result<()> {
+    fn add(&mut self, check: &'static str, result: Result<Vec<DoctorFinding>>) -> Result<()> {
         self.findings.extend(isolated(check, result)?);
         Ok(())
     }
@@ -64,7 +66,7 @@ impl ServiceChecker<'_> {
     async fn run(
         &mut self,
         check: &'static str,
-        read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<Vec<Finding>>,
+        read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<Vec<DoctorFinding>>,
     ) -> Result<()> {
         let result = self.read(read).await;
         self.add(check, result)
@@ -83,7 +85,7 @@ impl ServiceChecker<'_> {
         )?;
 
         if !unknown.is_empty() {
-            let trial = self.store.try_out(self.service).await;
+            let trial = self.store.run_trial(self.service).await;
             let finding = unknown_schema(&unknown, trial);
             self.add("unknown-schema", finding.map(|finding| vec![finding]))?;
         }
@@ -148,9 +150,9 @@ impl ServiceChecker<'_> {
     }
 }
 
-async fn delays(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+async fn delays(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let mut circumstances = streams::circumstances(tx).await?;
-    if partial_reads::bound(tx, Part::Outbox).is_some() {
+    if partial_reads::bound(tx, TablePart::Outbox).is_some() {
         let gap = "the outbox is too large to check quickly for messages that are overdue for \
                    grouping; use `--thorough`";
         return Ok(delay_findings(&circumstances, tx.capabilities(), Some(gap)));
@@ -169,7 +171,7 @@ async fn delays(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
 }
 
 /// Reports nothing unless a runner has registered, or this role depends on one.
-async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let runners = requests::runners(tx).await?;
     if runners.seen_at.is_none() && !tx.capabilities().is_requester {
         return Ok(Vec::new());
@@ -177,14 +179,14 @@ async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
 
     let text = runners.sentence(tx.now());
     let finding = match runners.alive {
-        0 => Finding::warning("runner", text)
+        0 => DoctorFinding::warning("runner", text)
             .remedy("start the runner; until then, requesters can't make changes"),
-        _ => Finding::ok("runner", text),
+        _ => DoctorFinding::ok("runner", text),
     };
     Ok(vec![finding])
 }
 
-fn era(capabilities: &Capabilities) -> Finding {
+fn era(capabilities: &Capabilities) -> DoctorFinding {
     let era = capabilities.era();
     let dead_letters = if !capabilities.dead_letters() {
         "no dead-letter support"
@@ -201,10 +203,10 @@ fn era(capabilities: &Capabilities) -> Finding {
 
     let text = format!("era {era}: {dead_letters}, {inbox}");
     if capabilities.dead_letters() {
-        return Finding::ok("era", text);
+        return DoctorFinding::ok("era", text);
     }
 
-    Finding::warning("era", text).remedy(
+    DoctorFinding::warning("era", text).remedy(
         "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
          messages are retried indefinitely",
     )
@@ -212,9 +214,9 @@ fn era(capabilities: &Capabilities) -> Finding {
 
 /// Reports unknown objects. `trial` has what went wrong when the service's functions were tried
 /// out, if anything.
-fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<Finding> {
+fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<DoctorFinding> {
     let finding = |status, trial: &str| {
-        Finding::new(
+        DoctorFinding::new(
             status,
             "unknown-schema",
             format!("this version of whizbang doesn't recognize {unknown}; {trial}"),
@@ -223,13 +225,13 @@ fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<Findin
 
     let finding = match trial {
         Ok(None) => finding(
-            Status::Warning,
+            DoctorStatus::Warning,
             "the service's functions still work as expected",
         ),
-        Ok(Some(failure)) => finding(Status::Problem, &format!("in a test run, {failure}"))
+        Ok(Some(failure)) => finding(DoctorStatus::Problem, &format!("in a test run, {failure}"))
             .remedy("changes are refused unless you use `--allow-unknown-schema`"),
         Err(error) if error.status() == ExitStatus::Forbidden => finding(
-            Status::Warning,
+            DoctorStatus::Warning,
             "a read-only session can't test the service's functions",
         ),
         Err(error) => return Err(error),
@@ -238,13 +240,13 @@ fn unknown_schema(unknown: &str, trial: Result<Option<String>>) -> Result<Findin
     Ok(finding.remedy("a newer version of whizbang may support this schema"))
 }
 
-fn functions(functions: &[Function], has_dead_letters: bool) -> Vec<Finding> {
+fn functions(functions: &[ServiceFunction], has_dead_letters: bool) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     let present: BTreeSet<&str> = functions
         .iter()
         .map(|function| function.name.as_str())
         .collect();
-    let missing: Vec<&str> = REQUIRED
+    let missing: Vec<&str> = REQUIRED_FUNCTIONS
         .into_iter()
         .filter(|name| !present.contains(name))
         .collect();
@@ -252,7 +254,7 @@ fn functions(functions: &[Function], has_dead_letters: bool) -> Vec<Finding> {
     if has_dead_letters && !missing.is_empty() {
         let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
-            Finding::problem("functions", text)
+            DoctorFinding::problem("functions", text)
                 .remedy("start the service once to create its functions"),
         );
     }
@@ -261,7 +263,7 @@ fn functions(functions: &[Function], has_dead_letters: bool) -> Vec<Finding> {
         .iter()
         .filter(|function| function.overloads.len() > 1)
     {
-        let Function { name, overloads } = function;
+        let ServiceFunction { name, overloads } = function;
         let text = format!(
             "{name} has {} overloads but should have only one, so calls may fail",
             overloads.len()
@@ -270,14 +272,14 @@ fn functions(functions: &[Function], has_dead_letters: bool) -> Vec<Finding> {
             .iter()
             .map(|arguments| format!("DROP FUNCTION {name}({arguments});"));
         findings.push(
-            Finding::problem("functions", text)
+            DoctorFinding::problem("functions", text)
                 .remedy("drop the overloads that the service's library doesn't define:")
                 .remedies(statements),
         );
     }
 
     if findings.is_empty() {
-        findings.push(Finding::ok(
+        findings.push(DoctorFinding::ok(
             "functions",
             "the service's functions are present, with no duplicates",
         ));
@@ -286,11 +288,11 @@ fn functions(functions: &[Function], has_dead_letters: bool) -> Vec<Finding> {
     findings
 }
 
-fn indexes(indexes: &Indexes) -> Vec<Finding> {
+fn indexes(indexes: &IndexReport) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     for (wanted, relation) in &indexes.missing {
         let text = format!("{relation} has no index for: {}", wanted.commands);
-        findings.push(Finding::note("indexes", text).remedy(wanted.statement(relation)));
+        findings.push(DoctorFinding::note("indexes", text).remedy(wanted.statement(relation)));
     }
 
     for name in &indexes.invalid {
@@ -300,13 +302,13 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
             ("is invalid because its build failed", "REINDEX")
         };
         findings.push(
-            Finding::warning("indexes", format!("index {name} {text}"))
+            DoctorFinding::warning("indexes", format!("index {name} {text}"))
                 .remedy(format!("{verb} INDEX CONCURRENTLY {name};")),
         );
     }
 
     if findings.is_empty() {
-        findings.push(Finding::ok("indexes", "no indexes are missing"));
+        findings.push(DoctorFinding::ok("indexes", "no indexes are missing"));
     }
 
     findings
@@ -321,22 +323,22 @@ fn is_reindex_leftover(name: &str) -> bool {
     name.ends_with("_ccnew") || name.ends_with("_ccold")
 }
 
-fn live_instances(instances: &[InstanceFacts], is_standby: bool) -> Finding {
+fn live_instances(instances: &[InstanceFacts], is_standby: bool) -> DoctorFinding {
     let live = instances.iter().filter(|instance| instance.live).count();
     let gone = instances.len() - live;
     if is_standby && gone > 0 {
         let text = format!(
             "{live} live, {gone} unknown: a standby can't see the primary's sessions and locks"
         );
-        return Finding::note("instances", text).remedy("connect to the primary");
+        return DoctorFinding::note("instances", text).remedy("connect to the primary");
     }
 
     let text = format!("{live} live, {gone} gone");
     if live > 0 {
-        return Finding::ok("instances", text);
+        return DoctorFinding::ok("instances", text);
     }
 
-    Finding::warning(
+    DoctorFinding::warning(
         "instances",
         format!("{text}; no instance is processing waiting messages"),
     )
@@ -346,14 +348,14 @@ fn live_instances(instances: &[InstanceFacts], is_standby: bool) -> Finding {
     )
 }
 
-fn twins(twins: &Twins) -> Finding {
-    let Twins {
+fn twins(twins: &TwinDeadLetters) -> DoctorFinding {
+    let TwinDeadLetters {
         twins,
         unrecovered_in_public,
     } = twins;
 
     if *twins == 0 {
-        return Finding::ok(
+        return DoctorFinding::ok(
             "twin-dead-letters",
             "no dead letters are duplicated in the public schema",
         );
@@ -364,7 +366,7 @@ fn twins(twins: &Twins) -> Finding {
         counted(*twins, "dead letter is", "dead letters are")
     );
 
-    Finding::warning("twin-dead-letters", text)
+    DoctorFinding::warning("twin-dead-letters", text)
         .remedy("replay from the service's schema only; no service reads the copies in public")
         .remedy(
             "ask the service's team to delete the copies in public once all services have migrated",
@@ -372,7 +374,7 @@ fn twins(twins: &Twins) -> Finding {
 }
 
 /// Reports what is left of streams that the service has purged.
-async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     const CHECK: &str = "purged-streams";
 
     if !tx.can_check(PURGE_MARKERS) {
@@ -381,7 +383,7 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
 
     let streams = erasure::leftovers(tx, None).await?;
     if streams.is_empty() {
-        return Ok(vec![Finding::ok(
+        return Ok(vec![DoctorFinding::ok(
             CHECK,
             "no data remains from purged streams",
         )]);
@@ -400,8 +402,8 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
         counted(saved_rows, "saved row", "saved rows"),
     );
 
-    let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
-    let finding = Finding::warning(CHECK, text)
+    let erase = command!("stream erase --all").for_service(tx.capabilities().service.as_str());
+    let finding = DoctorFinding::warning(CHECK, text)
         .remedy(
             "delete them, because they contain payloads and the service may recover the dead \
              letters:",
@@ -412,11 +414,11 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
 }
 
 /// Reports outbox messages that have no position.
-fn unplaced(rows: &OddRows) -> Finding {
+fn unplaced(rows: &InconsistentRows) -> DoctorFinding {
     const CHECK: &str = "outbox-position";
 
     if rows.count == 0 {
-        return Finding::ok(CHECK, "every waiting outbox message has a position");
+        return DoctorFinding::ok(CHECK, "every waiting outbox message has a position");
     }
 
     let subject = counted(
@@ -429,7 +431,7 @@ fn unplaced(rows: &OddRows) -> Finding {
         "{subject} no position and may be published twice: {}",
         ids.join(", ")
     );
-    Finding::problem(CHECK, text).remedy(
+    DoctorFinding::problem(CHECK, text).remedy(
         "find out what inserted them; a row is assigned a position when the INSERT omits that \
          column",
     )
@@ -439,25 +441,27 @@ fn unplaced(rows: &OddRows) -> Finding {
 ///
 /// `gap` describes what could not be searched in the outbox.
 fn delay_findings(
-    circumstances: &Circumstances,
+    circumstances: &ServiceCircumstances,
     capabilities: &Capabilities,
     gap: Option<&str>,
-) -> Vec<Finding> {
+) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
 
     if circumstances.split_inbox {
         const CHECK: &str = "inbox-claims";
-        findings.push(match circumstances.starved(Some(&capabilities.service)) {
-            Some(cause) => Finding::problem(CHECK, cause),
-            None => Finding::ok(CHECK, "no message is blocking the rest of the inbox"),
-        });
+        findings.push(
+            match circumstances.starved_inbox_note(Some(&capabilities.service)) {
+                Some(cause) => DoctorFinding::problem(CHECK, cause),
+                None => DoctorFinding::ok(CHECK, "no message is blocking the rest of the inbox"),
+            },
+        );
     }
 
     if capabilities.column("wh_outbox", "sequence_hold_until") {
         const CHECK: &str = "outbox-sequence";
-        findings.push(match circumstances.unstamped() {
-            Some(cause) => Finding::warning(CHECK, cause),
-            None => Finding::ok(
+        findings.push(match circumstances.unstamped_events_note() {
+            Some(cause) => DoctorFinding::warning(CHECK, cause),
+            None => DoctorFinding::ok(
                 CHECK,
                 "no outbox message is waiting for its event's commit sequence",
             ),
@@ -466,21 +470,21 @@ fn delay_findings(
 
     if capabilities.column("wh_outbox", "coalesce_group") {
         const CHECK: &str = "outbox-grouping";
-        findings.push(match (circumstances.grouped(), gap) {
-            (Some(cause), _) => Finding::warning(CHECK, cause),
-            (None, Some(gap)) => Finding::note(CHECK, gap),
-            (None, None) => Finding::ok(CHECK, "no outbox message is overdue for grouping"),
+        findings.push(match (circumstances.late_grouping_note(), gap) {
+            (Some(cause), _) => DoctorFinding::warning(CHECK, cause),
+            (None, Some(gap)) => DoctorFinding::note(CHECK, gap),
+            (None, None) => DoctorFinding::ok(CHECK, "no outbox message is overdue for grouping"),
         });
     }
 
     if !circumstances.partitions.is_empty() {
-        findings.push(match circumstances.without_owner() {
-            Some(cause) => Finding::problem("partition-owners", cause),
-            None => Finding::ok("partition-owners", "every partition has a live owner"),
+        findings.push(match circumstances.orphaned_partitions_note() {
+            Some(cause) => DoctorFinding::problem("partition-owners", cause),
+            None => DoctorFinding::ok("partition-owners", "every partition has a live owner"),
         });
     }
-    for cause in circumstances.overdue() {
-        findings.push(Finding::problem("partition-owners", cause));
+    for cause in circumstances.overdue_handover_notes() {
+        findings.push(DoctorFinding::problem("partition-owners", cause));
     }
 
     findings
@@ -488,12 +492,12 @@ fn delay_findings(
 
 /// Reports inbox messages that have no state row. The suggested command names the earliest ones,
 /// because no list shows them.
-fn stateless(found: &OddRows, service: &str) -> Finding {
-    let OddRows { count, earliest } = found;
+fn stateless(found: &InconsistentRows, service: &str) -> DoctorFinding {
+    let InconsistentRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
     let rows = match count {
         0 => {
-            return Finding::ok(
+            return DoctorFinding::ok(
                 "inbox-state",
                 "every inbox message has a row in wh_inbox_state",
             );
@@ -508,7 +512,7 @@ fn stateless(found: &OddRows, service: &str) -> Finding {
         "namely"
     };
 
-    Finding::problem(
+    DoctorFinding::problem(
         "inbox-state",
         format!(
             "{rows} no row in wh_inbox_state and can never run, {which} {}",
@@ -516,5 +520,9 @@ fn stateless(found: &OddRows, service: &str) -> Finding {
         ),
     )
     .remedy("create the missing rows so that the messages can run:")
-    .remedy(command!("retry {}", ids.join(" ")).of(service).line())
+    .remedy(
+        command!("retry {}", ids.join(" "))
+            .for_service(service)
+            .line(),
+    )
 }

@@ -2,29 +2,29 @@
 
 use std::time::Duration;
 
-use super::finding::{Finding, Status};
+use super::finding::{DoctorFinding, DoctorStatus};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::health::visibility;
 
-pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let Some(standby) = visibility::standby(tx).await? else {
         return Ok(Vec::new());
     };
 
     let status = if standby.is_current() {
-        Status::Note
+        DoctorStatus::Note
     } else {
-        Status::Warning
+        DoctorStatus::Warning
     };
-    let finding = Finding::new(status, "standby", standby.to_string());
+    let finding = DoctorFinding::new(status, "standby", standby.to_string());
 
     Ok(vec![
         finding.remedy("connect to the primary for current results"),
     ])
 }
 
-pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<DoctorFinding>> {
     let tables = visibility::filtered_tables(tx).await?;
     if tables.is_empty() {
         return Ok(Vec::new());
@@ -35,11 +35,11 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
         tables.join(", ")
     );
     if tx.capabilities().partial_view {
-        return Ok(vec![Finding::note("row-security", text)]);
+        return Ok(vec![DoctorFinding::note("row-security", text)]);
     }
 
     Ok(vec![
-        Finding::problem("row-security", text)
+        DoctorFinding::problem("row-security", text)
             .remedy("connect as the table owner or a role with BYPASSRLS")
             .remedy(
                 "if this role is meant to see only some rows, use `--partial-view` or \
@@ -48,20 +48,22 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     ])
 }
 
-pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Finding>> {
+pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<DoctorFinding>> {
     if !visibility::is_sql_ascii(tx).await? {
         return Ok(Vec::new());
     }
 
     let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
     let finding = match visibility::invalid_text(tx, limit).await? {
-        None => Finding::note(
+        None => DoctorFinding::note(
             "encoding",
             format!("{text}; could not check the rows for invalid text"),
         ),
-        Some(rows) if rows.is_empty() => Finding::note("encoding", text),
-        Some(rows) => Finding::warning("encoding", format!("{text}, as in {}", rows.join(", ")))
-            .remedy("correct the text of these rows before you export or change them"),
+        Some(rows) if rows.is_empty() => DoctorFinding::note("encoding", text),
+        Some(rows) => {
+            DoctorFinding::warning("encoding", format!("{text}, as in {}", rows.join(", ")))
+                .remedy("correct the text of these rows before you export or change them")
+        }
     };
     Ok(vec![finding])
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::group::Group;
+use super::group::HitGroup;
 use crate::commands::stream::blocked::explain;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -22,15 +22,19 @@ const MAX_EXPLAINED: usize = 3;
 const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Adds advice to the groups whose messages are blocked or failing.
-pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Group]) -> Result<()> {
-    let stream_ids: BTreeSet<Uuid> = groups.iter().flat_map(Group::streams).collect();
+pub async fn advise(
+    context: &mut Context<'_>,
+    service: &str,
+    groups: &mut [HitGroup],
+) -> Result<()> {
+    let stream_ids: BTreeSet<Uuid> = groups.iter().flat_map(HitGroup::streams).collect();
     if stream_ids.is_empty() {
         return Ok(());
     }
 
     let settings = &context.settings;
     let read = async |tx: &mut ReadTx<'_>| {
-        tx.limit(QUERY_TIMEOUT).await?;
+        tx.set_timeout(QUERY_TIMEOUT).await?;
         let mut explanations = Vec::new();
         for blockage in blockages(tx, stream_ids).await? {
             let advice = explain::advice(tx, blockage.stream_id, blockage.table, settings).await?;
@@ -40,7 +44,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
     };
 
     let mut explained = BTreeSet::new();
-    for (blockage, advice) in context.store.read_of(service, read).await? {
+    for (blockage, advice) in context.store.read_service(service, read).await? {
         explained.insert((Some(blockage.stream_id), blockage.table));
         if let Some(index) = blockage.best_group(groups) {
             groups[index].add_advice(advice, blockage.has_followers);
@@ -57,11 +61,14 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
     });
     for (id, table, group) in failing.take(MAX_EXPLAINED) {
         let read = async |tx: &mut ReadTx<'_>| {
-            tx.limit(QUERY_TIMEOUT).await?;
+            tx.set_timeout(QUERY_TIMEOUT).await?;
             explain::advice(tx, id, table, settings).await
         };
         let has_followers = false;
-        group.add_advice(context.store.read_of(service, read).await?, has_followers);
+        group.add_advice(
+            context.store.read_service(service, read).await?,
+            has_followers,
+        );
     }
 
     Ok(())
@@ -76,8 +83,8 @@ struct StreamBlockage {
 
 impl StreamBlockage {
     /// The index of the first group with this stream, preferably in the same table.
-    fn best_group(&self, groups: &[Group]) -> Option<usize> {
-        let has_stream = |group: &Group| group.streams().any(|id| id == self.stream_id);
+    fn best_group(&self, groups: &[HitGroup]) -> Option<usize> {
+        let has_stream = |group: &HitGroup| group.streams().any(|id| id == self.stream_id);
         groups
             .iter()
             .position(|group| group.table() == Some(self.table) && has_stream(group))
@@ -98,11 +105,11 @@ async fn blockages(tx: &mut ReadTx<'_>, stream_ids: BTreeSet<Uuid>) -> Result<Ve
     // A stream may be blocked in several projections, and one diagnosis covers them all.
     let mut merged: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
     for lane in blocked.lanes {
-        let Some(table) = WorkTable::from_wh_name(&lane.place.table) else {
+        let Some(table) = WorkTable::from_wh_name(&lane.position.table) else {
             continue;
         };
         let has_followers = lane.followers.is_some_and(|waiting| waiting > 0);
-        *merged.entry((lane.place.stream, table)).or_default() |= has_followers;
+        *merged.entry((lane.position.stream, table)).or_default() |= has_followers;
     }
 
     let blockages = merged

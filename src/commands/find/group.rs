@@ -8,30 +8,30 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use crate::changes::verbs::replay::Outlook;
-use crate::domain::dead_letter::Next;
+use crate::changes::verbs::replay::ReplayOutlook;
+use crate::domain::dead_letter::NextRecovery;
 use crate::domain::tables::WorkTable;
-use crate::domain::text_search::{Search, TextMatch};
+use crate::domain::text_search::{ContentSearch, TextMatch};
 use crate::error::Result;
 use crate::invocation::suggest::{command, quote};
 use crate::output::format::short_type;
-use crate::store::service::messages::search::{Hit, Place};
+use crate::store::service::messages::search::{SearchHit, SearchPlace};
 use crate::store::service::{dead_letters, work_rows};
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 /// The most ids that one suggested command names.
 const MAX_NAMED_IDS: usize = 3;
 
 /// Rows that contain the text in the same field.
-pub struct Group {
+pub struct HitGroup {
     kind: GroupKind,
-    hits: Vec<Hit>,
+    hits: Vec<SearchHit>,
     /// The number of rows in each state.
     statuses: BTreeMap<&'static str, usize>,
     /// The number of tries and the id of the failing message that was tried most often.
     most_tried: Option<(i32, Uuid)>,
     /// What a replay would do with each dead letter, where that was judged.
-    replays: Vec<Outlook>,
+    replays: Vec<ReplayOutlook>,
     /// What blocks the messages, and how to unblock them.
     advice: Vec<String>,
     /// Whether other messages wait behind the blocker.
@@ -39,7 +39,7 @@ pub struct Group {
 }
 
 enum GroupKind {
-    Rows(Place, MatchedField),
+    Rows(SearchPlace, MatchedField),
     /// Something else that has this id, with what to run next.
     Other {
         id: Option<Uuid>,
@@ -57,7 +57,7 @@ enum MatchedField {
 }
 
 impl MatchedField {
-    fn for_hit(hit: &Hit) -> Self {
+    fn for_hit(hit: &SearchHit) -> Self {
         if hit.by_id {
             return Self::Id;
         }
@@ -83,16 +83,20 @@ impl HitStatus {
 }
 
 /// Groups the hits of one place and looks up their states. Groups are ordered by their newest hit.
-pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Result<Vec<Group>> {
+pub async fn group_hits(
+    tx: &mut ReadTx<'_>,
+    place: SearchPlace,
+    hits: Vec<SearchHit>,
+) -> Result<Vec<HitGroup>> {
     let ids: Vec<Uuid> = hits.iter().map(|hit| hit.id).collect();
     let statuses = match place {
         _ if ids.is_empty() => BTreeMap::new(),
-        Place::Events => BTreeMap::new(),
-        Place::DeadLetters => dead_letter_statuses(tx, &ids).await?,
+        SearchPlace::Events => BTreeMap::new(),
+        SearchPlace::DeadLetters => dead_letter_statuses(tx, &ids).await?,
         _ => work_row_statuses(tx, place, &ids).await?,
     };
 
-    let mut groups: Vec<Group> = Vec::new();
+    let mut groups: Vec<HitGroup> = Vec::new();
     for hit in hits {
         let field = MatchedField::for_hit(&hit);
         let status = statuses.get(&hit.id).copied().unwrap_or(HitStatus::STORED);
@@ -102,7 +106,7 @@ pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Resul
         {
             Some(group) => group.add_hit(hit, status),
             None => {
-                let mut group = Group::new(GroupKind::Rows(place, field));
+                let mut group = HitGroup::new(GroupKind::Rows(place, field));
                 group.add_hit(hit, status);
                 groups.push(group);
             }
@@ -129,7 +133,7 @@ async fn dead_letter_statuses(
         let name = if never_ran.contains(&letter.dead_letter_id) {
             "never ran"
         } else {
-            letter.next(recovery).shown()
+            letter.next(recovery).label()
         };
         statuses.insert(letter.dead_letter_id, HitStatus { name, tries: None });
     }
@@ -138,14 +142,14 @@ async fn dead_letter_statuses(
 
 async fn work_row_statuses(
     tx: &mut ReadTx<'_>,
-    place: Place,
+    place: SearchPlace,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, HitStatus>> {
     let now = tx.now();
     let mut statuses = BTreeMap::new();
     for (key, row) in work_rows::by_id(tx, ids).await? {
         if place.table() == Some(key.table)
-            && let Decoded::Read(row) = row
+            && let DecodedRow::Read(row) = row
         {
             let is_failing =
                 row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
@@ -159,7 +163,7 @@ async fn work_row_statuses(
     Ok(statuses)
 }
 
-impl Group {
+impl HitGroup {
     fn new(kind: GroupKind) -> Self {
         Self {
             kind,
@@ -173,7 +177,7 @@ impl Group {
     }
 
     /// A group for an id that names something other than a row.
-    pub fn of_other(id: Uuid, name: &'static str, next: Vec<String>) -> Self {
+    pub fn for_other_id(id: Uuid, name: &'static str, next: Vec<String>) -> Self {
         Self::new(GroupKind::Other {
             id: Some(id),
             name,
@@ -181,7 +185,7 @@ impl Group {
         })
     }
 
-    pub fn of_saga(kind: &str, saga: &str) -> Self {
+    pub fn for_saga(kind: &str, saga: &str) -> Self {
         let show = command!("saga show {} --saga {}", quote(saga), quote(kind));
         Self::new(GroupKind::Other {
             id: None,
@@ -190,7 +194,7 @@ impl Group {
         })
     }
 
-    fn add_hit(&mut self, hit: Hit, status: HitStatus) {
+    fn add_hit(&mut self, hit: SearchHit, status: HitStatus) {
         if let Some(tries) = status.tries {
             self.most_tried = self.most_tried.max(Some((tries, hit.id)));
         }
@@ -222,7 +226,7 @@ impl Group {
     }
 
     /// The failing message that was tried most often.
-    pub fn failing(&self) -> Option<&Hit> {
+    pub fn failing(&self) -> Option<&SearchHit> {
         let (_, id) = self.most_tried?;
         self.hits.iter().find(|hit| hit.id == id)
     }
@@ -240,7 +244,7 @@ impl Group {
     /// The group's dead letters, or none if there are more than `max`.
     pub fn letters(&self, max: usize) -> Vec<Uuid> {
         match self.kind {
-            GroupKind::Rows(Place::DeadLetters, _) if self.hits.len() <= max => {
+            GroupKind::Rows(SearchPlace::DeadLetters, _) if self.hits.len() <= max => {
                 self.hits.iter().map(|hit| hit.id).collect()
             }
             _ => Vec::new(),
@@ -248,7 +252,7 @@ impl Group {
     }
 
     /// Stores what a replay would do with the group's dead letters.
-    pub fn judge(&mut self, outlooks: &BTreeMap<Uuid, Outlook>) {
+    pub fn set_replay_outlooks(&mut self, outlooks: &BTreeMap<Uuid, ReplayOutlook>) {
         let letters = self.letters(usize::MAX);
         self.replays = letters
             .iter()
@@ -258,7 +262,7 @@ impl Group {
     }
 
     /// Merges `other` into this group if table and field are the same. Otherwise hands it back.
-    pub fn join(&mut self, other: Self) -> Option<Self> {
+    pub fn merge(&mut self, other: Self) -> Option<Self> {
         let same = match (&self.kind, &other.kind) {
             (GroupKind::Rows(place, field), GroupKind::Rows(other_place, other_field)) => {
                 place.name() == other_place.name() && field == other_field
@@ -278,7 +282,7 @@ impl Group {
         None
     }
 
-    pub fn hits(&self) -> &[Hit] {
+    pub fn hits(&self) -> &[SearchHit] {
         &self.hits
     }
 
@@ -322,7 +326,7 @@ impl Group {
     }
 
     /// `held`, or `held 3, given up 1` with the most frequent state first.
-    pub fn standing(&self) -> Option<String> {
+    pub fn status(&self) -> Option<String> {
         let mut statuses: Vec<_> = self.statuses.iter().collect();
         statuses.sort_by_key(|&(_, count)| Reverse(count));
 
@@ -368,8 +372,8 @@ impl Group {
             many => format!(", {} tenants", many.len()),
         };
         let status = self
-            .standing()?
-            .replace(Next::Service(None).shown(), "to be retried");
+            .status()?
+            .replace(NextRecovery::Service(None).label(), "to be retried");
 
         Some(format!(
             "{types}{tenants}: {status} (matched {})",
@@ -401,7 +405,7 @@ impl Group {
     }
 
     /// The commands to run next, and what to know before running them.
-    pub fn next(&self, service: &str, search: &Search) -> Vec<String> {
+    pub fn next(&self, service: &str, search: &ContentSearch) -> Vec<String> {
         let (place, field) = match &self.kind {
             GroupKind::Other { next, .. } => return next.clone(),
             GroupKind::Rows(place, field) => (*place, field),
@@ -421,10 +425,10 @@ impl Group {
         };
 
         let commands = match (place, filter) {
-            (Place::DeadLetters, filter) => {
+            (SearchPlace::DeadLetters, filter) => {
                 return self.next_for_dead_letters(service, filter.as_deref());
             }
-            (Place::Events, _) => match self.common_stream() {
+            (SearchPlace::Events, _) => match self.common_stream() {
                 Some(stream) => vec![command!("stream show {stream}")],
                 None => vec![command!("message show {id}")],
             },
@@ -436,7 +440,7 @@ impl Group {
         };
         commands
             .into_iter()
-            .map(|command| command.of(service).line())
+            .map(|command| command.for_service(service).line())
             .collect()
     }
 
@@ -453,14 +457,14 @@ impl Group {
             Some(filter) => command!("dlq list {filter}"),
             None => command!("dlq show {ids}"),
         };
-        let mut next = vec![inspect.of(service).line()];
+        let mut next = vec![inspect.for_service(service).line()];
         next.extend(self.replay());
 
         let can_replay = self.replays.iter().any(|replay| replay.replayable_in_bulk);
         let can_select_all = filter.is_some() || self.hits.len() <= MAX_NAMED_IDS;
         if can_replay && can_select_all {
             let selection = filter.unwrap_or(&ids);
-            next.push(command!("replay {selection}").of(service).line());
+            next.push(command!("replay {selection}").for_service(service).line());
         }
         next
     }
@@ -474,13 +478,13 @@ impl Group {
     }
 
     /// The flags that select exactly the rows of the group, if there are any.
-    fn filter(&self, field: &MatchedField, search: &Search) -> Option<String> {
+    fn filter(&self, field: &MatchedField, search: &ContentSearch) -> Option<String> {
         if self.hits.iter().any(|hit| hit.scattered) {
             return None;
         }
 
         let text = search.phrase.text();
-        let contains_text = |hit: &Hit| {
+        let contains_text = |hit: &SearchHit| {
             hit.error
                 .as_deref()
                 .is_some_and(|error| error.contains(text))
@@ -504,7 +508,7 @@ impl Group {
 }
 
 /// The `--tenant` flag of a search, with a leading space.
-pub fn tenant_flag(search: &Search) -> String {
+pub fn tenant_flag(search: &ContentSearch) -> String {
     search
         .tenant
         .as_ref()

@@ -10,20 +10,20 @@ use std::time::{Duration, Instant};
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
-use self::group::Group;
+use self::group::HitGroup;
 use crate::base::duration::{self, exact};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
 use crate::changes::verbs::replay::outlooks;
-use crate::domain::scope::Scope;
-use crate::domain::text_search::Search;
+use crate::domain::scope::ServiceScope;
+use crate::domain::text_search::ContentSearch;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, InService, Kind, Shape, Summary};
+use crate::output::format::{Column, InService, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::messages::search::{ENOUGH, Place, SearchOutcome, search};
+use crate::store::service::messages::search::{MAX_HITS, SearchOutcome, SearchPlace, search};
 use crate::store::service::sagas::{self, library};
 
 /// The largest group that is judged for a replay. More would take long, and `dlq list` suits them
@@ -31,7 +31,7 @@ use crate::store::service::sagas::{self, library};
 const MAX_JUDGED: usize = 50;
 
 #[derive(Args, Clone, Debug)]
-pub struct Find {
+pub struct FindArgs {
     /// Order number, tenant, any ID or part of an error (case-insensitive); a message must contain
     /// all the words
     #[arg(value_name = "TEXT", required_unless_present = "tenant")]
@@ -60,10 +60,10 @@ enum SearchArea {
 }
 
 impl SearchArea {
-    const fn for_place(place: Place) -> Self {
+    const fn for_place(place: SearchPlace) -> Self {
         match place {
-            Place::DeadLetters => Self::DeadLetters,
-            Place::Events => Self::Events,
+            SearchPlace::DeadLetters => Self::DeadLetters,
+            SearchPlace::Events => Self::Events,
             _ => Self::Work,
         }
     }
@@ -94,15 +94,15 @@ impl SearchArea {
 /// What was found in one service, and how far each place was searched.
 struct ServiceResults {
     service: String,
-    groups: Vec<Group>,
-    searched: Vec<(Place, SearchOutcome)>,
+    groups: Vec<HitGroup>,
+    searched: Vec<(SearchPlace, SearchOutcome)>,
 }
 
 impl ServiceResults {
     /// Adds a group, or merges it into one with the same table and field.
-    fn add(&mut self, mut group: Group) {
+    fn add(&mut self, mut group: HitGroup) {
         for existing in &mut self.groups {
-            match existing.join(group) {
+            match existing.merge(group) {
                 Some(unmerged) => group = unmerged,
                 None => return,
             }
@@ -111,10 +111,10 @@ impl ServiceResults {
     }
 }
 
-impl Find {
+impl FindArgs {
     /// Searches failed messages first, then waiting ones, then the event store.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let query = Search::new(&self.text, self.tenant.clone()).ok_or_else(|| {
+        let query = ContentSearch::new(&self.text, self.tenant.clone()).ok_or_else(|| {
             Error::usage("the search text is empty")
                 .hint("specify an order number, a tenant, an ID or part of an error")
         })?;
@@ -146,7 +146,7 @@ impl Find {
     async fn search_services(
         &self,
         context: &mut Context<'_>,
-        query: &Search,
+        query: &ContentSearch,
     ) -> Result<Vec<ServiceResults>> {
         let start = Instant::now();
         // A timeout that would overflow the clock is replaced by one day.
@@ -154,9 +154,9 @@ impl Find {
             .checked_add(self.within)
             .unwrap_or(start + Duration::from_secs(86_400));
         let services_in_scope = match context.store.scope() {
-            Scope::Only => Some(1),
-            Scope::Named(schemas) => Some(schemas.len()),
-            Scope::All => None,
+            ServiceScope::Only => Some(1),
+            ServiceScope::Named(schemas) => Some(schemas.len()),
+            ServiceScope::All => None,
         };
 
         let mut services_done = 0;
@@ -180,7 +180,7 @@ impl Find {
     async fn search_service(
         &self,
         tx: &mut ReadTx<'_>,
-        query: &Search,
+        query: &ContentSearch,
         deadline: Instant,
         with_dead_letters: bool,
     ) -> Result<ServiceResults> {
@@ -208,16 +208,16 @@ impl Find {
             }
         }
 
-        for place in Place::ALL {
+        for place in SearchPlace::ALL {
             let is_wanted =
                 self.places.is_empty() || self.places.contains(&SearchArea::for_place(place));
-            if !is_wanted || (place == Place::DeadLetters && !with_dead_letters) {
+            if !is_wanted || (place == SearchPlace::DeadLetters && !with_dead_letters) {
                 continue;
             }
 
             // A large table must not use up the time of those after it.
             let now = Instant::now();
-            let place_deadline = if Some(&place) == Place::ALL.last() {
+            let place_deadline = if Some(&place) == SearchPlace::ALL.last() {
                 deadline
             } else {
                 now + deadline.saturating_duration_since(now) / 2
@@ -225,7 +225,7 @@ impl Find {
             let mut outcome = search(tx, place, query, place_deadline).await?;
 
             let hits = std::mem::take(&mut outcome.hits);
-            for group in group::of_hits(tx, place, hits).await? {
+            for group in group::group_hits(tx, place, hits).await? {
                 results.add(group);
             }
             results.searched.push((place, outcome));
@@ -236,20 +236,24 @@ impl Find {
 
     /// The sagas whose id is the text. A failing query is ignored here, because other commands
     /// report it.
-    async fn sagas(&self, context: &mut Context<'_>, query: &Search) -> Result<Vec<Group>> {
+    async fn sagas(
+        &self,
+        context: &mut Context<'_>,
+        query: &ContentSearch,
+    ) -> Result<Vec<HitGroup>> {
         let mut found = Vec::new();
-        if !self.places.is_empty() || context.store.scope().several() {
+        if !self.places.is_empty() || context.store.scope().covers_several() {
             return Ok(found);
         }
 
-        let mut definitions = context.settings.sagas.shown().value.clone();
+        let mut definitions = context.settings.sagas.or_default().value.clone();
         // The ids of the library's sagas are UUIDs, so other searches needn't look for their
         // tables.
         if context.settings.library_sagas.value && parse_uuid(query.phrase.text()).is_ok() {
             let library = context
                 .store
                 .read(async |tx| {
-                    library::definitions(tx, &definitions, Some(library::QUICK)).await?
+                    library::definitions(tx, &definitions, Some(library::QUICK_TIMEOUT)).await?
                 })
                 .await;
             definitions.extend(library.unwrap_or_default().definitions);
@@ -262,7 +266,7 @@ impl Find {
                 .read(async |tx| sagas::find(tx, &definition, &ids).await)
                 .await;
             let sagas = sagas.unwrap_or_default().into_iter();
-            found.extend(sagas.map(|saga| Group::of_saga(&definition.name, &saga.saga_id)));
+            found.extend(sagas.map(|saga| HitGroup::for_saga(&definition.name, &saga.saga_id)));
         }
 
         Ok(found)
@@ -271,14 +275,14 @@ impl Find {
     fn report(
         &self,
         context: &mut Context<'_>,
-        query: &Search,
+        query: &ContentSearch,
         results: Vec<ServiceResults>,
-        sagas: Vec<Group>,
+        sagas: Vec<HitGroup>,
     ) -> Result<ExitStatus> {
         let summary = self.summary(query, &results);
         let extents = extents(&results);
 
-        let row = |service: &str, group: Group| {
+        let row = |service: &str, group: HitGroup| {
             InService::new(
                 service,
                 SearchLine {
@@ -311,7 +315,7 @@ impl Find {
         Ok(status)
     }
 
-    fn summary(&self, query: &Search, results: &[ServiceResults]) -> Summary {
+    fn summary(&self, query: &ContentSearch, results: &[ServiceResults]) -> Summary {
         let mut searched = Vec::new();
         for results in results {
             for (place, outcome) in &results.searched {
@@ -333,10 +337,10 @@ impl Find {
     }
 
     /// Says why an area was not searched completely.
-    fn incomplete_note(&self, query: &Search, extent: &SearchExtent) -> String {
+    fn incomplete_note(&self, query: &ContentSearch, extent: &SearchExtent) -> String {
         let rows = extent.area.plural();
         if extent.enough {
-            return format!("more than {ENOUGH} {rows} match; only the newest are counted");
+            return format!("more than {MAX_HITS} {rows} match; only the newest are counted");
         }
 
         let words: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
@@ -372,7 +376,7 @@ async fn judge_replays(context: &mut Context<'_>, results: &mut [ServiceResults]
 
     let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
     for group in results.iter_mut().flat_map(|results| &mut results.groups) {
-        group.judge(&outlooks);
+        group.set_replay_outlooks(&outlooks);
     }
     Ok(())
 }
@@ -423,72 +427,72 @@ fn describe_extents(extents: &[SearchExtent]) -> String {
 
 /// A group of hits, with the search text that its suggested commands repeat.
 pub struct SearchLine {
-    group: Group,
-    query: Search,
+    group: HitGroup,
+    query: ContentSearch,
 }
 
-pub static KIND: Kind<InService<SearchLine>> = Kind {
+pub static KIND: ReportKind<InService<SearchLine>> = ReportKind {
     name: "found",
     version: 1,
     doc: "Rows from one source that match the text in the same field",
     columns: &[
         InService::SERVICE,
         Column::new("count", "number of matches")
-            .right()
-            .shows(|line| line.group.count().into()),
+            .align_right()
+            .with_cell(|line| line.group.count().into()),
         Column::new(
             "place",
             "where the matches are: dead-letters, outbox, inbox, perspective or events; for an ID, \
              also event, stream, operation, schedule, instance, record or saga",
         )
-        .shows(|line| line.group.place_name().into()),
+        .with_cell(|line| line.group.place_name().into()),
         Column::new(
             "found_in",
             "the field that matched: id, error or a path in `--where` syntax",
         )
-        .wide()
-        .shows(|line| line.group.found_in().into()),
+        .wide_only()
+        .with_cell(|line| line.group.found_in().into()),
         Column::new("at", "when the newest match was dead-lettered or stored")
-            .wide()
-            .shows(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
+            .wide_only()
+            .with_cell(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
         Column::new(
             "standing",
             "status of the matches, with counts if they differ",
         )
-        .wide()
-        .shows(|line| line.group.standing().into()),
+        .wide_only()
+        .with_cell(|line| line.group.status().into()),
         Column::new(
             "id",
             "ID of the first match (failed messages first, then newest)",
         )
-        .wide()
-        .shows(|line| line.group.first_id().into()),
+        .wide_only()
+        .with_cell(|line| line.group.first_id().into()),
         Column::new("ids", "IDs of all matches")
-            .wide()
-            .shows(|line| line.group.ids().into()),
+            .wide_only()
+            .with_cell(|line| line.group.ids().into()),
         Column::new(
             "message_type",
             "message type of the first match, or the perspective name for a projection",
         )
-        .wide()
-        .shows(|line| line.group.first_message_type().into()),
+        .wide_only()
+        .with_cell(|line| line.group.first_message_type().into()),
         Column::new("stream_id", "stream ID of the first match")
-            .wide()
-            .shows(|line| line.group.first_stream_id().into()),
+            .wide_only()
+            .with_cell(|line| line.group.first_stream_id().into()),
         Column::new("summary", "the type, tenant and status of the matches")
-            .drawn()
-            .shows(|line| line.group.summary().into()),
+            .table_only()
+            .with_cell(|line| line.group.summary().into()),
         Column::new(
             "next",
             "the next command to run, and what to know before running it",
         )
-        .shows(|line| line.group.next(&line.service, &line.query).into()),
+        .with_cell(|line| line.group.next(&line.service, &line.query).into()),
         Column::new("tenants", "tenants of the matches")
-            .wide()
-            .shows(|line| line.group.tenants().into()),
+            .wide_only()
+            .with_cell(|line| line.group.tenants().into()),
     ],
     id: "id",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[
         ("text", "the search text"),
         ("within", "the search timeout"),

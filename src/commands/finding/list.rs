@@ -6,23 +6,23 @@ use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::finding::{Finding, STATES};
-use crate::domain::invariant::Severity;
-use crate::domain::scope::Scope;
-use crate::domain::sort_order::{TimeOrder, TimePlace};
+use crate::domain::finding::{InvariantFinding, STATES};
+use crate::domain::invariant::InvariantSeverity;
+use crate::domain::scope::ServiceScope;
+use crate::domain::sort_order::{TimeOrder, TimePosition};
 use crate::error::{ExitStatus, Result};
-use crate::flags::time::bound;
+use crate::flags::time::parse_bound;
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, InService, Kind, Shape, Shown};
-use crate::reporting::listing::{self, After, PageFlags};
+use crate::output::format::{Column, ColumnSelection, InService, ReportKind, ReportShape};
+use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, FindingFilter};
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct List {
+pub struct FindingListArgs {
     #[command(flatten)]
-    filter: FilterFlags,
+    filter: FindingFilterArgs,
     /// Sort order, by when the finding was first seen
     #[arg(
         long,
@@ -33,13 +33,13 @@ pub struct List {
     )]
     sort: TimeOrder,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
 // All conditions must match. A repeated flag matches any of its values.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
-struct FilterFlags {
+struct FindingFilterArgs {
     /// Only findings for this invariant
     #[arg(long = "invariant", value_name = "NAME")]
     invariants: Vec<String>,
@@ -56,7 +56,7 @@ struct FilterFlags {
     #[arg(
         long = "severity",
         value_name = "SEVERITY",
-        value_parser = PossibleValuesParser::new(Severity::ALL.map(Severity::name))
+        value_parser = PossibleValuesParser::new(InvariantSeverity::ALL.map(InvariantSeverity::name))
     )]
     severities: Vec<String>,
     /// Only findings for this saga, by name or ID
@@ -64,7 +64,7 @@ struct FilterFlags {
     sagas: Vec<String>,
 }
 
-impl List {
+impl FindingListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let flags = self.filter;
         let filter = FindingFilter {
@@ -73,11 +73,11 @@ impl List {
             states: flags.states,
             severities: flags.severities,
             sagas: flags.sagas,
-            since: bound("--since", flags.since)?,
-            until: bound("--until", flags.until)?,
+            since: parse_bound("--since", flags.since)?,
+            until: parse_bound("--until", flags.until)?,
         };
 
-        let mut findings = Findings {
+        let mut findings = FindingListing {
             filter,
             order: self.sort,
             first: None,
@@ -98,12 +98,12 @@ impl List {
 /// The services that the user named. An empty list means all.
 pub(super) fn services(context: &Context<'_>) -> Vec<String> {
     match context.store.scope() {
-        Scope::Named(services) => services.clone(),
-        Scope::Only | Scope::All => Vec::new(),
+        ServiceScope::Named(services) => services.clone(),
+        ServiceScope::Only | ServiceScope::All => Vec::new(),
     }
 }
 
-struct Findings {
+struct FindingListing {
     filter: FindingFilter,
     order: TimeOrder,
     /// The first finding shown.
@@ -111,14 +111,14 @@ struct Findings {
 }
 
 /// When it was first seen, and its id.
-type FindingCursor = TimePlace<(Instant, Uuid)>;
+type FindingCursor = TimePosition<(Instant, Uuid)>;
 
-impl listing::List for Findings {
-    type Row = Finding;
-    type Line = Finding;
+impl listing::PagedList for FindingListing {
+    type Row = InvariantFinding;
+    type Line = InvariantFinding;
     type Key = FindingCursor;
 
-    fn kind(&self) -> &'static Kind<InService<Finding>> {
+    fn kind(&self) -> &'static ReportKind<InService<InvariantFinding>> {
         &KIND
     }
 
@@ -129,104 +129,105 @@ impl listing::List for Findings {
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<FindingCursor>>,
+        after: Option<&PageStart<FindingCursor>>,
         limit: i64,
-        _shown: &Shown,
-    ) -> Result<Vec<Finding>> {
+        _shown: &ColumnSelection,
+    ) -> Result<Vec<InvariantFinding>> {
         let after = after.map(|after| *after.key.key());
         findings::list(tx, &self.filter, self.order, after, limit).await
     }
 
-    fn key(&self, row: &Finding) -> FindingCursor {
-        FindingCursor::of(self.order, (row.first_seen_at, row.finding_id))
+    fn key(&self, row: &InvariantFinding) -> FindingCursor {
+        FindingCursor::new(self.order, (row.first_seen_at, row.finding_id))
     }
 
     fn in_order(&self, cursor: &FindingCursor) -> bool {
         cursor.order() == self.order
     }
 
-    fn note_shown(&mut self, row: &Finding) {
+    fn note_shown(&mut self, row: &InvariantFinding) {
         self.first.get_or_insert(row.finding_id);
     }
 
-    fn line(&self, row: Finding) -> Decoded<Finding> {
-        Decoded::Read(row)
+    fn line(&self, row: InvariantFinding) -> DecodedRow<InvariantFinding> {
+        DecodedRow::Read(row)
     }
 }
 
-pub static KIND: Kind<InService<Finding>> = Kind {
+pub static KIND: ReportKind<InService<InvariantFinding>> = ReportKind {
     name: "invariant-findings",
     version: 1,
     doc: "One finding: an invariant violation and its current state",
     columns: &[
         Column::new("finding_id", "finding ID")
-            .spare_last()
-            .shows(|finding| finding.finding_id.into()),
+            .medium_priority()
+            .with_cell(|finding| finding.finding_id.into()),
         Column::new("invariant", "invariant name")
-            .whole()
-            .shows(|finding| finding.invariant.clone().into()),
+            .no_truncate()
+            .with_cell(|finding| finding.invariant.clone().into()),
         Column::new(
             "key",
             "what violated the invariant: a saga, a message or the key returned by the query",
         )
-        .whole()
-        .shows(|finding| finding.key.clone().into()),
+        .no_truncate()
+        .with_cell(|finding| finding.key.clone().into()),
         Column::new(
             "state",
             "open, closed (not found by the latest check) or resolved (resolved by an operator and \
              unchanged since)",
         )
-        .shows(|finding| finding.state.clone().into()),
+        .with_cell(|finding| finding.state.clone().into()),
         Column::new("severity", "warning or critical")
-            .spare()
-            .shows(|finding| finding.severity.clone().into()),
+            .low_priority()
+            .with_cell(|finding| finding.severity.clone().into()),
         Column::new("first_seen_at", "when it was first seen")
-            .spare_last()
-            .shows(|finding| finding.first_seen_at.into()),
+            .medium_priority()
+            .with_cell(|finding| finding.first_seen_at.into()),
         Column::new("last_seen_at", "when it was last seen")
-            .spare()
-            .shows(|finding| finding.last_seen_at.into()),
-        Column::new("saga_id", "the related saga").shows(|finding| finding.saga_id.clone().into()),
+            .low_priority()
+            .with_cell(|finding| finding.last_seen_at.into()),
+        Column::new("saga_id", "the related saga")
+            .with_cell(|finding| finding.saga_id.clone().into()),
         Column::new("occurrences", "number of checks that found it")
-            .right()
-            .spare()
-            .shows(|finding| finding.occurrences.into()),
+            .align_right()
+            .low_priority()
+            .with_cell(|finding| finding.occurrences.into()),
         Column::new("details", "latest details returned by the query")
-            .spare()
-            .shows(|finding| finding.details.clone().into()),
+            .low_priority()
+            .with_cell(|finding| finding.details.clone().into()),
         Column::new("service", "service schema")
-            .wide()
-            .shows(|finding| finding.row.service.clone().into()),
+            .wide_only()
+            .with_cell(|finding| finding.row.service.clone().into()),
         Column::new("saga", "name of the saga")
-            .wide()
-            .shows(|finding| finding.saga.clone().into()),
+            .wide_only()
+            .with_cell(|finding| finding.saga.clone().into()),
         Column::new("repair", "compensate, probe-and-complete or human")
-            .wide()
-            .shows(|finding| finding.repair.clone().into()),
+            .wide_only()
+            .with_cell(|finding| finding.repair.clone().into()),
         Column::new("reopened", "number of times it was reopened")
-            .wide()
-            .right()
-            .shows(|finding| finding.reopened.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|finding| finding.reopened.into()),
         Column::new("changed_at", "when it entered its current state")
-            .wide()
-            .shows(|finding| finding.changed_at.into()),
+            .wide_only()
+            .with_cell(|finding| finding.changed_at.into()),
         Column::new("checked_at", "when it was last checked")
-            .wide()
-            .shows(|finding| finding.checked_at.into()),
+            .wide_only()
+            .with_cell(|finding| finding.checked_at.into()),
         Column::new(
             "needs_approval",
             "whether resolving it requires approval because money is at risk",
         )
-        .wide()
-        .shows(|finding| finding.needs_approval.into()),
+        .wide_only()
+        .with_cell(|finding| finding.needs_approval.into()),
         Column::new("evidence", "evidence provided when it was resolved")
-            .wide()
-            .shows(|finding| finding.evidence.clone().into()),
+            .wide_only()
+            .with_cell(|finding| finding.evidence.clone().into()),
         Column::new("operation_id", "the operation that resolved it")
-            .wide()
-            .shows(|finding| finding.operation_id.into()),
+            .wide_only()
+            .with_cell(|finding| finding.operation_id.into()),
     ],
     id: "finding_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

@@ -12,16 +12,16 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum FindingCommand {
     /// List findings from invariant checks, newest first
-    List(list::List),
+    List(list::FindingListArgs),
     /// Show findings in full, with their history
-    Show(show::Show),
+    Show(show::FindingShowArgs),
     /// Mark findings as resolved after fixing them outside whizbang
-    Resolve(resolve::Resolve),
+    Resolve(resolve::FindingResolveArgs),
 }
 
-impl Command {
+impl FindingCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::List(list) => list.run(context).await.map(Conclusion::from),

@@ -3,31 +3,31 @@
 use clap::Args;
 
 use crate::base::text::contains_control;
-use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::selection::check_quotes;
-use crate::changes::verbs::resolve_finding::Resolving;
-use crate::changes::{self, Chosen};
+use crate::changes::verbs::resolve_finding::ResolveFindingVerb;
+use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::ids::IdArgs;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help(
     "IDs of findings, or of the related messages or sagas; `-` reads IDs from standard input"
 )))]
-pub struct Resolve {
+pub struct FindingResolveArgs {
     #[command(flatten)]
     ids: IdArgs,
     /// Evidence that the finding is resolved, such as `refund 4711 booked`
     #[arg(long, value_name = "TEXT")]
     evidence: String,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Resolve {
+impl FindingResolveArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let evidence = self.evidence.trim().to_owned();
         if evidence.is_empty() {
@@ -40,14 +40,14 @@ impl Resolve {
         }
 
         check_quotes(context, &self.ids.ids)?;
-        let chosen = Chosen::named(self.ids.read(context.console)?);
+        let chosen = SelectedItems::named(self.ids.read(context.console)?);
 
         // Resolve all findings in one transaction, however many there are.
-        let bulk = BulkFlags {
+        let bulk = BulkArgs {
             chunk: Some(u32::MAX),
-            ..BulkFlags::default()
+            ..BulkArgs::default()
         };
-        let verb = Resolving { evidence };
+        let verb = ResolveFindingVerb { evidence };
         changes::run(context, &verb, &chosen, &self.change, &bulk).await
     }
 }

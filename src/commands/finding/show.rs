@@ -7,28 +7,28 @@ use clap::Args;
 use super::list::services;
 use crate::base::ids::parse_uuid;
 use crate::base::text::escape_terminal;
-use crate::domain::finding::{Finding, FindingChange};
-use crate::domain::invariant::{BuiltIn, RepairPolicy};
-use crate::domain::saga::Definition;
+use crate::domain::finding::{FindingChange, InvariantFinding};
+use crate::domain::invariant::{BuiltInInvariant, RepairPolicy};
+use crate::domain::saga::SagaDefinition;
 use crate::error::{ExitStatus, Result};
-use crate::flags::ids::status_of_shown;
+use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::findings;
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct FindingShowArgs {
     /// IDs of findings, or of the related sagas or messages
     #[arg(value_name = "ID", required = true)]
     ids: Vec<String>,
 }
 
-impl Show {
+impl FindingShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let services = services(context);
-        let sagas = &context.settings.sagas.shown().value;
+        let sagas = &context.settings.sagas.or_default().value;
         let rows = context
             .store
             .read_bare(async |tx| find(tx, &services, &self.ids, sagas).await)
@@ -46,11 +46,7 @@ impl Show {
                 .warn(&format!("no findings for '{}'", escape_terminal(word)));
         }
 
-        Ok(status_of_shown(
-            status,
-            !rows.is_empty(),
-            !unknown.is_empty(),
-        ))
+        Ok(lookup_status(status, !rows.is_empty(), !unknown.is_empty()))
     }
 }
 
@@ -58,7 +54,7 @@ async fn find(
     tx: &mut ReadTx<'_>,
     services: &[String],
     words: &[String],
-    sagas: &[Definition],
+    sagas: &[SagaDefinition],
 ) -> Result<Vec<FindingWithHistory>> {
     let ids: Vec<_> = words
         .iter()
@@ -67,13 +63,13 @@ async fn find(
     // Keys that are UUIDs are stored in canonical form, so search for that too.
     let mut keys = words.to_vec();
     keys.extend(ids.iter().map(ToString::to_string));
-    let found = findings::named(tx, services, &ids, &keys).await?;
+    let found = findings::look_up(tx, services, &ids, &keys).await?;
 
     let saga_ids: Vec<String> = found
         .iter()
         .filter_map(|finding| finding.saga_id.clone())
         .collect();
-    let related = findings::named(tx, services, &[], &saga_ids).await?;
+    let related = findings::look_up(tx, services, &[], &saga_ids).await?;
 
     let finding_ids: Vec<_> = found.iter().map(|finding| finding.finding_id).collect();
     let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
@@ -89,7 +85,7 @@ async fn find(
     Ok(rows.collect())
 }
 
-fn is_named_by(finding: &Finding, word: &str) -> bool {
+fn is_named_by(finding: &InvariantFinding, word: &str) -> bool {
     let word = parse_uuid(word).map_or_else(|_| word.to_owned(), |id| id.to_string());
     finding.finding_id.to_string() == word
         || finding.key == word
@@ -97,18 +93,22 @@ fn is_named_by(finding: &Finding, word: &str) -> bool {
 }
 
 pub struct FindingWithHistory {
-    finding: Finding,
+    finding: InvariantFinding,
     history: Vec<FindingChange>,
     remedy: Option<String>,
 }
 
 /// The remedy for an open finding. `related` includes all findings of its saga.
-fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Option<String> {
+fn remedy(
+    finding: &InvariantFinding,
+    related: &[InvariantFinding],
+    sagas: &[SagaDefinition],
+) -> Option<String> {
     if !finding.is_open() {
         return None;
     }
 
-    if let Some(built_in) = BuiltIn::ALL
+    if let Some(built_in) = BuiltInInvariant::ALL
         .into_iter()
         .find(|built_in| built_in.name() == finding.invariant)
     {
@@ -139,12 +139,12 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
         ),
     };
 
-    let command = command.of(finding.service.as_str()).line();
+    let command = command.for_service(finding.service.as_str()).line();
     Some(format!("{label}: {command}"))
 }
 
 /// Whether the finding is about a failed repair, or saw its saga in a `compensation_failed` state.
-fn reports_failed_compensation(finding: &Finding, sagas: &[Definition]) -> bool {
+fn reports_failed_compensation(finding: &InvariantFinding, sagas: &[SagaDefinition]) -> bool {
     let definitions = sagas
         .iter()
         .filter(|saga| finding.saga.as_ref() == Some(&saga.name));
@@ -155,69 +155,72 @@ fn reports_failed_compensation(finding: &Finding, sagas: &[Definition]) -> bool 
 }
 
 const HISTORY: &[Field<FindingChange>] = &[
-    Column::new("at", "when a check or an operator changed it").shows(|change| change.at.into()),
+    Column::new("at", "when a check or an operator changed it")
+        .with_cell(|change| change.at.into()),
     Column::new("change", "opened, reopened, closed or resolved")
-        .shows(|change| change.change.clone().into()),
-    Column::new("actor", "who resolved it").shows(|change| change.actor.clone().into()),
-    Column::new("reason", "reason for the change").shows(|change| change.reason.clone().into()),
+        .with_cell(|change| change.change.clone().into()),
+    Column::new("actor", "who resolved it").with_cell(|change| change.actor.clone().into()),
+    Column::new("reason", "reason for the change").with_cell(|change| change.reason.clone().into()),
     Column::new("operation_id", "the operation that resolved it")
-        .spare()
-        .shows(|change| change.operation_id.into()),
+        .low_priority()
+        .with_cell(|change| change.operation_id.into()),
     Column::new("details", "details returned by the query at that time")
-        .whole()
-        .shows(|change| change.details.clone().into()),
+        .no_truncate()
+        .with_cell(|change| change.details.clone().into()),
 ];
 
-pub static KIND: Kind<FindingWithHistory> = Kind {
+pub static KIND: ReportKind<FindingWithHistory> = ReportKind {
     name: "invariant-finding",
     version: 1,
     doc: "One finding in full",
     columns: &[
-        Column::new("finding_id", "finding ID").shows(|row| row.finding.finding_id.into()),
-        Column::new("service", "service schema").shows(|row| row.finding.service.clone().into()),
+        Column::new("finding_id", "finding ID").with_cell(|row| row.finding.finding_id.into()),
+        Column::new("service", "service schema")
+            .with_cell(|row| row.finding.service.clone().into()),
         Column::new("invariant", "invariant name")
-            .shows(|row| row.finding.invariant.clone().into()),
+            .with_cell(|row| row.finding.invariant.clone().into()),
         Column::new("key", "what violated the invariant")
-            .shows(|row| row.finding.key.clone().into()),
-        Column::new("saga", "name of the saga").shows(|row| row.finding.saga.clone().into()),
-        Column::new("saga_id", "the related saga").shows(|row| row.finding.saga_id.clone().into()),
+            .with_cell(|row| row.finding.key.clone().into()),
+        Column::new("saga", "name of the saga").with_cell(|row| row.finding.saga.clone().into()),
+        Column::new("saga_id", "the related saga")
+            .with_cell(|row| row.finding.saga_id.clone().into()),
         Column::new("state", "open, closed or resolved")
-            .shows(|row| row.finding.state.clone().into()),
+            .with_cell(|row| row.finding.state.clone().into()),
         Column::new("changed_at", "when it entered its current state")
-            .shows(|row| row.finding.changed_at.into()),
+            .with_cell(|row| row.finding.changed_at.into()),
         Column::new("severity", "warning or critical")
-            .shows(|row| row.finding.severity.clone().into()),
+            .with_cell(|row| row.finding.severity.clone().into()),
         Column::new("repair", "compensate, probe-and-complete or human")
-            .shows(|row| row.finding.repair.clone().into()),
+            .with_cell(|row| row.finding.repair.clone().into()),
         Column::new(
             "needs_approval",
             "whether resolving it requires approval because money is at risk",
         )
-        .shows(|row| row.finding.needs_approval.into()),
+        .with_cell(|row| row.finding.needs_approval.into()),
         Column::new("first_seen_at", "when it was first seen")
-            .shows(|row| row.finding.first_seen_at.into()),
+            .with_cell(|row| row.finding.first_seen_at.into()),
         Column::new("last_seen_at", "when it was last seen")
-            .shows(|row| row.finding.last_seen_at.into()),
+            .with_cell(|row| row.finding.last_seen_at.into()),
         Column::new("checked_at", "when it was last checked")
-            .shows(|row| row.finding.checked_at.into()),
+            .with_cell(|row| row.finding.checked_at.into()),
         Column::new("occurrences", "number of checks that found it")
-            .shows(|row| row.finding.occurrences.into()),
+            .with_cell(|row| row.finding.occurrences.into()),
         Column::new("reopened", "number of times it was reopened")
-            .shows(|row| row.finding.reopened.into()),
+            .with_cell(|row| row.finding.reopened.into()),
         Column::new("evidence", "evidence provided when it was resolved")
-            .shows(|row| row.finding.evidence.clone().into()),
+            .with_cell(|row| row.finding.evidence.clone().into()),
         Column::new("operation_id", "the operation that resolved it")
-            .shows(|row| row.finding.operation_id.into()),
+            .with_cell(|row| row.finding.operation_id.into()),
         Column::new("next", "suggested fix for an open finding")
-            .lead()
-            .labelled("Remedy")
-            .shows(|row| row.remedy.clone().into()),
+            .leading()
+            .with_label("Remedy")
+            .with_cell(|row| row.remedy.clone().into()),
         Column::new("details", "latest details returned by the query")
-            .shows(|row| row.finding.details.clone().into()),
+            .with_cell(|row| row.finding.details.clone().into()),
         Column::nested("history", "state changes, oldest first", &HISTORY)
-            .shows(|row| Rows::of(HISTORY, &row.history).into()),
+            .with_cell(|row| NestedRows::new(HISTORY, &row.history).into()),
     ],
     id: "finding_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

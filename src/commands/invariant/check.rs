@@ -9,15 +9,15 @@ use serde_json::{Value, json};
 use super::selection;
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_duration;
-use crate::domain::invariant::{Invariant, Query, Verdict, Violation};
+use crate::domain::invariant::{Invariant, InvariantQuery, InvariantVerdict, Violation};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, Kind, Shape, Summary};
+use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
-use crate::session::single_run::AloneFlags;
+use crate::session::single_run::SingleRunArgs;
 use crate::settings::Origin;
-use crate::store::operator::findings::{InvariantCheck, RecordedFinding, unsettled};
-use crate::store::service::health::invariants::{self, Answer};
+use crate::store::operator::findings::{InvariantCheck, RecordedFinding, unresolved};
+use crate::store::service::health::invariants::{self, InvariantOutcome};
 
 /// The timeout for a query, unless the invariant or the user sets one.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -25,7 +25,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_EXAMPLES: usize = 3;
 
 #[derive(Args, Clone, Debug)]
-pub struct Check {
+pub struct InvariantCheckArgs {
     /// Check only these invariants
     #[arg(value_name = "NAME")]
     names: Vec<String>,
@@ -33,20 +33,20 @@ pub struct Check {
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     every: Option<Duration>,
     #[command(flatten)]
-    alone: AloneFlags,
+    alone: SingleRunArgs,
     /// Show violations without recording findings
     #[arg(long)]
     no_record: bool,
 }
 
-impl Check {
+impl InvariantCheckArgs {
     /// Checks each invariant of each service in its own transaction, so that a failed query does
     /// not stop the others.
     ///
     /// Exits with 1 if there are unsettled violations, or else with 3 if an invariant could not be
     /// checked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().shown(&KIND)?;
+        context.console.layout().select_columns(&KIND)?;
         let invariants = selection::named(context, &self.names)?;
         let record = !self.no_record;
         let services = services(context, record).await?;
@@ -129,8 +129,8 @@ struct InvariantRound {
 pub struct InvariantResult {
     invariant: Invariant,
     service: String,
-    verdict: Verdict,
-    answer: Option<Answer>,
+    verdict: InvariantVerdict,
+    answer: Option<InvariantOutcome>,
     error: Option<Error>,
     elapsed: Duration,
     /// `None` if nothing was recorded.
@@ -183,8 +183,8 @@ async fn check(
     let start = Clock::now();
     let answer = context
         .store
-        .read_of(service, async |tx| {
-            invariants::ask(tx, invariant, timeout).await
+        .read_service(service, async |tx| {
+            invariants::check(tx, invariant, timeout).await
         })
         .await;
 
@@ -200,24 +200,24 @@ async fn check(
 
     match answer {
         Ok(Some(answer)) if answer.violations.is_empty() => {
-            Ok(result(Verdict::Holds, Some(answer), None))
+            Ok(result(InvariantVerdict::Holds, Some(answer), None))
         }
-        Ok(Some(answer)) => Ok(result(Verdict::Violated, Some(answer), None)),
-        Ok(None) => Ok(result(Verdict::NotApplicable, None, None)),
+        Ok(Some(answer)) => Ok(result(InvariantVerdict::Violated, Some(answer), None)),
+        Ok(None) => Ok(result(InvariantVerdict::NotApplicable, None, None)),
         Err(error) => {
             // The query may have killed only its own session. Give up only if the server itself is
             // gone.
             if error.status() == ExitStatus::Unavailable
                 && context
                     .store
-                    .read_of(service, async |_| Ok(()))
+                    .read_service(service, async |_| Ok(()))
                     .await
                     .is_err()
             {
                 return Err(error);
             }
 
-            Ok(result(Verdict::Unknown, None, Some(error)))
+            Ok(result(InvariantVerdict::Unknown, None, Some(error)))
         }
     }
 }
@@ -242,7 +242,7 @@ pub(in crate::commands) async fn violations(
         .answer
         .map(|answer| answer.violations)
         .unwrap_or_default();
-    Ok(Ok(unsettled(found, &recorded)))
+    Ok(Ok(unresolved(found, &recorded)))
 }
 
 impl InvariantResult {
@@ -255,7 +255,7 @@ impl InvariantResult {
     /// Records the findings. Returns false, after a warning, if this role may not write or the
     /// server is read-only.
     async fn record(&mut self, context: &mut Context<'_>) -> Result<bool> {
-        if self.verdict == Verdict::NotApplicable {
+        if self.verdict == InvariantVerdict::NotApplicable {
             return Ok(true);
         }
 
@@ -342,7 +342,7 @@ impl InvariantResult {
         let mut notes = Vec::new();
         for violation in violations.iter().take(MAX_EXAMPLES) {
             let mut note = format!("{}: {}", violation.key, format_details(&violation.details));
-            if let Query::BuiltIn(built_in) = self.invariant.query {
+            if let InvariantQuery::BuiltIn(built_in) = self.invariant.query {
                 let remedy = built_in.remedy(&violation.key, &self.service);
                 note.push_str(&format!("; {remedy}"));
             }
@@ -369,8 +369,8 @@ impl InvariantResult {
 
     fn violation_count(&self) -> Cell {
         match self.verdict {
-            Verdict::Holds | Verdict::Violated => number(self.violations().len()),
-            Verdict::Unknown | Verdict::NotApplicable => Cell::None,
+            InvariantVerdict::Holds | InvariantVerdict::Violated => number(self.violations().len()),
+            InvariantVerdict::Unknown | InvariantVerdict::NotApplicable => Cell::None,
         }
     }
 }
@@ -421,16 +421,19 @@ fn report(
             .filter(|result| result.verdict == verdict)
             .count()
     };
-    let holds = count(Verdict::Holds);
-    let violated = count(Verdict::Violated);
-    let unknown = count(Verdict::Unknown);
+    let holds = count(InvariantVerdict::Holds);
+    let violated = count(InvariantVerdict::Violated);
+    let unknown = count(InvariantVerdict::Unknown);
     let open: usize = results.iter().map(InvariantResult::open).sum();
 
     let summary: Summary = [
         ("holds", json!(holds)),
         ("violated", json!(violated)),
         ("unknown", json!(unknown)),
-        ("not_applicable", json!(count(Verdict::NotApplicable))),
+        (
+            "not_applicable",
+            json!(count(InvariantVerdict::NotApplicable)),
+        ),
         ("open", json!(open)),
         ("recorded", json!(record)),
     ]
@@ -456,82 +459,82 @@ fn report(
     })
 }
 
-pub static KIND: Kind<InvariantResult> = Kind {
+pub static KIND: ReportKind<InvariantResult> = ReportKind {
     name: "invariant-checks",
     version: 1,
     doc: "The result of checking one invariant",
     columns: &[
-        Column::service().shows(|check| check.service.clone().into()),
+        Column::service().with_cell(|check| check.service.clone().into()),
         Column::new("invariant", "invariant name")
-            .shows(|check| check.invariant.name.clone().into()),
+            .with_cell(|check| check.invariant.name.clone().into()),
         Column::new(
             "verdict",
             "holds, violated, unknown (the query did not finish) or not-applicable (this schema \
              lacks the feature being checked)",
         )
-        .shows(|check| check.verdict.name().into()),
+        .with_cell(|check| check.verdict.name().into()),
         Column::new("severity", "warning or critical")
-            .shows(|check| check.invariant.severity.name().into()),
+            .with_cell(|check| check.invariant.severity.name().into()),
         Column::new("violations", "number of violations; null if unknown")
-            .right()
-            .shows(|check| check.violation_count()),
+            .align_right()
+            .with_cell(|check| check.violation_count()),
         Column::new(
             "opened",
             "number of new findings; null if nothing was recorded",
         )
-        .right()
-        .spare()
-        .shows(|check| check.count_changes("opened")),
+        .align_right()
+        .low_priority()
+        .with_cell(|check| check.count_changes("opened")),
         Column::new(
             "reopened",
             "number of closed or resolved findings that recurred or changed",
         )
-        .right()
-        .spare()
-        .shows(|check| check.count_changes("reopened")),
+        .align_right()
+        .low_priority()
+        .with_cell(|check| check.count_changes("reopened")),
         Column::new("closed", "number of findings that no longer occur")
-            .right()
-            .spare()
-            .shows(|check| check.count_changes("closed")),
+            .align_right()
+            .low_priority()
+            .with_cell(|check| check.count_changes("closed")),
         Column::new(
             "resolved",
             "number of violations resolved by an operator and unchanged since",
         )
-        .right()
-        .wide()
-        .shows(|check| check.count(is_resolved)),
+        .align_right()
+        .wide_only()
+        .with_cell(|check| check.count(is_resolved)),
         Column::new("repair", "compensate, probe-and-complete or human")
-            .wide()
-            .shows(|check| check.invariant.repair.name().into()),
+            .wide_only()
+            .with_cell(|check| check.invariant.repair.name().into()),
         Column::new("saga", "the related saga")
-            .wide()
-            .shows(|check| check.invariant.saga.clone().into()),
+            .wide_only()
+            .with_cell(|check| check.invariant.saga.clone().into()),
         Column::new(
             "complete",
             "whether all violations were read; findings are only closed after a complete check",
         )
-        .wide()
-        .shows(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
+        .wide_only()
+        .with_cell(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
         Column::new("elapsed", "query duration")
-            .wide()
-            .shows(|check| check.elapsed.into()),
+            .wide_only()
+            .with_cell(|check| check.elapsed.into()),
         Column::new("checked_at", "when it was checked, by the server's clock")
-            .wide()
-            .shows(|check| check.checked_at().into()),
+            .wide_only()
+            .with_cell(|check| check.checked_at().into()),
         Column::new("error", "why the check has no result")
-            .wide()
-            .shows(|check| check.error.as_ref().map(Error::with_causes).into()),
+            .wide_only()
+            .with_cell(|check| check.error.as_ref().map(Error::with_causes).into()),
         Column::new("keys", "keys of all violations")
-            .wide()
-            .shows(|check| Cell::List(check.keys())),
+            .wide_only()
+            .with_cell(|check| Cell::List(check.keys())),
         Column::new(
             "notes",
             "the first few violations with suggested fixes, or why the check has no result",
         )
-        .shows(|check| check.notes().into()),
+        .with_cell(|check| check.notes().into()),
     ],
     id: "invariant",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[
         ("holds", "invariants that hold"),
         ("violated", "invariants that are violated"),

@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 
-use crate::domain::invariant::{Invariant, Query};
+use crate::domain::invariant::{Invariant, InvariantQuery};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::health::invariants::applies;
 
 #[derive(Args, Clone, Debug)]
-pub struct List {}
+pub struct InvariantListArgs {}
 
-impl List {
+impl InvariantListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let invariants = context.invariants()?;
         let services = context
@@ -34,8 +34,8 @@ impl List {
                 service: capabilities.service.clone(),
                 invariant: invariant.clone(),
                 applies: match invariant.query {
-                    Query::BuiltIn(built_in) => applies(built_in, &capabilities),
-                    Query::Configured(_) => true,
+                    InvariantQuery::BuiltIn(built_in) => applies(built_in, &capabilities),
+                    InvariantQuery::Configured(_) => true,
                 },
                 last: checks.get(&invariant.name).cloned(),
             }));
@@ -65,62 +65,62 @@ impl InvariantRow {
 
     fn rule(&self) -> String {
         match &self.invariant.query {
-            Query::BuiltIn(built_in) => built_in.rule().to_owned(),
-            Query::Configured(sql) => sql.split_whitespace().collect::<Vec<_>>().join(" "),
+            InvariantQuery::BuiltIn(built_in) => built_in.rule().to_owned(),
+            InvariantQuery::Configured(sql) => sql.split_whitespace().collect::<Vec<_>>().join(" "),
         }
     }
 }
 
-pub static KIND: Kind<InvariantRow> = Kind {
+pub static KIND: ReportKind<InvariantRow> = ReportKind {
     name: "invariants",
     version: 1,
     doc: "One invariant with the result of its last check",
     columns: &[
-        Column::service().shows(|row| row.service.clone().into()),
+        Column::service().with_cell(|row| row.service.clone().into()),
         Column::new("invariant", "the name of the invariant")
-            .whole()
-            .shows(|row| row.invariant.name.clone().into()),
+            .no_truncate()
+            .with_cell(|row| row.invariant.name.clone().into()),
         Column::new("origin", "configuration or built-in")
-            .spare()
-            .shows(|row| row.invariant.origin().into()),
+            .low_priority()
+            .with_cell(|row| row.invariant.origin().into()),
         Column::new("severity", "warning or critical")
-            .shows(|row| row.invariant.severity.name().into()),
+            .with_cell(|row| row.invariant.severity.name().into()),
         Column::new("repair", "compensate, probe-and-complete or human")
-            .whole()
-            .spare_last()
-            .shows(|row| row.invariant.repair.name().into()),
+            .no_truncate()
+            .medium_priority()
+            .with_cell(|row| row.invariant.repair.name().into()),
         Column::new("saga", "the related saga")
-            .spare_last()
-            .shows(|row| row.invariant.saga.clone().into()),
+            .medium_priority()
+            .with_cell(|row| row.invariant.saga.clone().into()),
         Column::new(
             "verdict",
             "result of the last recorded check: holds, violated or unknown; otherwise \
              never-checked, or not-applicable if this schema lacks the feature being checked",
         )
-        .shows(|row| row.verdict().into()),
+        .with_cell(|row| row.verdict().into()),
         Column::new("open", "number of open findings")
-            .right()
-            .shows(|row| row.last.as_ref().map(|last| last.open).into()),
+            .align_right()
+            .with_cell(|row| row.last.as_ref().map(|last| last.open).into()),
         Column::new("checked_at", "when it was last checked")
-            .shows(|row| row.last.as_ref().map(|last| last.checked_at).into()),
+            .with_cell(|row| row.last.as_ref().map(|last| last.checked_at).into()),
         Column::new("held_at", "when it last passed a check")
-            .wide()
-            .shows(|row| row.last.as_ref().and_then(|last| last.held_at).into()),
+            .wide_only()
+            .with_cell(|row| row.last.as_ref().and_then(|last| last.held_at).into()),
         Column::new("violations", "number of violations in the last check")
-            .wide()
-            .right()
-            .shows(|row| row.last.as_ref().map(|last| last.violations).into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|row| row.last.as_ref().map(|last| last.violations).into()),
         Column::new("error", "why the check had no result")
-            .wide()
-            .shows(|row| row.last.as_ref().and_then(|last| last.error.clone()).into()),
+            .wide_only()
+            .with_cell(|row| row.last.as_ref().and_then(|last| last.error.clone()).into()),
         Column::new("timeout", "query timeout, if the invariant sets its own")
-            .wide()
-            .shows(|row| row.invariant.timeout.into()),
+            .wide_only()
+            .with_cell(|row| row.invariant.timeout.into()),
         Column::new("rule", "description of the rule, or the configured query")
-            .wide()
-            .shows(|row| row.rule().into()),
+            .wide_only()
+            .with_cell(|row| row.rule().into()),
     ],
     id: "invariant",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

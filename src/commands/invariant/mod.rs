@@ -11,14 +11,14 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum InvariantCommand {
     /// List the invariants with the result of their last check
-    List(list::List),
+    List(list::InvariantListArgs),
     /// Check the invariants now and record the findings
-    Check(check::Check),
+    Check(check::InvariantCheckArgs),
 }
 
-impl Command {
+impl InvariantCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::List(list) => list.run(context).await,

@@ -10,32 +10,34 @@ use std::time::{Duration, Instant as Clock};
 use serde_json::json;
 use uuid::Uuid;
 
-use super::show::Show;
+use super::show::MessageShowArgs;
 use crate::base::ids::uuid_v7_millis;
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::domain::correlation::Correlation;
-use crate::domain::journey::{Evidence, Step, is_failing, steps};
+use crate::domain::journey::{JourneyEvidence, JourneyStep, is_failing, steps};
 use crate::domain::trace::MessageTrace;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::ids::status_of_shown;
+use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::reporting::other_ids;
 use crate::session::context::Context;
 use crate::session::fleet::Fleet;
 use crate::store::service::messages;
-use crate::store::service::messages::journey::{self, Place, REACHES, Related};
+use crate::store::service::messages::journey::{
+    self, CorrelationSource, RelatedMessages, SEARCH_RANGES,
+};
 
 /// What is searched in each database, and for how long.
-const SEARCHES: [(Place, &str, Duration); 2] = [
+const SEARCHES: [(CorrelationSource, &str, Duration); 2] = [
     (
-        Place::DeadLetters,
+        CorrelationSource::DeadLetters,
         "dead letters",
         Duration::from_millis(250),
     ),
     (
-        Place::Messages,
+        CorrelationSource::Messages,
         "events, outbox and inbox",
         Duration::from_millis(350),
     ),
@@ -57,14 +59,14 @@ struct LocatedMessage {
 
 /// A place where a message failed or waits. The most relevant one sorts first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Trouble {
+struct JourneyProblem {
     only_waits: bool,
     of_other_message: bool,
     since: Instant,
     command: String,
 }
 
-impl Show {
+impl MessageShowArgs {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let id = self.only_id(fleet)?;
         let located = locate_in_fleet(fleet, id);
@@ -86,7 +88,7 @@ impl Show {
 
         let mut services = Vec::new();
         let mut troubles = Vec::new();
-        for answer in fleet.ask(async |context| gather(context, &ids, message).await) {
+        for answer in fleet.run_on_all(async |context| gather(context, &ids, message).await) {
             for (rows, trouble) in answer.value {
                 for reason in &rows.unread {
                     left_out.push(format!("{}: {reason}", answer.profile));
@@ -132,7 +134,7 @@ impl Show {
 }
 
 fn locate_in_fleet(fleet: &mut Fleet<'_>, id: Uuid) -> Vec<LocatedMessage> {
-    let answers = fleet.ask(async |context| locate(context, id).await);
+    let answers = fleet.run_on_all(async |context| locate(context, id).await);
     answers
         .into_iter()
         .flat_map(|answer| answer.value)
@@ -174,7 +176,7 @@ fn related_ids(
     };
 
     let mut ids = Vec::new();
-    for answer in fleet.ask(async |context| search(context, correlation, around).await) {
+    for answer in fleet.run_on_all(async |context| search(context, correlation, around).await) {
         for (place, related) in answer.value {
             if let Some(shortfall) = shortfall(related.reach) {
                 left_out.push(format!("{}: {place} {shortfall}", answer.profile));
@@ -190,7 +192,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessag
         .store
         .read_each(async |tx| {
             let trace = messages::trace(tx, id).await?;
-            if !trace.found() {
+            if !trace.is_found() {
                 return Ok(None);
             }
 
@@ -199,7 +201,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<LocatedMessag
             let correlation = Correlation::best(journey::correlations(tx, &trace).await?);
             let around = uuid_v7_millis(message_id).or_else(|| first_millis(&trace));
             let command = command!("message show {id}")
-                .of(tx.capabilities().service.as_str())
+                .for_service(tx.capabilities().service.as_str())
                 .line();
 
             Ok(Some(LocatedMessage {
@@ -233,7 +235,7 @@ async fn search(
     context: &mut Context<'_>,
     correlation: &Correlation,
     around: i64,
-) -> Result<Vec<(String, Related)>> {
+) -> Result<Vec<(String, RelatedMessages)>> {
     let mut found = Vec::new();
     for (place, name, timeout) in SEARCHES {
         let timeout = if context.globals.output.thorough {
@@ -248,7 +250,7 @@ async fn search(
         let searched = context
             .store
             .read_each(async |tx| {
-                if place == Place::DeadLetters && !tx.capabilities().dead_letters() {
+                if place == CorrelationSource::DeadLetters && !tx.capabilities().dead_letters() {
                     return Ok(None);
                 }
 
@@ -268,7 +270,7 @@ async fn search(
 fn shortfall(reach: u64) -> Option<String> {
     let distance = match reach {
         0 => return Some("were not fully searched".to_owned()),
-        _ if REACHES.last() == Some(&reach) => return None,
+        _ if SEARCH_RANGES.last() == Some(&reach) => return None,
         1..60 => counted(reach, "second", "seconds"),
         _ => counted(reach / 60, "minute", "minutes"),
     };
@@ -281,7 +283,7 @@ async fn gather(
     context: &mut Context<'_>,
     ids: &[Uuid],
     message: Uuid,
-) -> Result<Vec<(Evidence, Option<Trouble>)>> {
+) -> Result<Vec<(JourneyEvidence, Option<JourneyProblem>)>> {
     context
         .store
         .read_each(async |tx| {
@@ -292,18 +294,18 @@ async fn gather(
         .await
 }
 
-fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
+fn first_trouble(rows: &JourneyEvidence, message: Uuid) -> Option<JourneyProblem> {
     let service = rows.service.as_str();
     let dead = rows
         .dead
         .iter()
         .filter(|row| row.letter.recovered_at.is_none())
-        .map(|row| Trouble {
+        .map(|row| JourneyProblem {
             only_waits: false,
             of_other_message: row.event_id.unwrap_or(row.letter.source_id) != message,
             since: row.letter.dead_lettered_at,
             command: command!("dlq show {}", row.letter.dead_letter_id)
-                .of(service)
+                .for_service(service)
                 .line(),
         });
 
@@ -311,12 +313,12 @@ fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
         .work
         .iter()
         .filter(|row| row.processed_at.is_none())
-        .map(|row| Trouble {
+        .map(|row| JourneyProblem {
             only_waits: !is_failing(row),
             of_other_message: row.event_id.unwrap_or(row.message_id) != message,
             since: row.created_at,
             command: command!("message show {}", row.message_id)
-                .of(service)
+                .for_service(service)
                 .line(),
         });
 
@@ -352,20 +354,20 @@ fn print_search_notes(
 }
 
 fn report_unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
-    let others =
-        fleet.ask(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
+    let others = fleet
+        .run_on_all(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
     fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
 
     let sentence = match others.iter().find_map(|answer| answer.value.get(&id)) {
         Some(other) => other.clone(),
-        None if fleet.is_complete() => other_ids::nothing_known(id),
+        None if fleet.is_complete() => other_ids::not_found(id),
         None => format!("{id} was not found in any database that responded"),
     };
     fleet.console.warn(&sentence);
 
     let any_known = false;
     let any_unknown = true;
-    Ok(status_of_shown(
+    Ok(lookup_status(
         fleet.status_of_list(0),
         any_known,
         any_unknown,
@@ -398,51 +400,57 @@ fn summary(
         .collect()
 }
 
-pub static KIND: Kind<Step> = Kind {
+pub static KIND: ReportKind<JourneyStep> = ReportKind {
     name: "message-journey",
     version: 1,
     doc: "One step taken by a message, or a correlated message, in one service of a fleet",
     columns: &[
         Column::new("asked", "marks the requested message")
-            .drawn()
-            .whole()
-            .shows(|step| if step.is_asked { "*".into() } else { "".into() }),
+            .table_only()
+            .no_truncate()
+            .with_cell(|step| {
+                if step.is_requested {
+                    "*".into()
+                } else {
+                    "".into()
+                }
+            }),
         Column::new(
             "time",
             "when it happened, by that service's clock; null if not recorded",
         )
-        .shows(|step| step.time.into()),
+        .with_cell(|step| step.time.into()),
         Column::new("profile", "the profile of the database")
-            .shows(|step| step.profile.as_str().into()),
+            .with_cell(|step| step.profile.as_str().into()),
         Column::new(
             "service",
             "the service's schema, or the schema of the shared dead letters",
         )
-        .spare()
-        .shows(|step| step.service.as_str().into()),
+        .low_priority()
+        .with_cell(|step| step.service.as_str().into()),
         Column::new(
             "step",
             "made, stored, waits to be published, published, received, failing, died or recovered",
         )
-        .shows(|step| step.stage.name().into()),
+        .with_cell(|step| step.stage.name().into()),
         Column::new("message_type", "message type")
-            .type_name()
-            .shows(|step| step.message_type.clone().into()),
+            .strip_namespace()
+            .with_cell(|step| step.message_type.clone().into()),
         Column::new("message_id", "the message; for a projection, its event")
-            .spare_last()
-            .shows(|step| step.message_id.into()),
+            .medium_priority()
+            .with_cell(|step| step.message_id.into()),
         Column::new(
             "dead_letter_id",
             "the dead letter, if the message was dead-lettered or recovered at this step",
         )
-        .wide()
-        .shows(|step| step.dead_letter_id.into()),
+        .wide_only()
+        .with_cell(|step| step.dead_letter_id.into()),
         Column::new("detail", "additional details")
-            .below()
-            .shows(|step| step.detail.clone().into()),
+            .overflow_below()
+            .with_cell(|step| step.detail.clone().into()),
     ],
     id: "message_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         (
             "message_id",

@@ -11,14 +11,14 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum MessageCommand {
     /// Print a bug report for a message, ready to paste into a ticket
-    Report(report::Report),
+    Report(report::MessageReportArgs),
     /// Show where a message is and what happened to it
-    Show(show::Show),
+    Show(show::MessageShowArgs),
 }
 
-impl Command {
+impl MessageCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Report(report) => report.run(context).await,

@@ -14,32 +14,32 @@ use crate::domain::signature::signature;
 use crate::domain::trace::MessageTrace;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::ids::{IdArgs, status_of_shown};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::ids::{IdArgs, lookup_status};
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::output::format::{Cell, Format, markdown};
 use crate::reporting::other_ids;
-use crate::reporting::payload::{Payload, redactor};
-use crate::reporting::view_log::{LookFlags, ViewedMessages};
+use crate::reporting::payload::{PayloadFormatter, redactor};
+use crate::reporting::view_log::{ViewReasonArgs, ViewedMessages};
 use crate::session::context::Context;
 use crate::store::service::dead_letters::incarnations;
 use crate::store::service::messages::bodies::StoredBody;
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct Report {
+pub struct MessageReportArgs {
     /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per
     /// line
     #[command(flatten)]
     ids: IdArgs,
     #[command(flatten)]
-    look: LookFlags,
+    look: ViewReasonArgs,
 }
 
-impl Report {
+impl MessageReportArgs {
     /// A report on the messages of an operation, recorded with that operation's reason and ticket.
-    pub fn of(operation: Uuid, change: &ChangeFlags) -> Self {
-        let look = LookFlags {
+    pub fn for_operation(operation: Uuid, change: &ChangeArgs) -> Self {
+        let look = ViewReasonArgs {
             reason: change.reason.clone(),
             ticket: change.ticket.clone(),
         };
@@ -68,7 +68,7 @@ impl Report {
 
         let named = self.ids.read(context.console)?;
         let raw = false;
-        let payload = Payload::new(context, raw)?;
+        let payload = PayloadFormatter::new(context, raw)?;
         let redactor = redactor(&context.settings)?;
 
         let mut texts = Vec::new();
@@ -78,24 +78,24 @@ impl Report {
             let with_body = true;
             let found = find(context, id, with_body).await?.found;
             if found.is_empty() {
-                unknown.push(other_ids::instead(context, id).await?);
+                unknown.push(other_ids::explain(context, id).await?);
             }
 
             for message in found {
-                message.mark_seen(&mut viewed);
+                message.mark_viewed(&mut viewed);
                 texts.push(render(message, &payload, &redactor));
             }
         }
 
         viewed
-            .record(context, &self.look.why(&context.settings))
+            .record(context, &self.look.action_reason(&context.settings))
             .await;
         context.console.print(&texts.join("\n---\n\n"))?;
         for warning in &unknown {
             context.console.warn(warning);
         }
 
-        Ok(status_of_shown(
+        Ok(lookup_status(
             ExitStatus::Ok,
             !texts.is_empty(),
             !unknown.is_empty(),
@@ -110,9 +110,13 @@ pub(super) async fn whole_error(
     newest: &Incarnation,
 ) -> Result<Option<String>> {
     let id = newest.letter.dead_letter_id;
-    let found = incarnations::of_messages(tx, &[id], true).await?;
+    let found = incarnations::for_messages(tx, &[id], true).await?;
     let is_newest = |row: &Incarnation| row.letter.dead_letter_id == id;
-    let Some(row) = found.into_iter().filter_map(Decoded::read).find(is_newest) else {
+    let Some(row) = found
+        .into_iter()
+        .filter_map(DecodedRow::read)
+        .find(is_newest)
+    else {
         return Ok(None);
     };
 
@@ -131,7 +135,7 @@ pub(super) async fn whole_error(
     Ok(Some(error))
 }
 
-fn render(message: TracedMessage, payload: &Payload, redactor: &Redactor) -> String {
+fn render(message: TracedMessage, payload: &PayloadFormatter, redactor: &Redactor) -> String {
     let trace = &message.trace;
     let error = trace.dead.first().and_then(|newest| {
         message
@@ -182,7 +186,7 @@ fn facts(message: &TracedMessage, error: Option<&str>) -> Vec<(&'static str, Str
     {
         facts.push(("event", id.to_string()));
     }
-    facts.push(("location", trace.places().join("; ")));
+    facts.push(("location", trace.locations().join("; ")));
 
     if let Some(Incarnation { letter, .. }) = trace.dead.first() {
         let time = letter.dead_lettered_at.rfc3339();
@@ -207,7 +211,7 @@ fn error_block(title: &str, error: Option<&str>, redactor: &Redactor) -> String 
     markdown::block(title, "", &error)
 }
 
-fn body_blocks(stored: StoredBody, payload: &Payload) -> String {
+fn body_blocks(stored: StoredBody, payload: &PayloadFormatter) -> String {
     let mut text = String::new();
     for (title, document) in [
         ("Body", stored.body),
@@ -234,7 +238,7 @@ fn history(trace: &MessageTrace, redactor: &Redactor) -> String {
             .time
             .map_or_else(|| "-".to_owned(), |time| time.rfc3339());
         let detail = redactor.redact_text(&entry.detail);
-        let _ = writeln!(text, "{time}  {}: {detail}", entry.what);
+        let _ = writeln!(text, "{time}  {}: {detail}", entry.label);
     }
     text
 }

@@ -8,16 +8,16 @@ use crate::base::instant::Instant;
 use crate::changes::verbs::replay::outlooks;
 use crate::domain::correlation::Correlation;
 use crate::domain::tables::WorkTable;
-use crate::domain::trace::{Entry, MessageTrace};
+use crate::domain::trace::{MessageTrace, TimelineEntry};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
-use crate::flags::ids::{IdArgs, status_of_shown};
+use crate::flags::ids::{IdArgs, lookup_status};
 use crate::invocation::suggest::command;
 use crate::output::format::{
-    Cell, Column, Field, InService, Kind, Rows, Shape, Summary, short_type,
+    Cell, Column, Field, InService, NestedRows, ReportKind, ReportShape, Summary, short_type,
 };
 use crate::reporting::other_ids;
-use crate::reporting::payload::{Payload, PayloadFlags};
+use crate::reporting::payload::{PayloadArgs, PayloadFormatter};
 use crate::reporting::view_log::ViewedMessages;
 use crate::session::context::Context;
 use crate::store::ReadTx;
@@ -29,13 +29,13 @@ use crate::store::service::streams::{self, delays};
 const MAX_PER_OPERATION: usize = 50;
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct MessageShowArgs {
     /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per
     /// line
     #[command(flatten)]
     pub(super) ids: IdArgs,
     #[command(flatten)]
-    pub(super) payload: PayloadFlags,
+    pub(super) payload: PayloadArgs,
 }
 
 /// What one service knows about a message.
@@ -51,10 +51,10 @@ pub(super) struct TracedMessage {
     delays: Vec<String>,
 }
 
-impl Show {
+impl MessageShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
-        let payload = self.payload.wanted(context)?;
+        let payload = self.payload.formatter(context)?;
 
         let mut unknown: Vec<String> = named
             .malformed
@@ -73,14 +73,14 @@ impl Show {
                 match other_ids::sentences(context, &[id]).await?.remove(&id) {
                     Some(other) => unknown.push(other),
                     None if !only_attempted.is_empty() => found = only_attempted,
-                    None => unknown.push(other_ids::nothing_known(id)),
+                    None => unknown.push(other_ids::not_found(id)),
                 }
             }
 
             context.adopt_server_clock();
             for message in found {
                 notes.extend(message.notes().cloned());
-                message.mark_seen(&mut viewed);
+                message.mark_viewed(&mut viewed);
                 rows.push(message.into_row(payload.clone(), context.now()));
             }
         }
@@ -91,7 +91,7 @@ impl Show {
             _ => None,
         };
         viewed
-            .record(context, &self.payload.look.why(&context.settings))
+            .record(context, &self.payload.look.action_reason(&context.settings))
             .await;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
 
@@ -105,11 +105,7 @@ impl Show {
             context.console.note(&next);
         }
 
-        Ok(status_of_shown(
-            status,
-            !rows.is_empty(),
-            !unknown.is_empty(),
-        ))
+        Ok(lookup_status(status, !rows.is_empty(), !unknown.is_empty()))
     }
 }
 
@@ -140,11 +136,11 @@ async fn suggest_replay(
 
     let suggestion = match outlook.flags.as_deref() {
         Some([]) => {
-            let replay = command!("replay {id}").of(service);
+            let replay = command!("replay {id}").for_service(service);
             format!("next: {replay} returns it to its original queue")
         }
         Some(flags) => {
-            let replay = command!("replay {id} {}", flags.join(" ")).of(service);
+            let replay = command!("replay {id} {}", flags.join(" ")).for_service(service);
             format!(
                 "next: {replay} replays it despite this risk: {}",
                 outlook.why
@@ -164,7 +160,7 @@ impl TracedMessage {
     ) -> Result<Self> {
         let trace = messages::trace(tx, id).await?;
         let trace_url = match url_template {
-            Some(template) if trace.found() => {
+            Some(template) if trace.is_found() => {
                 Correlation::link(template, &journey::correlations(tx, &trace).await?)
             }
             _ => None,
@@ -194,7 +190,7 @@ impl TracedMessage {
     }
 
     /// Adds the message to the audit log entry for this view, if its body was fetched.
-    pub(super) fn mark_seen(&self, viewed: &mut ViewedMessages) {
+    pub(super) fn mark_viewed(&self, viewed: &mut ViewedMessages) {
         if self.body.is_some() {
             let letters = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
             viewed.add(
@@ -211,7 +207,11 @@ impl TracedMessage {
             .chain(&self.delays)
     }
 
-    fn into_row(self, payload: Option<Payload>, now: Instant) -> InService<MessageDetails> {
+    fn into_row(
+        self,
+        payload: Option<PayloadFormatter>,
+        now: Instant,
+    ) -> InService<MessageDetails> {
         let details = MessageDetails {
             trace: self.trace,
             body: self.body,
@@ -238,7 +238,7 @@ pub(super) async fn find(
 ) -> Result<MessageSearch> {
     let mut search = find_message(context, id, with_body).await?;
     if search.found.is_empty() {
-        for message_id in of_operation(context, id).await? {
+        for message_id in messages_of_operation(context, id).await? {
             let more = find_message(context, message_id, with_body).await?;
             search.found.extend(more.found);
         }
@@ -263,16 +263,17 @@ async fn find_message(
 
     let (mut found, mut only_attempted): (Vec<_>, Vec<_>) = traced
         .into_iter()
-        .partition(|message| message.trace.found());
+        .partition(|message| message.trace.is_found());
     only_attempted.retain(|message| !message.trace.operations.is_empty());
 
     // A shared dead letter does not show that the message belongs to a service, so it is not
     // repeated for each.
     let mut is_shown = found
         .iter()
-        .any(|message| message.trace.beyond_dead_letters());
+        .any(|message| message.trace.has_more_than_dead_letters());
     found.retain_mut(|message| {
-        if message.trace.beyond_dead_letters() || message.dead_letter_home == message.service {
+        if message.trace.has_more_than_dead_letters() || message.dead_letter_home == message.service
+        {
             return true;
         }
         if is_shown {
@@ -309,7 +310,7 @@ async fn hidden_delays(
     let circumstances = streams::circumstances(tx).await?;
     let mut notes = Vec::new();
     if in_inbox {
-        notes.extend(circumstances.starved(Some(service)));
+        notes.extend(circumstances.starved_inbox_note(Some(service)));
     }
 
     let claims_stopped = !circumstances.idle_instances.is_empty()
@@ -320,10 +321,10 @@ async fn hidden_delays(
         || !circumstances.partitions.is_empty()
     {
         let ids: Vec<Uuid> = waiting.iter().map(|row| row.message_id).collect();
-        let rows = streams::surrounded(tx, &ids, None).await?;
+        let rows = streams::rows_with_context(tx, &ids, None).await?;
         notes.extend(
             rows.into_iter()
-                .filter_map(|(_, row)| circumstances.held_up(&row.read()?)),
+                .filter_map(|(_, row)| circumstances.explain_hidden_wait(&row.read()?)),
         );
     }
 
@@ -332,10 +333,12 @@ async fn hidden_delays(
 
 /// The messages behind an id that names an operation, or a deleted dead letter that is in the audit
 /// log.
-pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
+pub async fn messages_of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
     let found = context
         .store
-        .read_each(async |tx| messages::of_operation(tx, id, MAX_PER_OPERATION as i64 + 1).await)
+        .read_each(async |tx| {
+            messages::ids_in_audit_log(tx, id, MAX_PER_OPERATION as i64 + 1).await
+        })
         .await?;
 
     let mut messages: Vec<Uuid> = Vec::new();
@@ -362,7 +365,7 @@ pub struct MessageDetails {
     trace: MessageTrace,
     body: Option<FoundBody>,
     trace_url: Option<String>,
-    payload: Option<Payload>,
+    payload: Option<PayloadFormatter>,
     now: Instant,
 }
 
@@ -372,7 +375,7 @@ impl MessageDetails {
         format!(
             "{}: {}",
             name.map_or("Message", short_type),
-            self.trace.places().join("; ")
+            self.trace.locations().join("; ")
         )
     }
 
@@ -384,7 +387,7 @@ impl MessageDetails {
     }
 
     fn next(&self, service: &str) -> String {
-        self.trace.next(self.now, service).join("; ")
+        self.trace.outlooks(self.now, service).join("; ")
     }
 
     /// One part of the stored message, redacted unless `--raw` was given.
@@ -397,131 +400,134 @@ impl MessageDetails {
 }
 
 const WORK_ROWS: &[Field<WorkRow>] = &[
-    Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.to_string().into()),
+    Column::new("table", "outbox, inbox or perspective")
+        .with_cell(|row| row.table.to_string().into()),
     Column::new(
         "message_id",
         "the row (event_work_id of a perspective event)",
     )
-    .wide()
-    .shows(|row| row.message_id.into()),
+    .wide_only()
+    .with_cell(|row| row.message_id.into()),
     Column::new("perspective_name", "the projection")
-        .shows(|row| row.perspective_name.clone().into()),
-    Column::new("status", "status bits").shows(|row| row.status.names().into()),
+        .with_cell(|row| row.perspective_name.clone().into()),
+    Column::new("status", "status bits").with_cell(|row| row.status.names().into()),
     Column::new("attempts", "number of times it has been claimed")
-        .right()
-        .shows(|row| row.attempts.into()),
+        .align_right()
+        .with_cell(|row| row.attempts.into()),
     Column::new(
         "failures",
         "reported failures of a projection, if the service counts them",
     )
-    .right()
-    .shows(|row| row.failures.into()),
+    .align_right()
+    .with_cell(|row| row.failures.into()),
     Column::new("failure_reason", "the latest failure reason")
-        .shows(|row| row.failure_reason.map(|reason| reason.to_string()).into()),
+        .with_cell(|row| row.failure_reason.map(|reason| reason.to_string()).into()),
     Column::new(
         "scheduled_for",
         "earliest time it can run; infinity means parked",
     )
-    .ahead()
-    .shows(|row| row.scheduled_for.into()),
+    .future_time()
+    .with_cell(|row| row.scheduled_for.into()),
     Column::new("instance_id", "the instance that holds the lease")
-        .wide()
-        .shows(|row| row.instance_id.into()),
+        .wide_only()
+        .with_cell(|row| row.instance_id.into()),
     Column::new("lease_expiry", "when the lease expires")
-        .ahead()
-        .shows(|row| row.lease_expiry.into()),
+        .future_time()
+        .with_cell(|row| row.lease_expiry.into()),
     Column::new("partition_number", "its partition")
-        .wide()
-        .right()
-        .shows(|row| row.partition_number.into()),
+        .wide_only()
+        .align_right()
+        .with_cell(|row| row.partition_number.into()),
     Column::new("coalesce_group", "the coalesce group it is waiting for")
-        .wide()
-        .shows(|row| row.coalesce_group.clone().into()),
+        .wide_only()
+        .with_cell(|row| row.coalesce_group.clone().into()),
     Column::new("at_most_once", "the at-most-once schedule it belongs to")
-        .wide()
-        .shows(|row| row.at_most_once.clone().into()),
+        .wide_only()
+        .with_cell(|row| row.at_most_once.clone().into()),
     Column::new("error", "the latest error, truncated to 4,000 characters")
-        .shows(|row| row.error.clone().into()),
+        .with_cell(|row| row.error.clone().into()),
 ];
 
-const TIMELINE: &[Field<Entry>] = &[
+const TIMELINE: &[Field<TimelineEntry>] = &[
     Column::new("time", "the time; infinity if it waits indefinitely")
-        .shows(|entry| entry.time.into()),
-    Column::new("what", "what happened or is scheduled to happen").shows(|entry| entry.what.into()),
+        .with_cell(|entry| entry.time.into()),
+    Column::new("what", "what happened or is scheduled to happen")
+        .with_cell(|entry| entry.label.into()),
     Column::new(
         "id",
         "the related dead letter, operation, instance, event or row",
     )
-    .shows(|entry| entry.id.into()),
+    .with_cell(|entry| entry.id.into()),
     Column::new("detail", "additional details")
-        .whole()
-        .shows(|entry| entry.detail.clone().into()),
+        .no_truncate()
+        .with_cell(|entry| entry.detail.clone().into()),
 ];
 
-pub static KIND: Kind<InService<MessageDetails>> = Kind {
+pub static KIND: ReportKind<InService<MessageDetails>> = ReportKind {
     name: "message",
     version: 1,
     doc: "One message and its status in one service",
     columns: &[
         InService::SERVICE,
         Column::new("summary", "its type and where it is now")
-            .drawn()
+            .table_only()
             .headline()
-            .shows(|message| message.summary().into()),
+            .with_cell(|message| message.summary().into()),
         Column::new(
             "message_id",
             "the message (event_work_id of a perspective event)",
         )
-        .shows(|message| message.trace.message_id.into()),
+        .with_cell(|message| message.trace.message_id.into()),
         Column::new("message_type", "message type")
-            .shows(|message| message.trace.message_type().into()),
-        Column::new("stream_id", "its stream").shows(|message| message.trace.stream_id().into()),
+            .with_cell(|message| message.trace.message_type().into()),
+        Column::new("stream_id", "its stream")
+            .with_cell(|message| message.trace.stream_id().into()),
         Column::new("event_id", "the event that a perspective event refers to")
-            .shows(|message| message.event_id().into()),
+            .with_cell(|message| message.event_id().into()),
         Column::new("now", "description of where it is now")
-            .wide()
-            .shows(|message| message.trace.places().join("; ").into()),
+            .wide_only()
+            .with_cell(|message| message.trace.locations().join("; ").into()),
         Column::new("next", "description of what happens to it next")
-            .lead()
-            .labelled("What's next")
-            .shows(|message| message.next(&message.service).into()),
+            .leading()
+            .with_label("What's next")
+            .with_cell(|message| message.next(&message.service).into()),
         Column::new(
             "trace_url",
             "link to its trace; null without `trace_url` in the profile, or without a trace id",
         )
-        .labelled("Trace")
-        .shows(|message| message.trace_url.clone().into()),
+        .with_label("Trace")
+        .with_cell(|message| message.trace_url.clone().into()),
         Column::nested(
             "work_rows",
             "its work rows, including projection rows if it is an event",
             &WORK_ROWS,
         )
-        .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),
+        .with_cell(|message| NestedRows::new(WORK_ROWS, &message.trace.work).into()),
         Column::nested(
             "timeline",
             "what happened and what is planned, oldest first",
             &TIMELINE,
         )
-        .shows(|message| Rows::of(TIMELINE, message.trace.timeline()).into()),
+        .with_cell(|message| NestedRows::new(TIMELINE, message.trace.timeline()).into()),
         Column::new(
             "body_from",
             "where the body was found; only with --payload or --raw",
         )
-        .shows(|message| message.body.as_ref().map(|body| body.place).into()),
+        .with_cell(|message| message.body.as_ref().map(|body| body.place).into()),
         Column::new(
             "body",
             "the body; only with --payload (redacted) or --raw (as stored)",
         )
-        .shows(|message| message.stored_cell(|stored| &stored.body)),
+        .with_cell(|message| message.stored_cell(|stored| &stored.body)),
         Column::new("metadata", "its metadata; only with --payload or --raw")
-            .shows(|message| message.stored_cell(|stored| &stored.metadata)),
+            .with_cell(|message| message.stored_cell(|stored| &stored.metadata)),
         Column::new(
             "scope",
             "its tenant and user scope; only with --payload or --raw",
         )
-        .shows(|message| message.stored_cell(|stored| &stored.scope)),
+        .with_cell(|message| message.stored_cell(|stored| &stored.scope)),
     ],
     id: "message_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -16,20 +16,20 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::health::CheckOptions;
-use crate::health::vitals::Vitals;
+use crate::health::vitals::ServiceVitals;
 use crate::output::format::{Exposition, Format};
-use crate::output::terminal::{Console, Destination};
+use crate::output::terminal::{AtomicFile, Console};
 use crate::reporting::partial_reads;
 use crate::session::context::Context;
-use crate::session::fleet::{Answer, Fleet};
+use crate::session::fleet::{Fleet, FleetAnswer};
 use crate::store::operator::activity::{self, OperationCount};
 use crate::store::operator::findings::{self, LastCheck};
-use crate::store::service::dead_letters::counts::{self, CountBy};
+use crate::store::service::dead_letters::counts::{self, DeadLetterCountBy};
 use crate::store::service::dead_letters::totals::unrecovered;
 use crate::store::{ReadTx, Store};
 
 #[derive(Args, Clone, Debug)]
-pub struct Metrics {
+pub struct MetricsArgs {
     /// Write to this file for the node exporter's textfile collector, replacing it atomically
     #[arg(long, value_name = "PATH")]
     textfile: Option<PathBuf>,
@@ -47,7 +47,7 @@ pub struct Metrics {
 }
 
 struct ServiceMetrics {
-    vitals: Vitals,
+    vitals: ServiceVitals,
     types: Option<TypeCounts>,
     operations: Option<Vec<OperationCount>>,
     /// The latest check of each invariant, where known.
@@ -62,7 +62,7 @@ struct TypeCounts {
     total: i64,
 }
 
-impl Metrics {
+impl MetricsArgs {
     /// Prints or writes the metrics of each service in scope.
     ///
     /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves
@@ -71,11 +71,11 @@ impl Metrics {
         let file = self.destination(context.console)?;
         let (mut exposition, status) = match self.collect(context).await {
             Ok((exposition, status)) => (exposition, Ok(status)),
-            Err(error) => (Exposition::of(FAMILIES), Err(error)),
+            Err(error) => (Exposition::new(FAMILIES), Err(error)),
         };
 
         let up = matches!(status, Ok(ExitStatus::Ok));
-        let mut liveness = Exposition::of(FAMILIES);
+        let mut liveness = Exposition::new(FAMILIES);
         liveness.count(
             "whizbang_up",
             &[("database", &context.settings.target.database.value)],
@@ -96,17 +96,17 @@ impl Metrics {
     /// shows which ones are missing.
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let file = self.destination(fleet.console)?;
-        let answers = fleet.ask(async |context| {
+        let answers = fleet.run_on_all(async |context| {
             let for_people = false;
-            partial_reads::choose(context, for_people)?;
+            partial_reads::choose_depth(context, for_people)?;
             let collected = self.collect(context).await;
             partial_reads::warn(context);
             collected
         });
 
-        let mut all = Exposition::of(FAMILIES);
+        let mut all = Exposition::new(FAMILIES);
         let mut status = ExitStatus::Ok;
-        for Answer { profile, value } in answers {
+        for FleetAnswer { profile, value } in answers {
             let (exposition, profile_status) = value;
             let up = profile_status == ExitStatus::Ok;
             all.append(&exposition);
@@ -125,7 +125,7 @@ impl Metrics {
 
     /// Opens the file, if there is one, so that it is known to be writable before any database is
     /// asked.
-    fn destination(&self, console: &mut Console) -> Result<Option<Destination>> {
+    fn destination(&self, console: &mut Console) -> Result<Option<AtomicFile>> {
         if console.layout().format != Format::Table {
             return Err(
                 Error::usage("metrics are always printed in Prometheus format")
@@ -137,7 +137,7 @@ impl Metrics {
             return Ok(None);
         };
         let overwrite = true;
-        let file = Destination::create(path, overwrite)?;
+        let file = AtomicFile::create(path, overwrite)?;
         if path.extension().is_none_or(|extension| extension != "prom") {
             console.warn("the textfile collector only reads files ending in .prom");
         }
@@ -146,15 +146,15 @@ impl Metrics {
 
     async fn collect(&self, context: &mut Context<'_>) -> Result<(Exposition, ExitStatus)> {
         let mut services = Vec::new();
-        let options = CheckOptions::of(context, self.min_attempts);
-        for vitals in Vitals::fetch(&mut context.store, &options).await? {
+        let options = CheckOptions::new(context, self.min_attempts);
+        for vitals in ServiceVitals::fetch(&mut context.store, &options).await? {
             services.push(self.fetch(&mut context.store, vitals).await);
         }
 
         // Two databases may each have a service of the same name.
         let mut labels = Vec::from_iter(context.fleet_member().map(|profile| ("profile", profile)));
         labels.push(("database", &context.settings.target.database.value));
-        let mut exposition = Exposition::of(FAMILIES).labelled(&labels);
+        let mut exposition = Exposition::new(FAMILIES).with_labels(&labels);
         let partial_view = context.store.has_partial_view();
         for metrics in &services {
             metrics.expose(&mut exposition, partial_view);
@@ -168,25 +168,25 @@ impl Metrics {
             ));
         }
 
-        let status = Vitals::status(services.iter().map(|metrics| &metrics.vitals));
+        let status = ServiceVitals::status(services.iter().map(|metrics| &metrics.vitals));
         Ok((exposition, status))
     }
 
     /// Fetches the data that only `metrics` reports.
-    async fn fetch(&self, store: &mut Store, mut vitals: Vitals) -> ServiceMetrics {
+    async fn fetch(&self, store: &mut Store, mut vitals: ServiceVitals) -> ServiceMetrics {
         let types = if vitals.dead_letters.is_some() {
             vitals
-                .ask(store, async |tx| self.count_types(tx).await)
+                .try_read(store, async |tx| self.count_types(tx).await)
                 .await
         } else {
             None
         };
         let operations = vitals
-            .ask(store, async |tx| activity::operations(tx).await)
+            .try_read(store, async |tx| activity::operations(tx).await)
             .await
             .flatten();
         let checks = vitals
-            .ask(store, async |tx| findings::last_checks(tx).await)
+            .try_read(store, async |tx| findings::last_checks(tx).await)
             .await
             .unwrap_or_default();
 
@@ -208,7 +208,7 @@ impl Metrics {
 
         let mut named = Vec::new();
         let mut total = 0;
-        counts::count(tx, &filter, CountBy::Type, limit, |counted| {
+        counts::count(tx, &filter, DeadLetterCountBy::Type, limit, |counted| {
             total = counted.total;
             // A type that is literally named "other" joins the catch-all label.
             if let Some(name) = counted.key
@@ -224,7 +224,7 @@ impl Metrics {
     }
 }
 
-fn write(console: &mut Console, file: Option<Destination>, exposition: &Exposition) -> Result<()> {
+fn write(console: &mut Console, file: Option<AtomicFile>, exposition: &Exposition) -> Result<()> {
     let Some(mut file) = file else {
         return console.print(&exposition.text());
     };

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use super::{ServiceMetrics, TypeCounts};
 use crate::base::instant::Instant;
-use crate::domain::change::Action;
-use crate::domain::check::State;
+use crate::domain::change::ChangeAction;
+use crate::domain::check::CheckState;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
-use crate::health::Finding;
-use crate::health::vitals::Vitals;
+use crate::health::CheckResult;
+use crate::health::vitals::ServiceVitals;
 use crate::output::format::Exposition;
 use crate::store::operator::activity::OperationCount;
 use crate::store::operator::findings::LastCheck;
@@ -80,7 +80,12 @@ impl ServiceMetrics {
     }
 }
 
-fn expose_table(out: &mut Exposition, service: MetricLabel<'_>, vitals: &Vitals, table: WorkTable) {
+fn expose_table(
+    out: &mut Exposition,
+    service: MetricLabel<'_>,
+    vitals: &ServiceVitals,
+    table: WorkTable,
+) {
     let table_label = ("table", table.name());
     let labels = [service, table_label];
 
@@ -113,13 +118,13 @@ fn expose_table(out: &mut Exposition, service: MetricLabel<'_>, vitals: &Vitals,
     }
 }
 
-fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, finding: &Finding) {
+fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, finding: &CheckResult) {
     let check = ("check", finding.name);
     let state = match finding.state {
-        State::Ok => 0,
-        State::Warning => 1,
-        State::Critical => 2,
-        State::Unknown => 3,
+        CheckState::Ok => 0,
+        CheckState::Warning => 1,
+        CheckState::Critical => 2,
+        CheckState::Unknown => 3,
     };
     let acknowledged = finding.acknowledged.is_some().into();
     out.count("whizbang_check_state", &[service, check], state);
@@ -140,7 +145,7 @@ fn expose_check(out: &mut Exposition, service: MetricLabel<'_>, finding: &Findin
     }
 }
 
-fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &Vitals) {
+fn expose_dead_letters(out: &mut Exposition, service: MetricLabel<'_>, vitals: &ServiceVitals) {
     let Some(totals) = &vitals.dead_letters else {
         return;
     };
@@ -230,7 +235,7 @@ fn expose_operations(
     service: MetricLabel<'_>,
     operations: &[OperationCount],
 ) {
-    let actions = || Action::ALL.iter().map(|action| action.name());
+    let actions = || ChangeAction::ALL.iter().map(|action| action.name());
     let mut open = 0;
     let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();

@@ -6,7 +6,7 @@ use crate::base::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::service::schema::privileges::{self, Purpose};
+use crate::store::service::schema::privileges::{self, RolePurpose};
 
 const DIRECT_ACCESS: &str = "\
     -- With these grants, the role can also insert, change and delete messages and dead letters \
@@ -16,7 +16,7 @@ const DIRECT_ACCESS: &str = "\
 
 #[derive(Args, Clone, Debug)]
 #[command(group(ArgGroup::new("kind")))]
-pub struct Grants {
+pub struct MigrateGrantsArgs {
     /// Role to grant the privileges to
     #[arg(long, value_name = "NAME")]
     role: String,
@@ -35,9 +35,9 @@ pub struct Grants {
     runner: bool,
 }
 
-impl Grants {
+impl MigrateGrantsArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        super::prints_sql(context, "grants")?;
+        super::require_table_format(context, "grants")?;
         if self.role.trim().is_empty() || contains_control(&self.role) {
             return Err(Error::usage(
                 "--role is empty or contains control characters",
@@ -49,8 +49,8 @@ impl Grants {
             settings, store, ..
         } = context;
         let configured = privileges::configured_sql(
-            &settings.sagas.known(unknown)?.value,
-            &settings.invariants.known(unknown)?.value,
+            &settings.sagas.require(unknown)?.value,
+            &settings.invariants.require(unknown)?.value,
         );
         let services = store
             .read_each(async |tx| privileges::needed(tx, &configured).await)
@@ -67,7 +67,7 @@ impl Grants {
 
         let (purpose, audience) = self.purpose();
         let mut script = String::new();
-        if purpose == Purpose::Acting {
+        if purpose == RolePurpose::Acting {
             script.push_str(DIRECT_ACCESS);
         }
         script.push_str(&format!(
@@ -85,17 +85,17 @@ impl Grants {
     }
 
     /// The kind of role, and its description for the comment in the script.
-    fn purpose(&self) -> (Purpose, &'static str) {
+    fn purpose(&self) -> (RolePurpose, &'static str) {
         if self.read_only {
-            (Purpose::Looking, "read-only access")
+            (RolePurpose::Reading, "read-only access")
         } else if self.approver {
-            (Purpose::Approving, "reading and approving")
+            (RolePurpose::Approving, "reading and approving")
         } else if self.requester {
-            (Purpose::Requesting, "reading and requesting changes")
+            (RolePurpose::Requesting, "reading and requesting changes")
         } else if self.runner {
-            (Purpose::Running, "a runner")
+            (RolePurpose::Running, "a runner")
         } else {
-            (Purpose::Acting, "reading and making changes")
+            (RolePurpose::Acting, "reading and making changes")
         }
     }
 }

@@ -16,18 +16,18 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum MigrateCommand {
     /// Show which migrations have been applied to the whizbang_operator schema
-    Status(status::Status),
+    Status(status::MigrateStatusArgs),
     /// Print the SQL for pending migrations, for a DBA to run
-    Plan(plan::Plan),
+    Plan(plan::MigratePlanArgs),
     /// Apply the pending migrations
-    Run(run::Run),
+    Run(run::MigrateRunArgs),
     /// Print the GRANT statements for a reader, an operator or an approver
-    Grants(grants::Grants),
+    Grants(grants::MigrateGrantsArgs),
 }
 
-impl Command {
+impl MigrateCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Status(status) => status.run(context).await.map(Conclusion::from),
@@ -39,7 +39,7 @@ impl Command {
 }
 
 /// Rejects machine formats, so that a script that expects JSON never receives SQL.
-fn prints_sql(context: &Context<'_>, command: &str) -> Result<()> {
+fn require_table_format(context: &Context<'_>, command: &str) -> Result<()> {
     match context.globals.output.format {
         Format::Table => Ok(()),
         _ => Err(

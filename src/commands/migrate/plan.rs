@@ -7,17 +7,17 @@ use crate::session::context::Context;
 use crate::store::operator::migrate;
 
 #[derive(Args, Clone, Debug)]
-pub struct Plan {
+pub struct MigratePlanArgs {
     /// Include a Whizbang schema for a database without a service. Upgrading an older schema keeps
     /// its data
     #[arg(long)]
     stand_alone: bool,
 }
 
-impl Plan {
+impl MigratePlanArgs {
     /// Prints the script. `--stand-alone` is a conflict (6) if the tables belong to a real service.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        super::prints_sql(context, "plan")?;
+        super::require_table_format(context, "plan")?;
         let (status, stand_alone) = super::run::read_status(context, self.stand_alone).await?;
         let script = migrate::script(&status, stand_alone.as_ref())?;
         context.console.print(&script)?;

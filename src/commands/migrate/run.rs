@@ -3,34 +3,34 @@
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::{OneStep, check_expected, warn_of_unused};
-use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::changes::{OneStepChange, check_expected, warn_of_unused};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::Settled;
-use crate::store::operator::migrate::{self, StandAlone, Status};
+use crate::store::OperationResult;
+use crate::store::operator::migrate::{self, MigrationStatus, StandAlonePlan};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
-pub struct Run {
+pub struct MigrateRunArgs {
     /// Also create a Whizbang schema (--schema, default public) in a database without a service. A
     /// schema from an earlier version is upgraded without data loss
     #[arg(long)]
     stand_alone: bool,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Run {
+impl MigrateRunArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         // The count is a precondition here, so that a dry run still lists the migrations.
-        let flags = ChangeFlags {
+        let flags = ChangeArgs {
             expect: None,
             ..self.change.clone()
         };
-        let step = OneStep::new(context, Action::Migrate, &flags)?;
+        let step = OneStepChange::new(context, ChangeAction::Migrate, &flags)?;
 
         let (status, stand_alone) = read_status(context, self.stand_alone).await?;
         status.require_known()?;
@@ -60,7 +60,7 @@ impl Run {
             .precondition(precondition)
             .run(context, async |context, request| {
                 let settled = if up_to_date {
-                    Settled {
+                    OperationResult {
                         operation_id: request.operation_id,
                         outcomes: Vec::new(),
                     }
@@ -68,7 +68,7 @@ impl Run {
                     context.store.migrate(request, self.stand_alone).await?
                 };
 
-                OneStep::report(context, Action::Migrate, &settled)
+                OneStepChange::report(context, ChangeAction::Migrate, &settled)
             })
             .await
     }
@@ -84,8 +84,11 @@ async fn check_preconditions(
     context.store.require_direct().await
 }
 
-fn planned_outcomes(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
-    let refused = stand_alone.is_some_and(StandAlone::is_refused);
+fn planned_outcomes(
+    status: &MigrationStatus,
+    stand_alone: Option<&StandAlonePlan>,
+) -> Vec<ItemOutcome> {
+    let refused = stand_alone.is_some_and(StandAlonePlan::is_refused);
     let result = if refused {
         ItemResult::Skipped
     } else {
@@ -97,7 +100,7 @@ fn planned_outcomes(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Ou
         outcomes.extend(stand_alone.outcome(false));
     }
     for migration in status.pending() {
-        outcomes.push(Outcome::new(
+        outcomes.push(ItemOutcome::new(
             migrate::item_name(migration),
             result,
             "would be applied",
@@ -110,7 +113,7 @@ fn planned_outcomes(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Ou
 pub(super) async fn read_status(
     context: &mut Context<'_>,
     stand_alone: bool,
-) -> Result<(Status, Option<StandAlone>)> {
+) -> Result<(MigrationStatus, Option<StandAlonePlan>)> {
     let schema = if stand_alone {
         context.store.scope().single()?.map(str::to_owned)
     } else {

@@ -4,15 +4,15 @@ use clap::Args;
 use serde_json::json;
 
 use crate::error::{ExitStatus, Result};
-use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
-use crate::store::operator::migrate::{self, Migration, State};
+use crate::store::operator::migrate::{self, Migration, MigrationState};
 use crate::store::service::schema::capabilities::run_migrations;
 
 #[derive(Args, Clone, Debug)]
-pub struct Status {}
+pub struct MigrateStatusArgs {}
 
-impl Status {
+impl MigrateStatusArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let status = context
             .store
@@ -22,7 +22,7 @@ impl Status {
         let up_to_date = status
             .migrations
             .iter()
-            .all(|migration| migration.state == State::Applied);
+            .all(|migration| migration.state == MigrationState::Applied);
         let mut summary = Summary::new();
         summary.insert("pending".to_owned(), json!(status.pending().count()));
         summary.insert("up_to_date".to_owned(), json!(up_to_date));
@@ -40,27 +40,27 @@ impl Status {
     }
 }
 
-pub static KIND: Kind<Migration> = Kind {
+pub static KIND: ReportKind<Migration> = ReportKind {
     name: "migration",
     version: 1,
     doc: "One migration of the whizbang_operator schema",
     columns: &[
         Column::new("version", "its number")
-            .right()
-            .shows(|migration| migration.version.into()),
+            .align_right()
+            .with_cell(|migration| migration.version.into()),
         Column::new("description", "what it does")
-            .shows(|migration| migration.description.clone().into()),
+            .with_cell(|migration| migration.description.clone().into()),
         Column::new(
             "state",
             "applied, pending, changed (applied with different SQL) or unknown (from a newer \
              version of whizbang)",
         )
-        .shows(|migration| migration.state.name().into()),
+        .with_cell(|migration| migration.state.name().into()),
         Column::new("applied_at", "when it was applied")
-            .shows(|migration| migration.applied_at.into()),
+            .with_cell(|migration| migration.applied_at.into()),
     ],
     id: "version",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("pending", "migrations not yet applied"),
         (

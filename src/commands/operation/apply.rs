@@ -7,19 +7,19 @@ use uuid::Uuid;
 
 use super::show::{find_open, inherit_reason, repeat_warnings};
 use crate::base::ids::parse_uuid;
-use crate::changes::engine::bulk::pace::{Pace, PaceFlags};
+use crate::changes::engine::bulk::pace::{BulkPace, PaceArgs};
 use crate::changes::engine::bulk::{self, PlanOptions};
-use crate::changes::{OneStep, report, verbs, warn_of_unused};
+use crate::changes::{OneStepChange, report, verbs, warn_of_unused};
 use crate::commands::saga;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::session::context::Context;
-use crate::store::Request;
+use crate::store::OperationSpec;
 
 #[derive(Args, Clone, Debug)]
-pub struct Apply {
+pub struct OperationApplyArgs {
     /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
@@ -32,18 +32,18 @@ pub struct Apply {
     )]
     chunk: Option<u32>,
     #[command(flatten)]
-    pace: PaceFlags,
+    pace: PaceArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Apply {
+impl OperationApplyArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        context.console.layout().shown(&report::RESULTS)?;
+        context.console.layout().select_columns(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
 
-        let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
+        let step = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
         let action = step.action();
         let pending = operation.tally().pending;
         let pace = self.pace.pace(action, &operation.parameters)?;
@@ -72,8 +72,8 @@ impl Apply {
     async fn run_remaining(
         &self,
         context: &mut Context<'_>,
-        request: &Request,
-        pace: Pace,
+        request: &OperationSpec,
+        pace: BulkPace,
     ) -> Result<Conclusion> {
         if request.action.is_repair() {
             warn_of_unused(

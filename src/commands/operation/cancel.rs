@@ -6,12 +6,12 @@ use uuid::Uuid;
 use super::show::{find_open, inherit_reason};
 use crate::base::ids::parse_uuid;
 use crate::changes::engine::bulk;
-use crate::changes::{OneStep, Prompt, check_expected, follow_up, report};
+use crate::changes::{OneStepChange, PromptPolicy, check_expected, follow_up, report};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::Request;
+use crate::store::OperationSpec;
 use crate::store::operator::repairs;
 
 /// How many lock timeouts to wait for running chunks.
@@ -19,19 +19,19 @@ const MAX_RETRIES: u32 = 30;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
-pub struct Cancel {
+pub struct OperationCancelArgs {
     /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Cancel {
+impl OperationCancelArgs {
     /// Cancels the operation once any running chunk has committed. There is no prompt, because this
     /// only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
-        context.console.layout().shown(&report::RESULTS)?;
+        context.console.layout().select_columns(&report::RESULTS)?;
         let withdraws = context.is_requester() && !self.change.dry_run;
         if withdraws && context.store.cancel_request(self.id).await? {
             context
@@ -42,12 +42,12 @@ impl Cancel {
 
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
-        let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
+        let step = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
         check_expected(operation.tally().matched(), self.change.expect)?;
 
         // This takes effect at once, whereas the cancellation itself needs a runner.
         let is_abandoned = withdraws && context.store.abandon_request(self.id).await?;
-        step.prompt(Prompt::Never)
+        step.prompt(PromptPolicy::Never)
             .run(context, cancel)
             .await
             .map_err(|error| match error.status() {
@@ -59,9 +59,9 @@ impl Cancel {
     }
 }
 
-async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
+async fn cancel(context: &mut Context<'_>, request: &OperationSpec) -> Result<Conclusion> {
     let id = request.operation_id;
-    let actor = bulk::by(request);
+    let actor = bulk::attribution(request);
     let mut retries = 0;
     let tally = loop {
         match context.store.cancel_operation(request, &actor).await {

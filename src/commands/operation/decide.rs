@@ -8,40 +8,44 @@ use super::show::{find, find_open, repeat_warnings};
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::changes::engine::bulk;
-use crate::changes::{self, OneStep, Prompt, report};
+use crate::changes::{self, OneStepChange, PromptPolicy, report};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::Request;
-use crate::store::operator::approvals::Decision;
-use crate::store::operator::bulk::Operation;
+use crate::store::OperationSpec;
+use crate::store::operator::approvals::ApprovalDecision;
+use crate::store::operator::bulk::OperationProgress;
 
 // Arguments of `operation approve` and `reject`.
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
-pub struct Decide {
+pub struct OperationDecideArgs {
     /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Decide {
+impl OperationDecideArgs {
     /// Shows the plan, and records a decision on exactly that plan. The database role that planned
     /// it is refused (9).
-    pub async fn run(self, context: &mut Context<'_>, decision: Decision) -> Result<Conclusion> {
+    pub async fn run(
+        self,
+        context: &mut Context<'_>,
+        decision: ApprovalDecision,
+    ) -> Result<Conclusion> {
         changes::reason(context, &self.change)?;
-        context.console.layout().shown(&report::RESULTS)?;
+        context.console.layout().select_columns(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
-        let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
+        let step = OneStepChange::on_operation(context, self.id, &operation, &self.change)?;
 
         // An approved plan can still be rejected, which withdraws the approval.
-        let can_decide =
-            operation.awaits || (decision == Decision::Rejected && operation.decision.is_some());
+        let can_decide = operation.awaits
+            || (decision == ApprovalDecision::Rejected && operation.decision.is_some());
         let digest = match &operation.plan_digest {
             Some(digest) if can_decide => digest,
             _ => {
@@ -54,8 +58,8 @@ impl Decide {
         describe_plan(context, self.id, &operation)?;
 
         let prompt = match decision {
-            Decision::Approved => Prompt::Always,
-            Decision::Rejected => Prompt::Never,
+            ApprovalDecision::Approved => PromptPolicy::Always,
+            ApprovalDecision::Rejected => PromptPolicy::Never,
         };
         step.prompt(prompt)
             .run(context, async |context, request| {
@@ -65,7 +69,7 @@ impl Decide {
     }
 }
 
-fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &Operation) -> Result<()> {
+fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) -> Result<()> {
     let since = operation.started_at.ago(context.now());
     let console = &mut *context.console;
     console.note(&format!(
@@ -90,33 +94,33 @@ fn describe_plan(context: &mut Context<'_>, id: Uuid, operation: &Operation) -> 
 
 async fn decide(
     context: &mut Context<'_>,
-    request: &Request,
+    request: &OperationSpec,
     digest: &str,
-    decision: Decision,
+    decision: ApprovalDecision,
 ) -> Result<Conclusion> {
     let id = request.operation_id;
     context
         .store
-        .decide(request, &bulk::by(request), digest, decision)
+        .decide(request, &bulk::attribution(request), digest, decision)
         .await?;
 
     let operation = find(context, id).await?;
     report::report_recorded(context, id, request.action.name(), operation.tally()).await?;
 
     let note = match decision {
-        Decision::Approved if operation.selection.get("runner").is_some() => {
+        ApprovalDecision::Approved if operation.selection.get("runner").is_some() => {
             format!(
                 "approved; its requester (role {}) can now apply it within 24 hours",
                 operation.database_role
             )
         }
-        Decision::Approved => {
+        ApprovalDecision::Approved => {
             format!(
                 "approved; apply it within 24 hours with {}",
                 command!("operation apply {id}")
             )
         }
-        Decision::Rejected => match operation.tally().done {
+        ApprovalDecision::Rejected => match operation.tally().done {
             0 => "rejected; the operation has ended and nothing was changed".to_owned(),
             done => format!(
                 "rejected; the operation has ended, but {} already changed",

@@ -5,19 +5,19 @@ use clap::Args;
 
 use crate::commands::audit::list::operations;
 use crate::error::{ExitStatus, Result};
-use crate::reporting::listing::PageFlags;
+use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct List {
+pub struct OperationListArgs {
     /// Include operations that have ended
     #[arg(long)]
     ended: bool,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
-impl List {
+impl OperationListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let states = if self.ended {
             Vec::new()

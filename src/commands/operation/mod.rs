@@ -10,44 +10,44 @@ pub mod watch;
 
 use clap::Subcommand;
 
-use crate::commands::undo::Undo;
+use crate::commands::undo::UndoArgs;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::session::context::Context;
-use crate::store::operator::approvals::Decision;
+use crate::store::operator::approvals::ApprovalDecision;
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum OperationCommand {
     /// List operations that are planned, running or awaiting approval; add --ended for all
-    List(list::List),
+    List(list::OperationListArgs),
     /// Show an operation's progress and results
-    Show(show::Show),
+    Show(show::OperationShowArgs),
     /// Run a planned operation
-    Apply(apply::Apply),
+    Apply(apply::OperationApplyArgs),
     /// Resume an interrupted operation
-    Resume(apply::Apply),
+    Resume(apply::OperationApplyArgs),
     /// Approve an operation planned by someone else
-    Approve(decide::Decide),
+    Approve(decide::OperationDecideArgs),
     /// Reject an operation or withdraw its approval, which ends it
-    Reject(decide::Decide),
+    Reject(decide::OperationDecideArgs),
     /// Cancel an operation, leaving its remaining items unchanged
-    Cancel(cancel::Cancel),
+    Cancel(cancel::OperationCancelArgs),
     /// Follow an operation until its messages are processed or fail again
-    Watch(watch::Watch),
+    Watch(watch::OperationWatchArgs),
     /// Undo an operation
     #[command(mut_arg("id", |id| id.required(true)))]
-    Undo(Undo),
+    Undo(UndoArgs),
 }
 
-impl Command {
+impl OperationCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::List(list) => list.run(context).await.map(Conclusion::from),
             Self::Show(show) => show.run(context).await.map(Conclusion::from),
             // Resuming is the same as applying, because both run the items that are still pending.
             Self::Apply(apply) | Self::Resume(apply) => apply.run(context).await,
-            Self::Approve(decide) => decide.run(context, Decision::Approved).await,
-            Self::Reject(decide) => decide.run(context, Decision::Rejected).await,
+            Self::Approve(decide) => decide.run(context, ApprovalDecision::Approved).await,
+            Self::Reject(decide) => decide.run(context, ApprovalDecision::Rejected).await,
             Self::Cancel(cancel) => cancel.run(context).await,
             Self::Watch(watch) => watch.run(context).await.map(Conclusion::from),
             Self::Undo(undo) => undo.run(context).await,

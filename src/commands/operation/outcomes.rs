@@ -7,18 +7,18 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::base::text::{escape_terminal, first_line, truncate_width};
-use crate::domain::outcome::Fate;
+use crate::domain::outcome::MessageFate;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
-use crate::invocation::suggest::{Command, command};
-use crate::output::format::{Cell, Column, Format, Kind, Shape, Summary, WordAt};
+use crate::invocation::suggest::{SuggestedCommand, command};
+use crate::output::format::{Cell, Column, Format, ReportKind, ReportShape, Summary, TimedStatus};
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Operation;
+use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::outcomes::{self, ItemFate};
 
 /// Messages with the same outcome.
-pub struct Group {
+pub struct OutcomeGroup {
     operation: Uuid,
     count: i64,
     incarnations: i64,
@@ -27,18 +27,19 @@ pub struct Group {
 }
 
 /// Up to this many messages that failed again are listed one by one.
-pub const FEW: usize = 5;
+pub const MAX_LISTED_FAILURES: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
 /// How many messages were handled, wait, and failed again, as a sentence.
 pub fn sentence(items: &[ItemFate]) -> String {
-    let count = |matches: fn(Fate) -> bool| items.iter().filter(|item| matches(item.fate)).count();
-    let handled = count(|fate| matches!(fate, Fate::Processed | Fate::Settled));
+    let count =
+        |matches: fn(MessageFate) -> bool| items.iter().filter(|item| matches(item.fate)).count();
+    let handled = count(|fate| matches!(fate, MessageFate::Processed | MessageFate::Settled));
     let others = [
-        (count(|fate| fate == Fate::Waiting), "still waiting"),
-        (count(Fate::refailed), "failed again"),
+        (count(|fate| fate == MessageFate::Waiting), "still waiting"),
+        (count(MessageFate::failed_again), "failed again"),
         (
-            count(|fate| fate == Fate::MaybeDeleted),
+            count(|fate| fate == MessageFate::MaybeDeleted),
             "possibly deleted without being handled",
         ),
     ];
@@ -54,20 +55,20 @@ pub fn sentence(items: &[ItemFate]) -> String {
 
 /// Prints the new errors of the first few messages that failed again, with commands that show more.
 pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemFate]) {
-    for item in refailed.iter().take(FEW) {
+    for item in refailed.iter().take(MAX_LISTED_FAILURES) {
         let error = item.error.as_deref().map(first_line).unwrap_or_default();
         let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
         console.warn(&format!("{} failed again: {error}", item.message_id));
         console.note(&format!("  details: {}", details(item).line()));
     }
 
-    if refailed.len() > FEW {
+    if refailed.len() > MAX_LISTED_FAILURES {
         let list = command!("operation show {operation} --outcomes --each");
         console.note(&format!("  list all failures: {}", list.line()));
     }
 }
 
-fn details(failed: &ItemFate) -> Command {
+fn details(failed: &ItemFate) -> SuggestedCommand {
     match failed.dead_letter_id {
         Some(letter) => command!("dlq show {letter}"),
         None => command!("message show {}", failed.message_id),
@@ -79,14 +80,14 @@ fn details(failed: &ItemFate) -> Command {
 /// Fails with a schema error (7) if the service keeps no dead letters.
 pub async fn report(
     context: &mut Context<'_>,
-    operation: &Operation,
+    operation: &OperationProgress,
     id: Uuid,
     each: bool,
 ) -> Result<()> {
-    context.store.aim_at(&operation.service)?;
+    context.store.narrow_to_service(&operation.service)?;
     let items = context
         .store
-        .read(async |tx| outcomes::of_operation(tx, id, None).await)
+        .read(async |tx| outcomes::item_fates(tx, id, None).await)
         .await?;
     context.adopt_server_clock();
 
@@ -96,13 +97,15 @@ pub async fn report(
         sentence(&items)
     };
     let summary = summary(id, &items);
-    let any_maybe_deleted = items.iter().any(|item| item.fate == Fate::MaybeDeleted);
+    let any_maybe_deleted = items
+        .iter()
+        .any(|item| item.fate == MessageFate::MaybeDeleted);
     let each = each || context.console.layout().format == Format::Ids;
     let groups = group(id, items, each);
 
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&result);
-    if let Some(group) = groups.iter().find(|group| group.first.fate.refailed()) {
+    if let Some(group) = groups.iter().find(|group| group.first.fate.failed_again()) {
         context.next_step("see the first failure", &details(&group.first));
     }
     if any_maybe_deleted {
@@ -116,9 +119,9 @@ pub async fn report(
 }
 
 /// Groups the items by outcome, evidence and new error, unless `each` is set. The groups are in the
-/// order of `Fate::ALL`, and then largest first.
-fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<Group> {
-    let mut groups: Vec<Group> = Vec::new();
+/// order of `MessageFate::ALL`, and then largest first.
+fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<OutcomeGroup> {
+    let mut groups: Vec<OutcomeGroup> = Vec::new();
     let mut indexes = BTreeMap::new();
     for item in items {
         let signature = new_error(&item).and_then(signature);
@@ -135,7 +138,7 @@ fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<Group> {
                 group.count += 1;
                 group.incarnations = group.incarnations.max(item.incarnations);
             }
-            None => groups.push(Group {
+            None => groups.push(OutcomeGroup {
                 operation,
                 count: 1,
                 incarnations: item.incarnations,
@@ -146,7 +149,9 @@ fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<Group> {
     }
 
     groups.sort_by_key(|group| {
-        let rank = Fate::ALL.iter().position(|fate| *fate == group.first.fate);
+        let rank = MessageFate::ALL
+            .iter()
+            .position(|fate| *fate == group.first.fate);
         (rank, Reverse(group.count), group.first.ordinal)
     });
     groups
@@ -155,7 +160,7 @@ fn group(operation: Uuid, items: Vec<ItemFate>, each: bool) -> Vec<Group> {
 fn summary(operation: Uuid, items: &[ItemFate]) -> Summary {
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
-    for fate in Fate::ALL {
+    for fate in MessageFate::ALL {
         let count = items.iter().filter(|item| item.fate == fate).count();
         summary.insert(fate.name().replace('-', "_"), json!(count));
     }
@@ -164,77 +169,77 @@ fn summary(operation: Uuid, items: &[ItemFate]) -> Summary {
 
 /// The error of a message that has failed again.
 fn new_error(item: &ItemFate) -> Option<&str> {
-    if item.fate.refailed() {
+    if item.fate.failed_again() {
         item.error.as_deref()
     } else {
         None
     }
 }
 
-fn outcome_cell(group: &Group) -> Cell {
+fn outcome_cell(group: &OutcomeGroup) -> Cell {
     let fate = group.first.fate;
-    Cell::from(WordAt {
+    Cell::from(TimedStatus {
         word: fate.name(),
-        shown: fate.label(),
+        label: fate.label(),
         at: None,
     })
 }
 
-fn signature_text(group: &Group) -> Option<String> {
+fn signature_text(group: &OutcomeGroup) -> Option<String> {
     group.signature.map(|signature| signature.to_string())
 }
 
 /// The report of `operation show --outcomes`.
-pub static KIND: Kind<Group> = Kind {
+pub static KIND: ReportKind<OutcomeGroup> = ReportKind {
     name: "operation-outcomes",
     version: 1,
     doc: "A group of an operation's messages with the same outcome, or a single message",
     columns: &[
         Column::new("operation_id", "the operation")
-            .wide()
-            .shows(|group| group.operation.into()),
+            .wide_only()
+            .with_cell(|group| group.operation.into()),
         Column::new(
             "outcome",
             "dead-again, refused (the service did not requeue it), failing (still queued and has \
              failed again), maybe-deleted (gone, possibly deleted without being handled), waiting, \
              settled (gone, with no new dead letter), or processed",
         )
-        .shows(outcome_cell),
+        .with_cell(outcome_cell),
         Column::new(
             "evidence",
             "evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the \
              message is simply gone",
         )
-        .wide()
-        .shows(|group| group.first.evidence.map(|evidence| evidence.name()).into()),
+        .wide_only()
+        .with_cell(|group| group.first.evidence.map(|evidence| evidence.name()).into()),
         Column::new("count", "number of messages")
-            .right()
-            .shows(|group| group.count.into()),
+            .align_right()
+            .with_cell(|group| group.count.into()),
         Column::new("signature", "signature of the new error")
-            .shows(|group| signature_text(group).into()),
+            .with_cell(|group| signature_text(group).into()),
         Column::new(
             "error",
             "the first message's new error, truncated to 4,000 characters",
         )
-        .shows(|group| new_error(&group.first).into()),
+        .with_cell(|group| new_error(&group.first).into()),
         Column::new("message_id", "the first message in the group")
-            .shows(|group| group.first.message_id.into()),
+            .with_cell(|group| group.first.message_id.into()),
         Column::new(
             "dead_letter_id",
             "its newest dead letter since the operation",
         )
-        .spare()
-        .shows(|group| group.first.dead_letter_id.into()),
+        .low_priority()
+        .with_cell(|group| group.first.dead_letter_id.into()),
         Column::new(
             "incarnations",
             "highest number of dead letters for any one message since the operation",
         )
-        .wide()
-        .right()
-        .shows(|group| group.incarnations.into()),
+        .wide_only()
+        .align_right()
+        .with_cell(|group| group.incarnations.into()),
     ],
     id: "message_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("operation_id", "the operation"),
         ("dead_again", "messages that were dead-lettered again"),

@@ -8,22 +8,22 @@ use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::changes::consent::approver;
 use crate::changes::engine::bulk::PlanOptions;
-use crate::changes::engine::bulk::pace::lets_run;
+use crate::changes::engine::bulk::pace::runs_messages;
 use crate::changes::report;
 use crate::commands::audit::list::steps_to_finish;
-use crate::domain::change::Action;
-use crate::domain::scope::Scope;
+use crate::domain::change::ChangeAction;
+use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::invocation::suggest::command;
 use crate::reporting::next_steps;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{Operation, operation};
-use crate::store::operator::outcomes::of_operation;
+use crate::store::operator::bulk::{OperationProgress, operation};
+use crate::store::operator::outcomes::item_fates;
 use crate::store::operator::{requests, retention};
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct OperationShowArgs {
     /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
@@ -35,7 +35,7 @@ pub struct Show {
     each: bool,
 }
 
-impl Show {
+impl OperationShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let id = self.id;
         let operation = find(context, id).await?;
@@ -60,8 +60,12 @@ impl Show {
     }
 
     /// Says who planned the operation and why, and whether it was approved or pruned.
-    async fn print_heading(&self, context: &mut Context<'_>, operation: &Operation) -> Result<()> {
-        let Operation {
+    async fn print_heading(
+        &self,
+        context: &mut Context<'_>,
+        operation: &OperationProgress,
+    ) -> Result<()> {
+        let OperationProgress {
             action,
             state,
             actor,
@@ -100,9 +104,9 @@ const MAX_OUTCOMES: u64 = 2_000;
 
 /// Summarizes the outcomes of the messages that the operation let run, and lists those that failed
 /// again.
-async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operation) {
+async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &OperationProgress) {
     let done = operation.tally().done;
-    if done == 0 || !operation.action().is_some_and(lets_run) {
+    if done == 0 || !operation.action().is_some_and(runs_messages) {
         return;
     }
 
@@ -116,8 +120,8 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
 
     let items = context
         .store
-        .read_of(&operation.service, async |tx| {
-            of_operation(tx, id, None).await
+        .read_service(&operation.service, async |tx| {
+            item_fates(tx, id, None).await
         })
         .await;
 
@@ -127,7 +131,10 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
             context
                 .console
                 .note(&format!("since then: {}", outcomes::sentence(&items)));
-            let refailed: Vec<_> = items.iter().filter(|item| item.fate.refailed()).collect();
+            let refailed: Vec<_> = items
+                .iter()
+                .filter(|item| item.fate.failed_again())
+                .collect();
             outcomes::print_refailed(context.console, id, &refailed);
         }
         // The requested report is already printed, so this is only a note.
@@ -141,13 +148,13 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
 pub(in crate::commands) async fn find_open(
     context: &mut Context<'_>,
     id: Uuid,
-) -> Result<Operation> {
+) -> Result<OperationProgress> {
     let found = find(context, id).await?;
     if found.is_open() {
         return Ok(found);
     }
 
-    if found.action() == Some(Action::Runbook) && found.state == "running" {
+    if found.action() == Some(ChangeAction::Runbook) && found.state == "running" {
         return Err(Error::conflict(
             "this runbook is still running or was stopped; the only way to resume it is to rerun \
              it",
@@ -179,8 +186,8 @@ pub(in crate::commands) async fn find_open(
 /// needs a new reason.
 pub(super) fn inherit_reason(
     context: &Context<'_>,
-    flags: &mut ChangeFlags,
-    operation: &Operation,
+    flags: &mut ChangeArgs,
+    operation: &OperationProgress,
 ) {
     if context.settings.reason.is_none() && !flags.break_glass {
         flags.reason.get_or_insert_with(|| operation.reason.clone());
@@ -195,7 +202,10 @@ pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
 }
 
 /// Reads an operation. An unknown id is a conflict (6).
-pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
+pub(in crate::commands) async fn find(
+    context: &mut Context<'_>,
+    id: Uuid,
+) -> Result<OperationProgress> {
     let found = context
         .store
         .read_bare(async |tx| operation(tx, id).await)
@@ -205,7 +215,7 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
     // Services in one database share the audit log. In a fleet, each answers only for its own
     // operations.
     let found = found.filter(|found| match context.store.scope() {
-        Scope::Named(services) if context.fleet_member().is_some() => {
+        ServiceScope::Named(services) if context.fleet_member().is_some() => {
             found.service.is_empty() || services.contains(&found.service)
         }
         _ => true,

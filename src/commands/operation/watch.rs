@@ -12,15 +12,15 @@ use super::show::find;
 use crate::base::ids::parse_uuid;
 use crate::base::text::counted;
 use crate::base::time_input::parse_duration;
-use crate::domain::outcome::Fate;
+use crate::domain::outcome::MessageFate;
 use crate::error::{ExitStatus, Result};
 use crate::session::context::Context;
-use crate::store::operator::outcomes::{ItemFate, of_operation};
+use crate::store::operator::outcomes::{ItemFate, item_fates};
 
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Args, Clone, Debug)]
-pub struct Watch {
+pub struct OperationWatchArgs {
     /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
@@ -33,7 +33,7 @@ pub struct Watch {
     first_try: bool,
 }
 
-impl Watch {
+impl OperationWatchArgs {
     /// Watches only until each message has run or failed again.
     pub fn first_try(id: Uuid) -> Self {
         Self {
@@ -45,22 +45,22 @@ impl Watch {
 
     /// Prints progress on standard error, and the outcomes at the end.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().shown(&outcomes::KIND)?;
+        context.console.layout().select_columns(&outcomes::KIND)?;
         let id = self.id;
         let mut last_progress = String::new();
         let mut reported = BTreeSet::new();
         loop {
             let operation = find(context, id).await?;
-            context.store.aim_at(&operation.service)?;
+            context.store.narrow_to_service(&operation.service)?;
             let items = context
                 .store
-                .read(async |tx| of_operation(tx, id, None).await)
+                .read(async |tx| item_fates(tx, id, None).await)
                 .await?;
 
             if !operation.is_open() && !items.iter().any(|item| self.waits_for(item.fate)) {
                 let each = false;
                 outcomes::report(context, &operation, id, each).await?;
-                let any_refailed = items.iter().any(|item| item.fate.refailed());
+                let any_refailed = items.iter().any(|item| item.fate.failed_again());
                 return Ok(if any_refailed {
                     ExitStatus::Partial
                 } else {
@@ -83,10 +83,10 @@ impl Watch {
 
             // The first failures are an early warning. The report at the end has them all, grouped
             // by error.
-            if reported.len() < outcomes::FEW {
+            if reported.len() < outcomes::MAX_LISTED_FAILURES {
                 let new_failures: Vec<&ItemFate> = items
                     .iter()
-                    .filter(|item| item.fate.refailed())
+                    .filter(|item| item.fate.failed_again())
                     .filter(|item| reported.insert((item.message_id, item.dead_letter_id)))
                     .collect();
                 outcomes::print_refailed(context.console, id, &new_failures);
@@ -96,11 +96,11 @@ impl Watch {
         }
     }
 
-    fn waits_for(&self, fate: Fate) -> bool {
+    fn waits_for(&self, fate: MessageFate) -> bool {
         if self.first_try {
-            fate == Fate::Waiting
+            fate == MessageFate::Waiting
         } else {
-            fate.waits()
+            fate.is_pending()
         }
     }
 }

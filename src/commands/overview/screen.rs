@@ -8,15 +8,15 @@ use uuid::Uuid;
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 use crate::base::text::{counted, escape_terminal, truncate_width};
-use crate::domain::check::State;
+use crate::domain::check::CheckState;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
-use crate::health::Finding;
+use crate::health::CheckResult;
 use crate::health::attention::{automatic, needs, not_applicable, postponed, unknown};
-use crate::health::vitals::Vitals;
-use crate::invocation::suggest::{Command, command};
+use crate::health::vitals::ServiceVitals;
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Layout, sparkline, wrap};
-use crate::store::service::partial_reads::Part;
+use crate::store::service::partial_reads::TablePart;
 
 /// The width to use without a terminal.
 const WIDTH: usize = 80;
@@ -32,11 +32,11 @@ const CALM: Style = Style::new().dimmed();
 struct SectionLine {
     style: Style,
     text: String,
-    command: Option<Command>,
+    command: Option<SuggestedCommand>,
 }
 
 /// The top of the screen: what needs attention, and what is unknown.
-fn top(service: &Vitals, database: &str, layout: &Layout) -> OverviewScreen {
+fn top(service: &ServiceVitals, database: &str, layout: &Layout) -> OverviewScreen {
     let mut screen = OverviewScreen {
         text: String::new(),
         width: layout.width.unwrap_or(WIDTH),
@@ -59,7 +59,7 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> OverviewScreen {
         &instances(service, layout),
     );
     if let Some(standby) = service.standby()
-        && standby.counts_as() == State::Ok
+        && standby.effective_state() == CheckState::Ok
     {
         screen.line(CALM, &standby.message);
     }
@@ -67,7 +67,7 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> OverviewScreen {
     let mut attention = Vec::from_iter(starved(service));
     for need in needs {
         let style = match need.finding.state {
-            State::Critical => URGENT,
+            CheckState::Critical => URGENT,
             _ => SOON,
         };
         attention.push(SectionLine {
@@ -96,11 +96,11 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> OverviewScreen {
 }
 
 /// The short form, for a service that is one of a fleet.
-pub(super) fn brief(service: &Vitals, database: &str, layout: &Layout) -> String {
+pub(super) fn brief(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
     top(service, database, layout).text.replace("\n\n", "\n")
 }
 
-pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
+pub(super) fn screen(service: &ServiceVitals, database: &str, layout: &Layout) -> String {
     let mut screen = top(service, database, layout);
     screen.section(
         CALM,
@@ -143,7 +143,7 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
 }
 
 /// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
-pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
+pub(super) fn starving_row(service: &ServiceVitals) -> Option<Uuid> {
     let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
     needs(&service.findings)
         .iter()
@@ -151,18 +151,18 @@ pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
         .then_some(starving_row)
 }
 
-fn starved(service: &Vitals) -> Option<SectionLine> {
+fn starved(service: &ServiceVitals) -> Option<SectionLine> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
     let text =
         "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox";
     Some(SectionLine {
         style: URGENT,
         text: text.to_owned(),
-        command: Some(promote.of(service.service.as_str())),
+        command: Some(promote.for_service(service.service.as_str())),
     })
 }
 
-pub(in crate::commands) fn live_instances(service: &Vitals) -> String {
+pub(in crate::commands) fn live_instances(service: &ServiceVitals) -> String {
     let Some((live, gone)) = service.instances() else {
         return "instances unknown".to_owned();
     };
@@ -175,7 +175,7 @@ pub(in crate::commands) fn live_instances(service: &Vitals) -> String {
     }
 }
 
-fn instances(service: &Vitals, layout: &Layout) -> String {
+fn instances(service: &ServiceVitals, layout: &Layout) -> String {
     let mut text = live_instances(service);
     if service.instances().is_some()
         && let Some(last) = service.last_heartbeat()
@@ -186,8 +186,8 @@ fn instances(service: &Vitals, layout: &Layout) -> String {
 }
 
 /// Lists the checks that have no result. Checks with the same message share a line.
-fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<SectionLine> {
-    let mut lines: Vec<(&Finding, Vec<&str>)> = Vec::new();
+fn without_result<'f>(findings: impl Iterator<Item = &'f CheckResult>) -> Vec<SectionLine> {
+    let mut lines: Vec<(&CheckResult, Vec<&str>)> = Vec::new();
     for finding in findings {
         match lines
             .iter_mut()
@@ -198,10 +198,12 @@ fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Sectio
         }
     }
 
-    let line = |(finding, names): (&Finding, Vec<&str>)| SectionLine {
+    let line = |(finding, names): (&CheckResult, Vec<&str>)| SectionLine {
         style: Style::new(),
         text: format!("{}: {}", names.join(", "), finding.message),
-        command: Some(Command::new(&finding.command).of(finding.service.as_str())),
+        command: Some(
+            SuggestedCommand::new(&finding.command).for_service(finding.service.as_str()),
+        ),
     };
     lines.into_iter().map(line).collect()
 }
@@ -271,7 +273,11 @@ impl OverviewScreen {
 
         for line in &lines {
             let SectionLine { style, text, .. } = line;
-            let command = line.command.as_ref().map(Command::line).unwrap_or_default();
+            let command = line
+                .command
+                .as_ref()
+                .map(SuggestedCommand::line)
+                .unwrap_or_default();
             // A command that is too long for the column moves left, as far as the text allows.
             let start = column.min(self.width.saturating_sub(INDENT + command.width()));
             if let Some(gap) = start.checked_sub(text.width()).filter(|gap| *gap > 1) {
@@ -290,7 +296,7 @@ impl OverviewScreen {
         }
     }
 
-    fn tables(&mut self, service: &Vitals, layout: &Layout) {
+    fn tables(&mut self, service: &ServiceVitals, layout: &Layout) {
         let lines = table(service, layout.now);
         let Some((heading, rows)) = lines.split_first() else {
             return;
@@ -303,7 +309,7 @@ impl OverviewScreen {
         }
     }
 
-    fn dead_letter_chart(&mut self, service: &Vitals, layout: &Layout) {
+    fn dead_letter_chart(&mut self, service: &ServiceVitals, layout: &Layout) {
         let Some(totals) = &service.dead_letters else {
             return;
         };
@@ -317,7 +323,7 @@ impl OverviewScreen {
             (_, None) => "No dead letters".to_owned(),
             (0, Some(last)) => format!("No dead letters in the last 24h ({last})"),
             // Draw no chart, because the hours that were not read would look quiet.
-            (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
+            (_, Some(last)) if service.parts.contains(&TablePart::DeadLetters) => {
                 format!(
                     "At least {} dead letters in the last 24h ({last})",
                     hours.iter().sum::<i64>()
@@ -339,7 +345,7 @@ const HEADINGS: [&str; 6] = [
 ];
 
 /// The lines of the table of work rows, the heading first.
-pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> {
+pub(in crate::commands) fn table(service: &ServiceVitals, now: Instant) -> Vec<String> {
     if service.states.is_none() {
         return Vec::new();
     }
@@ -371,8 +377,12 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
     lines
 }
 
-fn table_cells(service: &Vitals, table: WorkTable, now: Instant) -> [String; HEADINGS.len()] {
-    let is_partial = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
+fn table_cells(
+    service: &ServiceVitals,
+    table: WorkTable,
+    now: Instant,
+) -> [String; HEADINGS.len()] {
+    let is_partial = table == WorkTable::Outbox && service.parts.contains(&TablePart::Outbox);
     let more = if is_partial { "+" } else { "" };
     let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
 

@@ -4,31 +4,31 @@
 use clap::{Args, ValueEnum};
 
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::histogram::{Group, Order, Tally, age_name};
+use crate::domain::histogram::{HistogramBuilder, HistogramGroup, HistogramOrder, age_name};
 use crate::domain::signature::{normalized, signature};
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
-use crate::flags::filters::WorkFlags;
-use crate::output::format::{InService, Kind};
-use crate::reporting::histogram::{self, Bar, GroupFlags, GroupListCommand};
+use crate::flags::filters::WorkFilterArgs;
+use crate::output::format::{InService, ReportKind};
+use crate::reporting::histogram::{self, GroupLimitArgs, GroupListCommand, HistogramBar};
 use crate::session::context::Context;
-use crate::store::service::work_rows::poison::{self, CountBy, Counted};
+use crate::store::service::work_rows::poison::{self, FailedRowCount, FailedRowCountBy};
 
 #[derive(Args, Clone, Debug)]
-pub struct Histogram {
+pub struct PoisonHistogramArgs {
     /// Field to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
-    by: GroupBy,
+    by: PoisonGroupBy,
     #[command(flatten)]
-    filter: WorkFlags,
+    filter: WorkFilterArgs,
     #[command(flatten)]
-    groups: GroupFlags,
+    groups: GroupLimitArgs,
 }
 
 /// What failed rows can be grouped by.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-enum GroupBy {
+enum PoisonGroupBy {
     /// Latest failure reason
     #[default]
     Reason,
@@ -48,21 +48,21 @@ enum GroupBy {
     Signature,
 }
 
-impl GroupBy {
+impl PoisonGroupBy {
     fn name(self) -> &'static str {
         self.into()
     }
 
-    const fn column(self) -> CountBy {
+    const fn column(self) -> FailedRowCountBy {
         match self {
-            Self::Reason => CountBy::Reason,
-            Self::Attempts => CountBy::Attempts,
-            Self::Type => CountBy::Type,
-            Self::Destination => CountBy::Destination,
-            Self::Table => CountBy::Table,
-            Self::Tenant => CountBy::Tenant,
-            Self::Age => CountBy::Age,
-            Self::Signature => CountBy::Error,
+            Self::Reason => FailedRowCountBy::Reason,
+            Self::Attempts => FailedRowCountBy::Attempts,
+            Self::Type => FailedRowCountBy::Type,
+            Self::Destination => FailedRowCountBy::Destination,
+            Self::Table => FailedRowCountBy::Table,
+            Self::Tenant => FailedRowCountBy::Tenant,
+            Self::Age => FailedRowCountBy::Age,
+            Self::Signature => FailedRowCountBy::Error,
         }
     }
 
@@ -80,11 +80,11 @@ impl GroupBy {
         }
     }
 
-    const fn order(self) -> Order {
+    const fn order(self) -> HistogramOrder {
         match self {
-            Self::Attempts => Order::Ascending,
-            Self::Age => Order::Descending,
-            _ => Order::MostFirst,
+            Self::Attempts => HistogramOrder::Ascending,
+            Self::Age => HistogramOrder::Descending,
+            _ => HistogramOrder::MostFirst,
         }
     }
 
@@ -105,16 +105,16 @@ impl GroupBy {
     }
 }
 
-impl Histogram {
+impl PoisonHistogramArgs {
     /// Counts the unprocessed rows that have the Failed bit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let by = self.by;
-        let attempts = if by == GroupBy::Attempts {
+        let attempts = if by == PoisonGroupBy::Attempts {
             ""
         } else {
             " --min-attempts 0"
         };
-        let flags = self.filter.typed(by.flag().as_slice());
+        let flags = self.filter.format_flags(by.flag().as_slice());
         let list = GroupListCommand {
             command: format!("poison list{attempts} --failed-only{flags}"),
             flag: by.flag(),
@@ -125,11 +125,11 @@ impl Histogram {
         let histograms = context
             .store
             .read_each(async |tx| {
-                let mut tally = Tally::default();
+                let mut tally = HistogramBuilder::default();
                 let add = |counted| tally.add(group(counted, by));
                 poison::count(tx, &filter, by.column(), add).await?;
 
-                let mut histogram = tally.histogram(by.order(), limit);
+                let mut histogram = tally.build(by.order(), limit);
                 for group in &mut histogram.groups {
                     group.key = group.key.take().map(|key| by.label(key));
                 }
@@ -149,9 +149,9 @@ impl Histogram {
     }
 }
 
-fn group(counted: Counted, by: GroupBy) -> Group {
+fn group(counted: FailedRowCount, by: PoisonGroupBy) -> HistogramGroup {
     let (key, example) = match by {
-        GroupBy::Signature => {
+        PoisonGroupBy::Signature => {
             let error = counted.error.as_deref();
             let key = error
                 .and_then(signature)
@@ -162,7 +162,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         _ => (counted.key, None),
     };
 
-    Group {
+    HistogramGroup {
         key,
         example,
         count: counted.count,
@@ -172,5 +172,5 @@ fn group(counted: Counted, by: GroupBy) -> Group {
     }
 }
 
-pub static KIND: Kind<InService<Bar>> =
+pub static KIND: ReportKind<InService<HistogramBar>> =
     histogram::kind("poison-histogram", "A group of failed work rows");

@@ -8,37 +8,41 @@ use std::time::Duration;
 use clap::Args;
 use uuid::Uuid;
 
-use crate::base::cursor::Position;
+use crate::base::cursor::CursorKey;
 use crate::base::instant::Instant;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, dies_in};
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, time_until_dead_lettered};
 use crate::domain::diagnosis::cause;
 use crate::domain::filter::WorkFilter;
-use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePlace};
+use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePosition};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::{WorkRow, WorkState};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::filters::WorkFlags;
+use crate::flags::filters::WorkFilterArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown};
-use crate::reporting::listing::{self, After, PageFlags};
-use crate::reporting::next_steps::Step;
+use crate::output::format::{
+    Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape,
+};
+use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
-    ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell,
+    ATTEMPTS_USED_UP, RULE, RowJudgement, VERDICT, attempts_used_up_cell, judge_rows, rule_cell,
     signature_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::service::streams;
 use crate::store::service::work_rows::RowKey;
-use crate::store::service::work_rows::poison::{self, CandidateKey, Candidates, Start};
-use crate::store::{Decoded, ReadTx};
+use crate::store::service::work_rows::poison::{
+    self, CandidateKey, PoisonPageStart, PoisonSelection,
+};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("min_attempts", |arg| arg.help(
     "Minimum number of attempts, or of failures for projections \
      [default: 10, unless --attempts is set]"
 )))]
-pub struct List {
+pub struct PoisonListArgs {
     /// Number of attempts after which the service dead-letters a row; used to calculate `dies_in`
     #[arg(
         long,
@@ -52,7 +56,7 @@ pub struct List {
     #[arg(long, conflicts_with_all = ["min_attempts", "attempts", "never_attempted"])]
     by_signature: bool,
     #[command(flatten)]
-    filter: WorkFlags,
+    filter: WorkFilterArgs,
     /// Sort order
     #[arg(
         long,
@@ -63,14 +67,14 @@ pub struct List {
     )]
     sort: CandidateOrder,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
-impl List {
+impl PoisonListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.filter.messages.warn_of_empty_text(context.console);
 
-        let mut selection = self.filter.typed(&[]);
+        let mut selection = self.filter.format_flags(&[]);
         let mut filter = self.filter.filter(&context.settings)?;
 
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
@@ -88,7 +92,7 @@ impl List {
 
         // With a minimum of zero, the list has healthy messages too.
         let can_promote_all = !self.by_signature && filter.messages.attempts.least > Some(0);
-        let mut list = PoisonCandidates {
+        let mut list = PoisonListing {
             selection: can_promote_all.then_some(selection),
             filter,
             max_attempts: self.max_attempts,
@@ -100,7 +104,7 @@ impl List {
     }
 }
 
-struct PoisonCandidates {
+struct PoisonListing {
     /// The flags with which `promote` selects the same messages, if there are any.
     selection: Option<String>,
     filter: WorkFilter,
@@ -111,11 +115,11 @@ struct PoisonCandidates {
 }
 
 /// A candidate as it is at the time of the snapshot.
-pub struct Candidate {
+pub struct PoisonRow {
     work: WorkRow,
     state: WorkState,
     dies_in: Option<Duration>,
-    judged: Judged,
+    judged: RowJudgement,
 }
 
 /// A position in one of the sort orders. It includes the table because the same id may be in two
@@ -130,7 +134,7 @@ enum PoisonCursor {
     },
     /// By time alone.
     Time {
-        stored: TimePlace<(Instant, Uuid)>,
+        stored: TimePosition<(Instant, Uuid)>,
         table: WorkTable,
     },
 }
@@ -140,7 +144,7 @@ impl PoisonCursor {
         let stored = (key.created_at, key.message_id);
         let table = key.table;
         let by_time = |order| Self::Time {
-            stored: TimePlace::of(order, stored),
+            stored: TimePosition::new(order, stored),
             table,
         };
 
@@ -166,7 +170,7 @@ impl PoisonCursor {
     }
 
     /// Where the next page begins when this is the last row shown.
-    fn start(&self, inclusive: bool) -> Start {
+    fn start(&self, inclusive: bool) -> PoisonPageStart {
         let (tries, (created_at, message_id), last_table) = match self {
             Self::Attempts {
                 tries,
@@ -180,7 +184,7 @@ impl PoisonCursor {
             .filter(|table| *table > last_table || (*table == last_table && inclusive))
             .collect();
 
-        Start {
+        PoisonPageStart {
             tries,
             created_at,
             message_id,
@@ -189,7 +193,7 @@ impl PoisonCursor {
     }
 }
 
-impl Position for PoisonCursor {
+impl CursorKey for PoisonCursor {
     fn parts(&self) -> Vec<String> {
         let mut parts = Vec::new();
         let table = match self {
@@ -214,7 +218,7 @@ impl Position for PoisonCursor {
     fn from_parts(parts: &[&str]) -> Option<Self> {
         let (table, parts) = parts.split_last()?;
         let table = WorkTable::from_wh_name(table)?;
-        if let Some(stored) = TimePlace::from_parts(parts) {
+        if let Some(stored) = TimePosition::from_parts(parts) {
             return Some(Self::Time { stored, table });
         }
 
@@ -228,32 +232,33 @@ impl Position for PoisonCursor {
     }
 }
 
-impl listing::List for PoisonCandidates {
-    type Row = (CandidateKey, Decoded<Candidate>);
-    type Line = Candidate;
+impl listing::PagedList for PoisonListing {
+    type Row = (CandidateKey, DecodedRow<PoisonRow>);
+    type Line = PoisonRow;
     type Key = PoisonCursor;
 
-    fn kind(&self) -> &'static Kind<InService<Candidate>> {
+    fn kind(&self) -> &'static ReportKind<InService<PoisonRow>> {
         &KIND
     }
 
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<PoisonCursor>>,
+        after: Option<&PageStart<PoisonCursor>>,
         limit: i64,
-        shown: &Shown,
+        shown: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         // Without a minimum of attempts every waiting row is a candidate, and most never failed. It
         // is then faster to filter by signature and verdict before paging.
         let messages = &self.filter.messages;
-        let judged = messages.is_judged() && messages.attempts.least.is_none_or(|least| least == 0);
-        let candidates = Candidates {
+        let judged = messages.has_client_side_conditions()
+            && messages.attempts.least.is_none_or(|least| least == 0);
+        let candidates = PoisonSelection {
             filter: &self.filter,
             judged,
             order: self.order,
         };
-        let start = after.map(|After { key, inclusive }| key.start(*inclusive));
+        let start = after.map(|PageStart { key, inclusive }| key.start(*inclusive));
         let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
         rows.sort_by_cached_key(|(key, _)| PoisonCursor::new(key, self.order));
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
@@ -262,9 +267,10 @@ impl listing::List for PoisonCandidates {
         let stalled = stalled(tx, &rows).await?;
         let has_dead_letters = tx.capabilities().dead_letters();
         let readable: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
-        let needs_verdicts =
-            shown.needs(Lookup::Verdict) || !messages.verdicts.is_empty() || self.by_signature;
-        let mut judgements = judged_rows(tx, messages, needs_verdicts, &readable)
+        let needs_verdicts = shown.needs(ColumnLookup::Verdict)
+            || !messages.verdicts.is_empty()
+            || self.by_signature;
+        let mut judgements = judge_rows(tx, messages, needs_verdicts, &readable)
             .await?
             .into_iter();
 
@@ -276,7 +282,7 @@ impl listing::List for PoisonCandidates {
             };
             // A service without dead letters retries indefinitely.
             let can_die = has_dead_letters && !stalled.contains(&row_key);
-            let candidate = row.map(|work| Candidate {
+            let candidate = row.map(|work| PoisonRow {
                 state: work.state(now),
                 dies_in: if can_die {
                     time_to_dead_letter(&work, self.max_attempts, now)
@@ -293,13 +299,15 @@ impl listing::List for PoisonCandidates {
 
     fn keep(&self, (_, candidate): &Self::Row) -> bool {
         match candidate {
-            Decoded::Read(Candidate { work, judged, .. }) => {
+            DecodedRow::Read(PoisonRow { work, judged, .. }) => {
                 self.filter
                     .messages
                     .admits(work.error.as_deref(), judged.judgement.as_ref())
                     && (!self.by_signature || judged.repeats)
             }
-            Decoded::Unreadable(_) => !self.filter.messages.is_judged() && !self.by_signature,
+            DecodedRow::Unreadable(_) => {
+                !self.filter.messages.has_client_side_conditions() && !self.by_signature
+            }
         }
     }
 
@@ -311,7 +319,7 @@ impl listing::List for PoisonCandidates {
         cursor.order() == self.order
     }
 
-    fn known(&self, (key, _): &Self::Row) -> Vec<(&'static str, Cell)> {
+    fn known_cells(&self, (key, _): &Self::Row) -> Vec<(&'static str, Cell)> {
         vec![
             ("table", key.table.name().into()),
             ("created_at", key.created_at.into()),
@@ -319,10 +327,10 @@ impl listing::List for PoisonCandidates {
     }
 
     fn notes(&self) -> Vec<String> {
-        self.filter.messages.local_times()
+        self.filter.messages.local_time_notes()
     }
 
-    fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<Step> {
+    fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<NextStep> {
         let id = key.message_id;
         let promote = match &self.selection {
             Some(selection) => ("dead-letter all", command!("promote{selection}")),
@@ -336,7 +344,7 @@ impl listing::List for PoisonCandidates {
 
         steps
             .into_iter()
-            .map(|(label, command)| (label, command.of(service)))
+            .map(|(label, command)| (label, command.for_service(service)))
             .collect()
     }
 
@@ -344,7 +352,7 @@ impl listing::List for PoisonCandidates {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn line(&self, (_, candidate): Self::Row) -> Decoded<Candidate> {
+    fn line(&self, (_, candidate): Self::Row) -> DecodedRow<PoisonRow> {
         candidate
     }
 }
@@ -352,7 +360,10 @@ impl listing::List for PoisonCandidates {
 /// Finds the rows that are due but that no claim takes or finishes.
 ///
 /// They are never dead-lettered, because the service dead-letters only what it claims.
-async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTreeSet<RowKey>> {
+async fn stalled(
+    tx: &mut ReadTx<'_>,
+    rows: &[poison::PoisonCandidate],
+) -> Result<BTreeSet<RowKey>> {
     let now = tx.now();
     let waiting: Vec<Uuid> = rows
         .iter()
@@ -366,8 +377,8 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
 
     let circumstances = streams::circumstances(tx).await?;
     let mut stalled = BTreeSet::new();
-    for (key, facts) in streams::surrounded(tx, &waiting, None).await? {
-        if let Decoded::Read(facts) = facts
+    for (key, facts) in streams::rows_with_context(tx, &waiting, None).await? {
+        if let DecodedRow::Read(facts) = facts
             && cause(&facts, &circumstances).stalls()
         {
             stalled.insert(key);
@@ -384,14 +395,16 @@ fn time_to_dead_letter(row: &WorkRow, max_attempts: i32, now: Instant) -> Option
     }
 
     match row.state(now) {
-        WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => dies_in(
-            row.table,
-            row.counter(),
-            row.tries(),
-            max_attempts,
-            row.scheduled_for,
-            now,
-        ),
+        WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => {
+            time_until_dead_lettered(
+                row.table,
+                row.counter(),
+                row.tries(),
+                max_attempts,
+                row.scheduled_for,
+                now,
+            )
+        }
         // The fate of a leased row is unknown until its worker reports.
         _ => None,
     }
@@ -407,7 +420,7 @@ fn failure_reason(row: &WorkRow) -> Option<String> {
     row.failure_reason.map(|reason| reason.to_string())
 }
 
-pub static KIND: Kind<InService<Candidate>> = Kind {
+pub static KIND: ReportKind<InService<PoisonRow>> = ReportKind {
     name: "poison-candidates",
     version: 1,
     doc: "One unprocessed work row with many attempts",
@@ -417,105 +430,105 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             "message_id",
             "the message (event_work_id of a perspective event)",
         )
-        .shows(|row| row.work.message_id.into()),
+        .with_cell(|row| row.work.message_id.into()),
         Column::new("table", "outbox, inbox or perspective")
-            .spare()
-            .shows(|row| row.work.table.name().into()),
+            .low_priority()
+            .with_cell(|row| row.work.table.name().into()),
         Column::new(
             "message_type",
             "message type, or the perspective name for a perspective event",
         )
-        .type_name()
-        .shows(|row| type_or_perspective(&row.work).into()),
+        .strip_namespace()
+        .with_cell(|row| type_or_perspective(&row.work).into()),
         Column::new(
             "tries",
             "the count used for sorting and dead-lettering: attempts, or failures for a projection",
         )
-        .right()
-        .drawn()
-        .shows(|row| row.work.tries().into()),
+        .align_right()
+        .table_only()
+        .with_cell(|row| row.work.tries().into()),
         Column::new("attempts", "number of times it has been claimed")
-            .wide()
-            .right()
-            .shows(|row| row.work.attempts.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|row| row.work.attempts.into()),
         Column::new(
             "failures",
             "failures of a perspective event; null if the service doesn't count them",
         )
-        .wide()
-        .right()
-        .shows(|row| row.work.failures.into()),
+        .wide_only()
+        .align_right()
+        .with_cell(|row| row.work.failures.into()),
         Column::new("failed", "whether a failure was ever reported (Failed bit)")
-            .spare()
-            .shows(|row| row.work.status.is_failed().into()),
+            .low_priority()
+            .with_cell(|row| row.work.status.is_failed().into()),
         Column::new(
             "failure_reason",
             "the latest failure reason; new rows also start as unknown",
         )
-        .spare()
-        .shows(|row| failure_reason(&row.work).into()),
+        .low_priority()
+        .with_cell(|row| failure_reason(&row.work).into()),
         Column::new(
             "state",
             "waiting, leased, retrying, scheduled, parked or coalescing",
         )
-        .spare()
-        .shows(|row| row.state.name().into()),
+        .low_priority()
+        .with_cell(|row| row.state.name().into()),
         Column::new(
             "scheduled_for",
             "earliest time it can be claimed; infinity if parked",
         )
-        .ahead()
-        .spare()
-        .shows(|row| row.work.scheduled_for.into()),
+        .future_time()
+        .low_priority()
+        .with_cell(|row| row.work.scheduled_for.into()),
         Column::new(
             "dies_in",
             "minimum time until the service dead-letters it and later messages run without it; \
              null if it is parked, leased or coalescing, was never attempted, or will never be \
              claimed",
         )
-        .spare_last()
-        .shows(|row| row.dies_in.into()),
+        .medium_priority()
+        .with_cell(|row| row.dies_in.into()),
         Column::new("signature", "the error signature")
-            .wide()
-            .shows(|row| signature_cell(row.work.error.as_deref())),
+            .wide_only()
+            .with_cell(|row| signature_cell(row.work.error.as_deref())),
         Column::new("error", "the latest error, truncated to 4,000 characters")
-            .below()
-            .shows(|row| row.work.error.clone().into()),
+            .overflow_below()
+            .with_cell(|row| row.work.error.clone().into()),
         Column::new("created_at", "when it was stored")
-            .spare()
-            .shows(|row| row.work.created_at.into()),
+            .low_priority()
+            .with_cell(|row| row.work.created_at.into()),
         Column::new("stream_id", "the stream")
-            .wide()
-            .shows(|row| row.work.stream_id.into()),
+            .wide_only()
+            .with_cell(|row| row.work.stream_id.into()),
         Column::new("destination", "the destination of an outbox row")
-            .wide()
-            .shows(|row| row.work.destination.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.work.destination.clone().into()),
         Column::new("handler_name", "the handler of an inbox row")
-            .wide()
-            .shows(|row| row.work.handler_name.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.work.handler_name.clone().into()),
         Column::new(
             "perspective_name",
             "perspective name, for perspective events",
         )
-        .wide()
-        .shows(|row| row.work.perspective_name.clone().into()),
+        .wide_only()
+        .with_cell(|row| row.work.perspective_name.clone().into()),
         Column::new(
             "instance_id",
             "the instance that holds or last held the lease",
         )
-        .wide()
-        .shows(|row| row.work.instance_id.into()),
+        .wide_only()
+        .with_cell(|row| row.work.instance_id.into()),
         Column::new("lease_expiry", "when the lease expires")
-            .ahead()
-            .wide()
-            .shows(|row| row.work.lease_expiry.into()),
+            .future_time()
+            .wide_only()
+            .with_cell(|row| row.work.lease_expiry.into()),
         Column::new("at_most_once", "the at-most-once schedule it belongs to")
-            .shows(|row| row.work.at_most_once.clone().into()),
-        VERDICT.shows(|row| verdict_cell(row.judged.judgement.as_ref())),
-        RULE.shows(|row| rule_cell(row.judged.judgement.as_ref())),
-        ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),
+            .with_cell(|row| row.work.at_most_once.clone().into()),
+        VERDICT.with_cell(|row| verdict_cell(row.judged.judgement.as_ref())),
+        RULE.with_cell(|row| rule_cell(row.judged.judgement.as_ref())),
+        ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

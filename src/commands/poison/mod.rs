@@ -10,14 +10,14 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum PoisonCommand {
     /// Count failed rows by reason, type or another field
-    Histogram(histogram::Histogram),
+    Histogram(histogram::PoisonHistogramArgs),
     /// List poison candidates, most attempts first
-    List(list::List),
+    List(list::PoisonListArgs),
 }
 
-impl Command {
+impl PoisonCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Histogram(histogram) => histogram.run(context).await,

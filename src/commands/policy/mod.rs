@@ -11,14 +11,14 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum PolicyCommand {
     /// Show which changes need approval
-    Show(show::Show),
+    Show(show::PolicyShowArgs),
     /// Set how many items can be changed without approval (whizbang_operator schema owner only)
-    Set(set::Set),
+    Set(set::PolicySetArgs),
 }
 
-impl Command {
+impl PolicyCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Show(show) => show.run(context).await.map(Conclusion::from),

@@ -5,15 +5,15 @@ use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
 use crate::base::text::counted;
-use crate::changes::OneStep;
-use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::changes::OneStepChange;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
 use crate::settings::environment_name;
 use crate::store::AuditedTx;
-use crate::store::operator::approvals::{self, Rule};
+use crate::store::operator::approvals::{self, ApprovalRule};
 
 /// Matches every action or every environment.
 const ANY: &str = "any";
@@ -27,7 +27,7 @@ const ANY: &str = "any";
                        require approval. Instead, it records in the audit log who viewed message \
                        payloads."
 )]
-pub struct Set {
+pub struct PolicySetArgs {
     /// Action, such as `replay`; use `any` for all message changes, or `look` for payload views
     #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
     action: String,
@@ -47,26 +47,26 @@ pub struct Set {
     #[arg(long, value_name = "NAME", default_value = ANY)]
     environment: String,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
 /// The actions that can have a rule.
 fn actions_with_rules() -> impl Iterator<Item = &'static str> {
-    Action::ALL
+    ChangeAction::ALL
         .iter()
-        .filter(|action| action.can_be_planned() || **action == Action::Look)
+        .filter(|action| action.can_be_planned() || **action == ChangeAction::Look)
         .map(|action| action.name())
         .chain([ANY])
 }
 
-impl Set {
+impl PolicySetArgs {
     /// Sets or deletes the rule, and records that. Only the owner of the `whizbang_operator` schema
     /// may do so.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let action = self.action;
         let environment = environment_name(&self.environment);
         let message = match self.over {
-            Some(over) if action == Action::Look.name() => {
+            Some(over) if action == ChangeAction::Look.name() => {
                 format!(
                     "views of more than {} are logged",
                     counted(over, "message", "messages")
@@ -85,13 +85,13 @@ impl Set {
         };
 
         let rule = json!({"action": action, "environment": environment, "over_items": self.over});
-        let item = Outcome {
+        let item = ItemOutcome {
             after: rule.clone(),
-            ..Outcome::new(name, ItemResult::Pending, message)
+            ..ItemOutcome::new(name, ItemResult::Pending, message)
         };
         let set = async |tx: &mut AuditedTx<'_>| match self.over {
             Some(over_items) => {
-                let rule = Rule {
+                let rule = ApprovalRule {
                     action: action.clone(),
                     environment: environment.clone(),
                     over_items,
@@ -101,7 +101,7 @@ impl Set {
             None => approvals::drop_rule(tx, &action, &environment).await,
         };
 
-        OneStep::new(context, Action::Policy, &self.change)?
+        OneStepChange::new(context, ChangeAction::Policy, &self.change)?
             .items(vec![item])
             .parameters(rule)
             .write(context, set)

@@ -4,14 +4,14 @@ use clap::Args;
 
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
-use crate::store::operator::approvals::{self, Rule};
+use crate::store::operator::approvals::{self, ApprovalRule};
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {}
+pub struct PolicyShowArgs {}
 
-impl Show {
+impl PolicyShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let rules = context
             .store
@@ -33,27 +33,27 @@ impl Show {
     }
 }
 
-pub static KIND: Kind<Rule> = Kind {
+pub static KIND: ReportKind<ApprovalRule> = ReportKind {
     name: "policy",
     version: 1,
     doc: "One rule that requires approval for changes or logs payload views",
     columns: &[
         Column::new("action", "the action; any means all message changes")
-            .shows(|rule| rule.action.as_str().into()),
+            .with_cell(|rule| rule.action.as_str().into()),
         Column::new(
             "environment",
             "the profile's environment; any means all environments",
         )
-        .shows(|rule| rule.environment.as_str().into()),
+        .with_cell(|rule| rule.environment.as_str().into()),
         Column::new(
             "over_items",
             "changes to more items than this need approval; views of more messages than this are \
              logged",
         )
-        .right()
-        .shows(|rule| rule.over_items.into()),
+        .align_right()
+        .with_cell(|rule| rule.over_items.into()),
     ],
     id: "action",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

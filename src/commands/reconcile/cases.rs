@@ -7,31 +7,33 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::Limits;
+use super::ReconcileLimits;
 use crate::base::instant::Instant;
 use crate::commands::invariant::check::violations;
 use crate::domain::change::ItemResult;
-use crate::domain::invariant::{RepairPolicy, Severity, Violation};
-use crate::domain::saga::ledger::{self, Difference, Ledger};
-use crate::domain::saga::repair::{Next, ParticipantAnswer, Proposal, RecordedRepair};
-use crate::domain::saga::stuck::for_so_long;
-use crate::domain::saga::{Definition, Saga, Standing};
+use crate::domain::invariant::{InvariantSeverity, RepairPolicy, Violation};
+use crate::domain::saga::ledger::{self, LedgerDifference, ProviderLedger};
+use crate::domain::saga::repair::{
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairProposal,
+};
+use crate::domain::saga::stuck::elapsed_suffix;
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{Error, Result};
 use crate::sagas::findings;
-use crate::sagas::probe::Questions;
-use crate::sagas::repair::{PAST_DEADLINE, Repaired};
+use crate::sagas::probe::Prober;
+use crate::sagas::repair::{PAST_DEADLINE, RepairReport};
 use crate::session::context::Context;
 use crate::store::operator::repairs;
 use crate::store::service::sagas;
 
 #[derive(Clone, Debug)]
-pub struct Problem {
+pub struct SagaProblem {
     /// The invariant that does not hold.
     pub invariant: String,
     /// `None` defers to the policies of the saga's other problems.
     pub policy: Option<RepairPolicy>,
     /// What is wrong, for the report.
-    pub what: String,
+    pub description: String,
     urgency: Urgency,
 }
 
@@ -47,12 +49,12 @@ enum Urgency {
 
 /// A saga and its problems.
 #[derive(Default)]
-pub struct Case {
+pub struct SagaCase {
     pub saga_id: String,
     /// `None` if no saga has this id.
     pub saga: Option<Saga>,
-    pub standing: Option<Standing>,
-    pub problems: Vec<Problem>,
+    pub standing: Option<SagaStatus>,
+    pub problems: Vec<SagaProblem>,
     /// Since when the saga has been past its deadline plus the settle time.
     pub overdue: Option<Instant>,
     /// Its open repair, if any.
@@ -60,13 +62,13 @@ pub struct Case {
     /// What the participants say.
     pub answers: Vec<ParticipantAnswer>,
     /// `None` until the participants have been asked.
-    pub proposal: Option<Proposal>,
-    pub repaired: Option<Repaired>,
+    pub proposal: Option<RepairProposal>,
+    pub repaired: Option<RepairReport>,
 }
 
-impl Case {
+impl SagaCase {
     /// The problem that decides the repair: the one whose policy leaves the most to people.
-    pub fn chief(&self) -> Option<&Problem> {
+    pub fn deciding_problem(&self) -> Option<&SagaProblem> {
         let with_policy = |policy| {
             self.problems
                 .iter()
@@ -81,14 +83,17 @@ impl Case {
 
     /// The policy of the deciding problem.
     pub fn policy(&self) -> RepairPolicy {
-        self.chief()
+        self.deciding_problem()
             .and_then(|problem| problem.policy)
             .unwrap_or(RepairPolicy::Human)
     }
 
     /// Whether a new repair is proposed.
     pub fn is_repair(&self) -> bool {
-        matches!(self.proposal, Some(Proposal::Make(_) | Proposal::NotUndone))
+        matches!(
+            self.proposal,
+            Some(RepairProposal::Make(_) | RepairProposal::NotUndone)
+        )
     }
 
     /// An open repair that a job can resume.
@@ -96,9 +101,12 @@ impl Case {
     /// Either the participants can tell how it ended, or it was interrupted before its effect and
     /// can be made or abandoned.
     pub fn resumable(&self) -> Option<&RecordedRepair> {
-        self.open_repair
-            .as_ref()
-            .filter(|open_repair| matches!(open_repair.next(), Next::Ask | Next::Make))
+        self.open_repair.as_ref().filter(|open_repair| {
+            matches!(
+                open_repair.next(),
+                NextRepairStep::Ask | NextRepairStep::Make
+            )
+        })
     }
 
     fn urgency(&self) -> Urgency {
@@ -115,37 +123,39 @@ impl Case {
         }
     }
 
-    fn propose(&self, definition: &Definition) -> Proposal {
+    fn propose(&self, definition: &SagaDefinition) -> RepairProposal {
         if let Some(open_repair) = &self.open_repair {
             let repair = open_repair.repair;
             let state = open_repair.state.name();
             let invariant = &open_repair.invariant;
             match open_repair.next() {
-                Next::Ask => return Proposal::Wait(format!("{repair} for {invariant} is {state}")),
-                Next::Human => {
+                NextRepairStep::Ask => {
+                    return RepairProposal::Wait(format!("{repair} for {invariant} is {state}"));
+                }
+                NextRepairStep::Human => {
                     let why = open_repair.why.as_deref().unwrap_or("it failed");
-                    return Proposal::Human(format!(
+                    return RepairProposal::Human(format!(
                         "{state}: {why}; remaining: {}",
                         open_repair.remains.join(", ")
                     ));
                 }
-                Next::Make if self.problems.is_empty() => {
-                    return Proposal::Wait(format!(
+                NextRepairStep::Make if self.problems.is_empty() => {
+                    return RepairProposal::Wait(format!(
                         "{repair} for {invariant} was interrupted before it took effect, \
      and the saga has no problems now"
                     ));
                 }
-                Next::Make | Next::Nothing => {}
+                NextRepairStep::Make | NextRepairStep::Nothing => {}
             }
         }
 
         let Some(saga) = &self.saga else {
-            return Proposal::Human("saga not found".to_owned());
+            return RepairProposal::Human("saga not found".to_owned());
         };
         let is_overdue = self.overdue.is_some();
         definition.propose(
             self.policy(),
-            definition.standing(saga),
+            definition.status(saga),
             is_overdue,
             &self.answers,
         )
@@ -156,7 +166,7 @@ impl Case {
 pub(super) struct Reconciliation {
     /// By urgency. Within one urgency, those that are not overdue come first, then the longest
     /// overdue.
-    pub cases: Vec<Case>,
+    pub cases: Vec<SagaCase>,
     /// Cases beyond the limit.
     pub left_out: u64,
     /// Sagas that have no id, or that may or may not be overdue.
@@ -171,12 +181,12 @@ pub(super) struct Reconciliation {
 
 /// The state of a single pass over all sagas.
 struct SagaScan<'s> {
-    definition: &'s Definition,
-    ledger: Option<Ledger>,
+    definition: &'s SagaDefinition,
+    ledger: Option<ProviderLedger>,
     overdue: DescribedViolations,
     differences: DescribedViolations,
     /// The sagas that are overdue or differ from the ledger, by id.
-    sagas: BTreeMap<String, Case>,
+    sagas: BTreeMap<String, SagaCase>,
     reconciliation: Reconciliation,
 }
 
@@ -187,8 +197,8 @@ impl<'s> SagaScan<'s> {
     /// Checks every saga against its deadline and the ledger.
     async fn run(
         context: &mut Context<'_>,
-        definition: &'s Definition,
-        ledger: Option<Ledger>,
+        definition: &'s SagaDefinition,
+        ledger: Option<ProviderLedger>,
     ) -> Result<Self> {
         let mut scan = Self {
             definition,
@@ -199,7 +209,7 @@ impl<'s> SagaScan<'s> {
             reconciliation: Reconciliation::default(),
         };
 
-        let fixed_now = context.clock_is_given.then(|| context.now());
+        let fixed_now = context.clock_is_fixed.then(|| context.now());
         context
             .store
             .read(async |tx| {
@@ -233,7 +243,7 @@ impl<'s> SagaScan<'s> {
                 "amount": saga.amount.map(|amount| amount.to_string()),
                 "currency": saga.currency,
             });
-            let description = format!("past its deadline{}", for_so_long(now, since));
+            let description = format!("past its deadline{}", elapsed_suffix(now, since));
             self.overdue
                 .push((saga_violation(&saga.saga_id, details), description));
         }
@@ -243,7 +253,7 @@ impl<'s> SagaScan<'s> {
             .as_mut()
             .and_then(|ledger| ledger.compare(definition, &saga));
         let differs = match comparison {
-            Some(comparison) if comparison.difference == Difference::NotYetReported => {
+            Some(comparison) if comparison.difference == LedgerDifference::NotYetReported => {
                 self.reconciliation.not_yet_reported += 1;
                 false
             }
@@ -256,17 +266,17 @@ impl<'s> SagaScan<'s> {
 
         if overdue.is_some() || differs {
             let saga_id = saga.saga_id.clone();
-            let case = Case {
+            let case = SagaCase {
                 saga: Some(saga),
                 overdue,
-                ..Case::default()
+                ..SagaCase::default()
             };
             self.sagas.insert(saga_id, case);
         }
     }
 
     /// Adds the payments that matched no saga.
-    fn add_orphans(&mut self, ledger: Ledger) -> Result<()> {
+    fn add_orphans(&mut self, ledger: ProviderLedger) -> Result<()> {
         self.reconciliation.uncompared = ledger.uncompared;
 
         let name = ledger.name.clone();
@@ -303,9 +313,9 @@ fn saga_violation(saga_id: &str, details: Value) -> Violation {
 /// cases.
 pub(super) async fn find(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     service: &str,
-    ledger: Option<Ledger>,
+    ledger: Option<ProviderLedger>,
     limit: usize,
 ) -> Result<Reconciliation> {
     let has_ledger = ledger.is_some();
@@ -338,7 +348,7 @@ pub(super) async fn find(
         check_invariants(context, definition, service, &mut reconciliation.unchecked).await?,
     );
 
-    let mut cases: BTreeMap<String, Case> = BTreeMap::new();
+    let mut cases: BTreeMap<String, SagaCase> = BTreeMap::new();
     for (violation, problem) in problems {
         let id = violation.saga_id.unwrap_or(violation.key);
         let case = cases
@@ -355,12 +365,12 @@ pub(super) async fn find(
 }
 
 /// Fills in each case's id and standing, and sorts them as [`Reconciliation::cases`] describes.
-fn by_urgency(definition: &Definition, cases: BTreeMap<String, Case>) -> Vec<Case> {
-    let mut cases: Vec<Case> = cases
+fn by_urgency(definition: &SagaDefinition, cases: BTreeMap<String, SagaCase>) -> Vec<SagaCase> {
+    let mut cases: Vec<SagaCase> = cases
         .into_iter()
-        .map(|(saga_id, case)| Case {
+        .map(|(saga_id, case)| SagaCase {
             saga_id,
-            standing: case.saga.as_ref().map(|saga| definition.standing(saga)),
+            standing: case.saga.as_ref().map(|saga| definition.status(saga)),
             ..case
         })
         .collect();
@@ -376,12 +386,12 @@ fn by_urgency(definition: &Definition, cases: BTreeMap<String, Case>) -> Vec<Cas
 /// resolved.
 async fn record_findings(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     service: &str,
     check: &str,
     policy: Option<RepairPolicy>,
     described: DescribedViolations,
-) -> Result<Vec<(Violation, Problem)>> {
+) -> Result<Vec<(Violation, SagaProblem)>> {
     let mut descriptions = BTreeMap::new();
     let mut violations = Vec::new();
     for (violation, description) in described {
@@ -390,7 +400,7 @@ async fn record_findings(
     }
 
     let recorded_policy = policy.unwrap_or(RepairPolicy::Human);
-    let open = findings::keep(
+    let open = findings::record(
         context,
         definition,
         service,
@@ -407,10 +417,10 @@ async fn record_findings(
     };
     let mut problems = Vec::new();
     for violation in open {
-        let problem = Problem {
+        let problem = SagaProblem {
             invariant: definition.own_invariant(check),
             policy,
-            what: descriptions
+            description: descriptions
                 .get(&violation.key)
                 .cloned()
                 .unwrap_or_default(),
@@ -424,15 +434,15 @@ async fn record_findings(
 /// Checks the configured invariants of this kind of saga.
 async fn check_invariants(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     service: &str,
     unchecked: &mut Vec<(String, Error)>,
-) -> Result<Vec<(Violation, Problem)>> {
+) -> Result<Vec<(Violation, SagaProblem)>> {
     let mut problems = Vec::new();
     let invariants = context
         .settings
         .invariants
-        .known("which invariants there are")?
+        .require("which invariants there are")?
         .value
         .clone();
 
@@ -442,13 +452,13 @@ async fn check_invariants(
         }
 
         let name = &invariant.name;
-        let problem = Problem {
+        let problem = SagaProblem {
             invariant: name.clone(),
             policy: Some(invariant.repair),
-            what: format!("violates {name}"),
+            description: format!("violates {name}"),
             urgency: match invariant.severity {
-                Severity::Critical => Urgency::Critical,
-                Severity::Warning => Urgency::Inconsistent,
+                InvariantSeverity::Critical => Urgency::Critical,
+                InvariantSeverity::Warning => Urgency::Inconsistent,
             },
         };
         match violations(context, invariant, service).await? {
@@ -467,12 +477,12 @@ async fn check_invariants(
 /// Adds the open repairs, and loads the sagas that only an invariant or a repair mentions.
 async fn add_repairs_and_sagas(
     context: &mut Context<'_>,
-    definition: &Definition,
-    cases: &mut BTreeMap<String, Case>,
+    definition: &SagaDefinition,
+    cases: &mut BTreeMap<String, SagaCase>,
 ) -> Result<()> {
     let open = context
         .store
-        .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
+        .read(async |tx| repairs::for_sagas(tx, &definition.name, None).await)
         .await?;
     for open_repair in open {
         let case = cases.entry(open_repair.saga_id.clone()).or_default();
@@ -499,7 +509,7 @@ async fn add_repairs_and_sagas(
 }
 
 impl Reconciliation {
-    pub(super) fn repaired(&self) -> bool {
+    pub(super) fn any_repaired(&self) -> bool {
         self.cases
             .iter()
             .filter_map(|case| case.repaired.as_ref())
@@ -509,12 +519,12 @@ impl Reconciliation {
     /// Probes each saga and proposes what to do.
     ///
     /// Stops early once so many answers are missing that nothing would be repaired anyway.
-    pub(super) async fn ask(
+    pub(super) async fn probe(
         &mut self,
         context: &mut Context<'_>,
-        definition: &Definition,
-        questions: &mut Questions,
-        limits: Limits,
+        definition: &SagaDefinition,
+        questions: &mut Prober,
+        limits: ReconcileLimits,
     ) -> Result<()> {
         let probes_per_saga = definition.probes.len() as u64;
         let sagas = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64;
@@ -530,7 +540,7 @@ impl Reconciliation {
 
             if case.saga.is_some() {
                 case.answers = questions
-                    .ask_all(context, definition, &case.saga_id)
+                    .probe_all(context, definition, &case.saga_id)
                     .await?;
                 remaining -= probes_per_saga;
                 progress.add(probes_per_saga);
@@ -542,7 +552,7 @@ impl Reconciliation {
         Ok(())
     }
 
-    pub(super) fn unasked(&self) -> usize {
+    pub(super) fn unprobed(&self) -> usize {
         self.cases
             .iter()
             .filter(|case| case.proposal.is_none())

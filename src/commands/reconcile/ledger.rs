@@ -7,13 +7,13 @@ use clap::Args;
 
 use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
-use crate::domain::saga::ledger::Ledger;
+use crate::domain::saga::ledger::ProviderLedger;
 use crate::error::{Error, Result};
-use crate::input::amounts::{Column, DecimalMark, parse};
+use crate::input::amounts::{AmountColumn, DecimalMark, parse};
 use crate::input::limits::LEDGER_ROW_BYTES;
-use crate::input::records::{Records, refuse, unreadable};
-use crate::input::table::Heading;
-use crate::input::unicode::utf8;
+use crate::input::records::{RecordReader, error_at, unreadable};
+use crate::input::table::TableHeader;
+use crate::input::unicode::utf8_reader;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
@@ -63,14 +63,14 @@ impl LedgerFlags {
     ///
     /// Any unreadable or ambiguous line is a usage error, because a skipped payment would be
     /// reported as missing.
-    pub(super) fn read(&self, context: &mut Context<'_>) -> Result<Option<Ledger>> {
+    pub(super) fn read(&self, context: &mut Context<'_>) -> Result<Option<ProviderLedger>> {
         let (Some(path), Some(as_of)) = (&self.ledger, &self.as_of) else {
             return Ok(None);
         };
         let as_of = parse_as_of(as_of, context.now())?;
 
         let name = path.display().to_string();
-        let mut amounts = Column::default();
+        let mut amounts = AmountColumn::default();
         let lines = self.read_lines(path, &name, &mut amounts)?;
         if lines.is_empty() {
             return Err(Error::usage(format!(
@@ -78,22 +78,22 @@ impl LedgerFlags {
             )));
         }
 
-        let decimal = amounts.mark(self.decimal).map_err(|(line, why)| {
-            refuse(&name, line, Some(&self.amount), &why)
+        let decimal = amounts.detect_mark(self.decimal).map_err(|(line, why)| {
+            error_at(&name, line, Some(&self.amount), &why)
                 .hint("specify `--decimal point` or `--decimal comma`")
         })?;
-        if let Some((text, line)) = decimal.decided {
+        if let Some((text, line)) = decimal.resolved_ambiguity {
             let mark = decimal.mark.name();
             context.console.note(&format!(
                 "{name}: reading '{text}' with a {mark} because line {line} uses one"
             ));
         }
 
-        let mut ledger = Ledger::new(&name, as_of);
+        let mut ledger = ProviderLedger::new(&name, as_of);
         for payment in lines {
             let money = parse(&payment.amount, decimal.mark).map_err(|why| {
                 let why = format!("'{}' is {why}", payment.amount);
-                refuse(&name, payment.line, Some(&self.amount), &why)
+                error_at(&name, payment.line, Some(&self.amount), &why)
             })?;
             ledger.add(
                 payment.line,
@@ -106,27 +106,32 @@ impl LedgerFlags {
     }
 
     /// Reads the lines of the report, and shows each amount to `amounts`.
-    fn read_lines(&self, path: &Path, name: &str, amounts: &mut Column) -> Result<Vec<LedgerLine>> {
+    fn read_lines(
+        &self,
+        path: &Path,
+        name: &str,
+        amounts: &mut AmountColumn,
+    ) -> Result<Vec<LedgerLine>> {
         let source = File::open(path)
-            .and_then(utf8)
+            .and_then(utf8_reader)
             .map_err(|error| unreadable(name, error))?;
-        let mut records = Records::new(name, source, LEDGER_ROW_BYTES)?;
+        let mut records = RecordReader::new(name, source, LEDGER_ROW_BYTES)?;
 
         let mut required = vec![self.key.as_str(), self.amount.as_str()];
         required.extend(self.currency.as_deref());
         let heading =
-            Heading::find(&mut records, &required).map_err(|error| match error.hints() {
+            TableHeader::find(&mut records, &required).map_err(|error| match error.hints() {
                 [] => error,
                 _ => error.hint("choose different columns with --key, --amount and --currency"),
             })?;
-        let key_index = heading.place(&self.key);
-        let amount_index = heading.place(&self.amount);
-        let currency_index = heading.place(self.currency.as_deref().unwrap_or("currency"));
+        let key_index = heading.index_of(&self.key);
+        let amount_index = heading.index_of(&self.amount);
+        let currency_index = heading.index_of(self.currency.as_deref().unwrap_or("currency"));
 
         let mut lines = Vec::new();
         while records.next_record()? {
             let row = records.text().and_then(|text| heading.fields(text));
-            let Some(row) = row.map_err(|why| records.refuse(None, &why))? else {
+            let Some(row) = row.map_err(|why| records.error(None, &why))? else {
                 continue;
             };
             let field = |index: Option<usize>| {
@@ -137,15 +142,15 @@ impl LedgerFlags {
             let line = records.line();
             let key = field(key_index);
             if key.is_empty() {
-                return Err(records.refuse(
+                return Err(records.error(
                     Some(&self.key),
                     "the saga id is missing; remove the line if it is a total",
                 ));
             }
 
             let amount = field(amount_index);
-            if let Err(why) = amounts.see(line, &amount) {
-                return Err(records.refuse(Some(&self.amount), &format!("'{amount}' is {why}")));
+            if let Err(why) = amounts.observe(line, &amount) {
+                return Err(records.error(Some(&self.amount), &format!("'{amount}' is {why}")));
             }
 
             let currency = Some(field(currency_index)).filter(|text| !text.is_empty());

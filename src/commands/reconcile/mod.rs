@@ -12,19 +12,19 @@ use self::cases::Reconciliation;
 use self::ledger::LedgerFlags;
 use crate::base::text::counted;
 use crate::changes::engine::bulk::pace::parse_percent;
-use crate::changes::{self, OneStep, Prompt, check_expected, warn_of_unused};
-use crate::commands::saga::sources::{SagaFlags, Source};
-use crate::domain::change::{Action, ItemResult};
-use crate::domain::saga::Definition;
+use crate::changes::{self, OneStepChange, PromptPolicy, check_expected, warn_of_unused};
+use crate::commands::saga::sources::{SagaFlags, SagaSource};
+use crate::domain::change::{ChangeAction, ItemResult};
+use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::reason::ChangeFlags;
-use crate::sagas::probe::Questions;
+use crate::flags::reason::ChangeArgs;
+use crate::sagas::probe::Prober;
 use crate::sagas::{findings, repair};
 use crate::session::context::Context;
-use crate::session::single_run::AloneFlags;
+use crate::session::single_run::SingleRunArgs;
 use crate::store::ReadTx;
-use crate::store::service::configured::unanswered;
+use crate::store::service::configured::query_failure;
 
 const DEFAULT_MAX_UNKNOWN: &str = "10%";
 const DEFAULT_LIMIT: u32 = 500;
@@ -39,7 +39,7 @@ const DEFAULT_LIMIT: u32 = 500;
         arg.help("Repair nothing unless exactly this many repairs are proposed")
     })
 )]
-pub struct Reconcile {
+pub struct ReconcileArgs {
     /// Kind of saga, as named by a `[saga.NAME]` section in the configuration
     #[arg(value_name = "NAME")]
     name: String,
@@ -67,13 +67,13 @@ pub struct Reconcile {
     #[command(flatten)]
     ledger: LedgerFlags,
     #[command(flatten)]
-    alone: AloneFlags,
+    alone: SingleRunArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Limits {
+struct ReconcileLimits {
     /// The maximum number of new repairs.
     repairs: u64,
     /// The percentage of probes that may go unanswered.
@@ -82,17 +82,17 @@ struct Limits {
     cases: usize,
 }
 
-impl Limits {
+impl ReconcileLimits {
     /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all
     /// get answers.
-    fn too_many_unanswered(self, questions: Questions, remaining: u64) -> bool {
-        questions.unknown * 100 > u64::from(self.unknown) * (questions.asked + remaining)
+    fn too_many_unanswered(self, questions: Prober, remaining: u64) -> bool {
+        questions.unknown * 100 > u64::from(self.unknown) * (questions.probes_run + remaining)
     }
 }
 
 /// What a run does about the repairs that it proposes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Intent {
+enum RepairIntent {
     /// Leave them to another run.
     Propose,
     Apply,
@@ -100,10 +100,10 @@ enum Intent {
     Refuse,
 }
 
-impl Reconcile {
+impl ReconcileArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definition = SagaFlags::from(self.name.as_str())
-            .definitions(context, Some(Source::Configured))
+            .definitions(context, Some(SagaSource::Configured))
             .await?
             .swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
@@ -112,7 +112,7 @@ impl Reconcile {
         } else {
             None
         };
-        context.console.layout().shown(&report::KIND)?;
+        context.console.layout().select_columns(&report::KIND)?;
         warn_of_unused(
             context.console,
             self.change.break_glass.then_some("--break-glass"),
@@ -135,12 +135,18 @@ impl Reconcile {
             return Err(unchecked_invariant(&invariant, error));
         }
 
-        let mut questions = Questions::at(self.rate);
+        let mut questions = Prober::with_rate(self.rate);
         found
-            .ask(context, &definition, &mut questions, limits)
+            .probe(context, &definition, &mut questions, limits)
             .await?;
         if limits.too_many_unanswered(questions, 0) {
-            report::report(context, &definition, &found, questions, Intent::Refuse)?;
+            report::report(
+                context,
+                &definition,
+                &found,
+                questions,
+                RepairIntent::Refuse,
+            )?;
             context
                 .console
                 .warn(&self.participant_down_warning(&found, questions));
@@ -150,13 +156,19 @@ impl Reconcile {
         let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
         check_expected(proposed, self.change.expect)?;
         let Some(reason) = reason else {
-            return report::report(context, &definition, &found, questions, Intent::Propose);
+            return report::report(
+                context,
+                &definition,
+                &found,
+                questions,
+                RepairIntent::Propose,
+            );
         };
 
-        OneStep::with_reason(context, Action::Reconcile, &reason, self.change.yes)?
+        OneStepChange::with_reason(context, ChangeAction::Reconcile, &reason, self.change.yes)?
             .service(&service)
             .items(repairs::preview(&definition, &found, limits))
-            .prompt(Prompt::OnTerminal)
+            .prompt(PromptPolicy::OnTerminal)
             .approve(context)
             .await?;
         repairs::make(
@@ -170,30 +182,34 @@ impl Reconcile {
         )
         .await?;
 
-        findings::failed_compensations(context, &definition, &service).await?;
-        if found.repaired() {
+        findings::record_failed_compensations(context, &definition, &service).await?;
+        if found.any_repaired() {
             refresh_findings(context, &definition, &service).await;
         }
-        report::report(context, &definition, &found, questions, Intent::Apply)
+        report::report(context, &definition, &found, questions, RepairIntent::Apply)
     }
 
-    fn limits(&self) -> Limits {
-        Limits {
+    fn limits(&self) -> ReconcileLimits {
+        ReconcileLimits {
             repairs: self.max_repairs,
             unknown: self.max_unknown,
             cases: usize::try_from(self.limit).unwrap_or(usize::MAX),
         }
     }
 
-    fn participant_down_warning(&self, found: &Reconciliation, questions: Questions) -> String {
-        let Questions { asked, unknown, .. } = questions;
+    fn participant_down_warning(&self, found: &Reconciliation, questions: Prober) -> String {
+        let Prober {
+            probes_run: asked,
+            unknown,
+            ..
+        } = questions;
         let mut warning = format!(
             "repairs were skipped because a participant seems to be down: \
          {unknown} of {asked} probes got no answer, and --max-unknown allows {}%",
             self.max_unknown
         );
 
-        let unprobed = found.unasked();
+        let unprobed = found.unprobed();
         if unprobed > 0 {
             let sagas = counted(unprobed, "remaining saga was", "remaining sagas were");
             warning.push_str(&format!("; {sagas} not probed"));
@@ -214,7 +230,7 @@ fn checked_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
 
 fn unchecked_invariant(invariant: &str, error: Error) -> Error {
     let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
-    unanswered(error, &unknown, &format!("the invariant {invariant}"))
+    query_failure(error, &unknown, &format!("the invariant {invariant}"))
 }
 
 /// Checks a kind of saga again after a repair, which closes the findings that no longer apply.
@@ -222,7 +238,7 @@ fn unchecked_invariant(invariant: &str, error: Error) -> Error {
 /// A failure is only a warning, because the repair has been made.
 pub(super) async fn refresh_findings(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     service: &str,
 ) {
     if let Err(error) = cases::find(context, definition, service, None, 0).await {

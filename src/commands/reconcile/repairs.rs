@@ -1,20 +1,20 @@
 //! Makes the proposed repairs, and follows up on unfinished ones.
 
-use super::Limits;
-use super::cases::{Case, Reconciliation};
-use crate::domain::change::{ItemResult, Outcome};
-use crate::domain::saga::Definition;
-use crate::domain::saga::repair::{Proposal, Repair};
+use super::ReconcileLimits;
+use super::cases::{Reconciliation, SagaCase};
+use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::repair::{RepairProposal, SagaRepair};
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
-use crate::sagas::probe::Questions;
-use crate::sagas::repair::{self, By, Task};
+use crate::sagas::probe::Prober;
+use crate::sagas::repair::{self, RepairInitiator, RepairTask};
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
 
 /// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit
 /// allows.
-fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
+fn due(found: &Reconciliation, limits: ReconcileLimits) -> Vec<usize> {
     let mut new_repairs = 0;
     let mut due = Vec::new();
     for (index, case) in found.cases.iter().enumerate() {
@@ -33,17 +33,21 @@ fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
 
 /// Describes the repairs that [`make`] would attempt, followed by those that exceed the limit.
 pub(super) fn preview(
-    definition: &Definition,
+    definition: &SagaDefinition,
     found: &Reconciliation,
-    limits: Limits,
-) -> Vec<Outcome> {
+    limits: ReconcileLimits,
+) -> Vec<ItemOutcome> {
     let due = due(found, limits);
     let mut outcomes = Vec::new();
     for &index in &due {
         let case = &found.cases[index];
         if let Some(task) = task(definition, case) {
             let message = format!("{} ({})", task.repair, super::report::message(case));
-            outcomes.push(Outcome::new(&case.saga_id, ItemResult::Pending, message));
+            outcomes.push(ItemOutcome::new(
+                &case.saga_id,
+                ItemResult::Pending,
+                message,
+            ));
         }
     }
 
@@ -53,7 +57,7 @@ pub(super) fn preview(
     );
     for (index, case) in found.cases.iter().enumerate() {
         if case.is_repair() && !due.contains(&index) {
-            outcomes.push(Outcome::new(
+            outcomes.push(ItemOutcome::new(
                 &case.saga_id,
                 ItemResult::Skipped,
                 why.clone(),
@@ -69,11 +73,11 @@ pub(super) fn preview(
 /// begun.
 pub(super) async fn make(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     found: &mut Reconciliation,
     reason: &ActionReason,
-    questions: &mut Questions,
-    limits: Limits,
+    questions: &mut Prober,
+    limits: ReconcileLimits,
     lock: &mut NamedLock,
 ) -> Result<()> {
     for index in due(found, limits) {
@@ -94,15 +98,15 @@ pub(super) async fn make(
 }
 
 /// Builds the task for a case. A resumed repair keeps the invariant that it was started under.
-fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
-    let chief = case.chief();
-    let by = By::Job {
+fn task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<RepairTask<'c>> {
+    let chief = case.deciding_problem();
+    let by = RepairInitiator::Job {
         policy: case.policy(),
         overdue: case.overdue.is_some(),
     };
     let proposed = match case.proposal {
-        Some(Proposal::Make(repair)) => Some(repair),
-        Some(Proposal::NotUndone) => Some(Repair::Compensate),
+        Some(RepairProposal::Make(repair)) => Some(repair),
+        Some(RepairProposal::NotUndone) => Some(SagaRepair::Compensate),
         _ => None,
     };
     let (invariant, repair) = match (case.resumable(), proposed) {
@@ -114,11 +118,11 @@ fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
         (_, repair) => (chief?.invariant.as_str(), repair?),
     };
 
-    Some(Task {
+    Some(RepairTask {
         definition,
         saga: case.saga.as_ref()?,
         invariant,
         repair,
-        by,
+        initiator: by,
     })
 }

@@ -4,26 +4,26 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use super::Intent;
-use super::cases::{Case, Reconciliation};
+use super::RepairIntent;
+use super::cases::{Reconciliation, SagaCase};
 use crate::base::text::counted;
 use crate::domain::change::ItemResult;
-use crate::domain::saga::Definition;
-use crate::domain::saga::repair::Proposal;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::repair::RepairProposal;
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Column, Kind, Shape, Summary};
-use crate::sagas::probe::Questions;
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 
 pub(super) fn report(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     found: &Reconciliation,
-    questions: Questions,
-    intent: Intent,
+    questions: Prober,
+    intent: RepairIntent,
 ) -> Result<ExitStatus> {
-    let applied = intent == Intent::Apply;
+    let applied = intent == RepairIntent::Apply;
     let status = context.emit(&KIND, &found.cases, &summary(found, questions, applied))?;
     print_warnings(context, found);
     print_next_steps(context, definition, found, intent);
@@ -41,14 +41,14 @@ pub(super) fn report(
     })
 }
 
-fn summary(found: &Reconciliation, questions: Questions, applied: bool) -> Summary {
+fn summary(found: &Reconciliation, questions: Prober, applied: bool) -> Summary {
     let mut summary = Summary::new();
     for name in ["compensate", "complete", "record", "wait", "human"] {
         summary.insert(name.to_owned(), json!(count_proposals(found, name)));
     }
     for (name, number) in [
         ("left_out", found.left_out),
-        ("asked", questions.asked),
+        ("asked", questions.probes_run),
         ("unanswered", questions.unknown),
         ("overdue_unknown", found.unknown),
         ("not_yet_reported", found.not_yet_reported),
@@ -94,16 +94,16 @@ fn print_warnings(context: &mut Context<'_>, found: &Reconciliation) {
         for warning in &outcome.warnings {
             context
                 .console
-                .warn(&format!("{}: {warning}", outcome.named));
+                .warn(&format!("{}: {warning}", outcome.requested_id));
         }
     }
 }
 
 fn print_next_steps(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     found: &Reconciliation,
-    intent: Intent,
+    intent: RepairIntent,
 ) {
     let repairs = found
         .cases
@@ -112,14 +112,14 @@ fn print_next_steps(
         .count();
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
-        Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
+        RepairIntent::Propose if repairs > 0 && found.unchecked.is_empty() => {
             // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(
                 "Nothing was repaired. To apply all proposed repairs, rerun this command with \
                  `--apply --max-repairs {repairs}`"
             ));
         }
-        Intent::Apply if repairs > 0 => {
+        RepairIntent::Apply if repairs > 0 => {
             context.console.note(&format!(
                 "{} left for the next run",
                 counted(repairs, "proposed repair is", "proposed repairs are")
@@ -171,40 +171,40 @@ fn print_omissions(context: &mut Context<'_>, found: &Reconciliation) {
 }
 
 /// The stable name of the proposal.
-fn proposal_name(case: &Case) -> &'static str {
+fn proposal_name(case: &SagaCase) -> &'static str {
     match &case.proposal {
-        Some(Proposal::Make(repair)) => repair.name(),
-        Some(Proposal::NotUndone) => "record",
-        Some(Proposal::Human(_)) => "human",
-        Some(Proposal::Wait(_)) | None => "wait",
+        Some(RepairProposal::Make(repair)) => repair.name(),
+        Some(RepairProposal::NotUndone) => "record",
+        Some(RepairProposal::Human(_)) => "human",
+        Some(RepairProposal::Wait(_)) | None => "wait",
     }
 }
 
 /// Why no repair is made. Empty if one is.
-fn why_not_repaired(case: &Case) -> &str {
+fn why_not_repaired(case: &SagaCase) -> &str {
     match &case.proposal {
-        Some(Proposal::Make(_)) => "",
-        Some(Proposal::NotUndone) => "its own compensation did not finish",
-        Some(Proposal::Wait(why) | Proposal::Human(why)) => why,
+        Some(RepairProposal::Make(_)) => "",
+        Some(RepairProposal::NotUndone) => "its own compensation did not finish",
+        Some(RepairProposal::Wait(why) | RepairProposal::Human(why)) => why,
         None => "not probed",
     }
 }
 
-fn answers(case: &Case) -> Vec<String> {
+fn answers(case: &SagaCase) -> Vec<String> {
     case.answers
         .iter()
         .map(|reply| format!("{} {}", reply.probe, reply.answer.name()))
         .collect()
 }
 
-fn problems(case: &Case) -> Vec<String> {
+fn problems(case: &SagaCase) -> Vec<String> {
     case.problems
         .iter()
-        .map(|problem| problem.what.clone())
+        .map(|problem| problem.description.clone())
         .collect()
 }
 
-pub(super) fn message(case: &Case) -> String {
+pub(super) fn message(case: &SagaCase) -> String {
     if let Some(repaired) = &case.repaired {
         return repaired.outcome.message.clone();
     }
@@ -218,101 +218,105 @@ pub(super) fn message(case: &Case) -> String {
     parts.join("; ")
 }
 
-fn state(case: &Case) -> Option<String> {
+fn state(case: &SagaCase) -> Option<String> {
     case.saga.as_ref()?.state.clone()
 }
 
-fn amount(case: &Case) -> Option<String> {
+fn amount(case: &SagaCase) -> Option<String> {
     Some(case.saga.as_ref()?.amount?.to_string())
 }
 
-fn currency(case: &Case) -> Option<String> {
+fn currency(case: &SagaCase) -> Option<String> {
     case.saga.as_ref()?.currency.clone()
 }
 
-fn repair_result(case: &Case) -> Option<&'static str> {
+fn repair_result(case: &SagaCase) -> Option<&'static str> {
     Some(case.repaired.as_ref()?.outcome.result.name())
 }
 
-fn repair_state(case: &Case) -> Option<&'static str> {
+fn repair_state(case: &SagaCase) -> Option<&'static str> {
     Some(case.repaired.as_ref()?.state?.name())
 }
 
-fn repair_operation(case: &Case) -> Option<Uuid> {
+fn repair_operation(case: &SagaCase) -> Option<Uuid> {
     Some(case.repaired.as_ref()?.operation_id)
 }
 
-pub static KIND: Kind<Case> = Kind {
+pub static KIND: ReportKind<SagaCase> = ReportKind {
     name: "reconciliation",
     version: 1,
     doc: "One saga with a problem, and the proposed repair",
     columns: &[
         Column::new("saga_id", "saga id")
-            .whole()
-            .shows(|case| case.saga_id.clone().into()),
+            .no_truncate()
+            .with_cell(|case| case.saga_id.clone().into()),
         Column::new(
             "state",
             "its state, as named by the service; null if the saga was not found",
         )
-        .spare_last()
-        .shows(|case| state(case).into()),
+        .medium_priority()
+        .with_cell(|case| state(case).into()),
         Column::new(
             "repair",
             "the proposed action: compensate, complete, record (its own compensation failed), wait \
              (a participant is not responding, or a repair is running) or human (needs a manual \
              decision)",
         )
-        .shows(|case| proposal_name(case).into()),
+        .with_cell(|case| proposal_name(case).into()),
         Column::new(
             "result",
             "done, skipped, failed or pending (not confirmed yet); null if nothing was attempted",
         )
-        .shows(|case| repair_result(case).into()),
+        .with_cell(|case| repair_result(case).into()),
         Column::new("amount", "money at risk, as an exact decimal string")
-            .right()
-            .spare_last()
-            .shows(|case| amount(case).into()),
+            .align_right()
+            .medium_priority()
+            .with_cell(|case| amount(case).into()),
         Column::new("currency", "the currency of the amount")
-            .spare()
-            .shows(|case| currency(case).into()),
+            .low_priority()
+            .with_cell(|case| currency(case).into()),
         Column::new("wrong", "what is wrong with it")
-            .wide()
-            .shows(|case| problems(case).into()),
+            .wide_only()
+            .with_cell(|case| problems(case).into()),
         Column::new(
             "probes",
             "each participant's answer: durable, not-durable, repeated or unknown",
         )
-        .wide()
-        .shows(|case| answers(case).into()),
+        .wide_only()
+        .with_cell(|case| answers(case).into()),
         Column::new(
             "repair_state",
             "status of the repair: started, made, unknown, refused, done, compensation-failed or \
              failed",
         )
-        .wide()
-        .shows(|case| repair_state(case).into()),
+        .wide_only()
+        .with_cell(|case| repair_state(case).into()),
         Column::new("invariant", "the invariant that the repair is for")
-            .wide()
-            .shows(|case| case.chief().map(|problem| problem.invariant.clone()).into()),
+            .wide_only()
+            .with_cell(|case| {
+                case.deciding_problem()
+                    .map(|problem| problem.invariant.clone())
+                    .into()
+            }),
         Column::new("standing", "its standing, as in `saga list`")
-            .wide()
-            .shows(|case| case.standing.map(|standing| standing.name()).into()),
+            .wide_only()
+            .with_cell(|case| case.standing.map(|standing| standing.name()).into()),
         Column::new("overdue_since", "when it became overdue")
-            .wide()
-            .shows(|case| case.overdue.into()),
+            .wide_only()
+            .with_cell(|case| case.overdue.into()),
         Column::new("operation_id", "the repair's operation in the audit log")
-            .wide()
-            .shows(|case| repair_operation(case).into()),
+            .wide_only()
+            .with_cell(|case| repair_operation(case).into()),
         Column::new(
             "message",
             "the problem, the probe answers and why no repair was made, or the result of the \
              repair",
         )
-        .whole()
-        .shows(|case| message(case).into()),
+        .no_truncate()
+        .with_cell(|case| message(case).into()),
     ],
     id: "saga_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("compensate", "sagas that need compensation"),
         ("complete", "sagas that can be completed"),

@@ -4,10 +4,10 @@
 //! keep their size.
 
 use super::html::{Html, Markup, html};
-use super::time_format::Clock;
+use super::time_format::ReportZone;
 use crate::base::duration::exact;
 use crate::base::instant::Instant;
-use crate::base::time_window::{Series, Window};
+use crate::base::time_window::{PeriodCounts, TimeWindow};
 
 /// The y coordinate of the time axis, in pixels.
 const AXIS_Y: f64 = 132.0;
@@ -16,19 +16,19 @@ const MAX_BAR_HEIGHT: f64 = 110.0;
 /// The maximum number of labels on the time axis.
 const MAX_LABELS: u64 = 6;
 
-pub(super) struct Layer<'a> {
+pub(super) struct ChartLayer<'a> {
     pub name: &'static str,
     /// A class of the style sheet.
     pub colour: &'static str,
-    pub series: &'a Series,
+    pub series: &'a PeriodCounts,
 }
 
 /// Draws the layers, with a mark at each time of `changes`.
 pub(super) fn chart(
-    window: &Window,
-    layers: &[Layer<'_>],
+    window: &TimeWindow,
+    layers: &[ChartLayer<'_>],
     changes: &[Instant],
-    clock: Clock,
+    clock: ReportZone,
 ) -> Html {
     if layers.is_empty() {
         return Html::default();
@@ -77,7 +77,7 @@ pub(super) fn chart(
     )
 }
 
-fn legend(layers: &[Layer<'_>], changes: &[Instant]) -> Html {
+fn legend(layers: &[ChartLayer<'_>], changes: &[Instant]) -> Html {
     let mut keys = Vec::new();
     for layer in layers {
         keys.push(html!(
@@ -93,7 +93,7 @@ fn legend(layers: &[Layer<'_>], changes: &[Instant]) -> Html {
     keys.into_iter().collect()
 }
 
-fn marks(window: &Window, changes: &[Instant]) -> Html {
+fn marks(window: &TimeWindow, changes: &[Instant]) -> Html {
     changes
         .iter()
         .map(|&time| {
@@ -103,12 +103,17 @@ fn marks(window: &Window, changes: &[Instant]) -> Html {
         .collect()
 }
 
-fn x_percent(window: &Window, time: Instant) -> f64 {
+fn x_percent(window: &TimeWindow, time: Instant) -> f64 {
     100.0 * time.since(window.since).unwrap_or_default().as_secs_f64()
         / window.length().as_secs_f64()
 }
 
-fn bars(window: &Window, layers: &[Layer<'_>], peak_count: i64, clock: Clock) -> Html {
+fn bars(
+    window: &TimeWindow,
+    layers: &[ChartLayer<'_>],
+    peak_count: i64,
+    clock: ReportZone,
+) -> Html {
     let mut bars = Vec::new();
     for (period, edges) in window.edges.windows(2).enumerate() {
         // Bars have a minimum width and height, so that a short period or a small count stays
@@ -141,7 +146,7 @@ fn bars(window: &Window, layers: &[Layer<'_>], peak_count: i64, clock: Clock) ->
     bars.into_iter().collect()
 }
 
-fn axis(window: &Window, clock: Clock) -> Html {
+fn axis(window: &TimeWindow, clock: ReportZone) -> Html {
     let (step, times) = window.round_times(MAX_LABELS, clock.offset(window.since));
     let label = |time: Instant| {
         let is_day = step.as_secs() >= 86_400 || clock.format(time, "%H%M") == "0000";
@@ -163,7 +168,7 @@ fn axis(window: &Window, clock: Clock) -> Html {
 }
 
 /// Says how many rows were stored before and after the window.
-fn note_of_outside(layers: &[Layer<'_>]) -> Html {
+fn note_of_outside(layers: &[ChartLayer<'_>]) -> Html {
     let before: i64 = layers.iter().map(|layer| layer.series.before).sum();
     let after: i64 = layers.iter().map(|layer| layer.series.after).sum();
 

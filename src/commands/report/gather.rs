@@ -4,17 +4,20 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Largest, Part, Stuck, Task};
+use super::incident::{
+    ErrorGroup, Incident, ReportGap, ReportPart, ReportedChange, ReportedHold, ReportedProblem,
+    StuckStreamSeries, TopRows,
+};
 use super::summary::counted;
-use super::{Report, money};
+use super::{ReportArgs, money};
 use crate::base::duration::exact;
 use crate::base::instant::Instant;
-use crate::base::time_bound::Bound;
+use crate::base::time_bound::TimeBound;
 use crate::base::time_input::parse_time;
-use crate::base::time_window::{Series, Window};
+use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::commands::audit::list::counts;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::redact::Redactor;
 use crate::domain::replay::holder;
@@ -22,16 +25,16 @@ use crate::domain::signature::{masked, normalized};
 use crate::domain::sort_order::TimeOrder;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::time::bound;
+use crate::flags::time::parse_bound;
 use crate::health::attention;
-use crate::health::vitals::Vitals;
-use crate::invocation::suggest::{Command, command};
+use crate::health::vitals::ServiceVitals;
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::session::context::Context;
 use crate::settings::Settings;
 use crate::store::operator::audit::{self, OperationFilter};
 use crate::store::operator::checks;
-use crate::store::service::dead_letters::groups::{self, Details};
-use crate::store::service::health::incident::{self, Affected};
+use crate::store::service::dead_letters::groups::{self, GroupDetails};
+use crate::store::service::health::incident::{self, AffectedCustomer};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
@@ -45,7 +48,7 @@ const MAX_CHANGES: usize = 200;
 /// includes it.
 const TICK: Duration = Duration::from_micros(1);
 
-impl Report {
+impl ReportArgs {
     /// Reads the report of each service in scope. It prints nothing.
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
         let usual_timeout = context.store.limits().statement;
@@ -63,8 +66,8 @@ impl Report {
     }
 
     async fn read_services(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
-        let since = bound("--since", Some(self.since.clone()))?;
-        let until = bound("--until", self.until.clone())?;
+        let since = parse_bound("--since", Some(self.since.clone()))?;
+        let until = parse_bound("--until", self.until.clone())?;
         let services = context
             .store
             .read_each(async |tx| Ok((tx.capabilities().clone(), tx.now())))
@@ -73,20 +76,20 @@ impl Report {
             return Ok(Vec::new());
         };
 
-        let since = since.map_or(now, |time| time.fix(now));
-        let until = until.map_or(now, |time| time.fix(now)).min(now);
-        let window = &Window::new(since, until).ok_or_else(|| {
+        let since = since.map_or(now, |time| time.resolve(now));
+        let until = until.map_or(now, |time| time.resolve(now)).min(now);
+        let window = &TimeWindow::new(since, until).ok_or_else(|| {
             Error::usage(format!("invalid report period: {since} to {until}"))
                 .hint("`--since` must be in the past and before `--until`")
         })?;
 
-        let options = Vitals::options(context, DEFAULT_MAX_ATTEMPTS);
-        let vitals = Vitals::fetch(&mut context.store, &options).await;
+        let options = ServiceVitals::options(context, DEFAULT_MAX_ATTEMPTS);
+        let vitals = ServiceVitals::fetch(&mut context.store, &options).await;
         let redactor = &context.settings.redactor();
-        let mut summed = money::Summed::new();
+        let mut summed = money::SummedSagas::new();
         let mut incidents = Vec::new();
         for (capabilities, read_at) in services {
-            let reader = Reader {
+            let reader = IncidentReader {
                 store: &mut context.store,
                 capabilities: &capabilities,
                 service: &capabilities.service,
@@ -107,21 +110,21 @@ impl Report {
 
     async fn read_service(
         &self,
-        mut reader: Reader<'_>,
+        mut reader: IncidentReader<'_>,
         settings: &Settings,
-        vitals: &Result<Vec<Vitals>>,
-        summed: &mut money::Summed,
+        vitals: &Result<Vec<ServiceVitals>>,
+        summed: &mut money::SummedSagas,
     ) -> Incident {
         if reader.capabilities.partial_view {
             reader.left_out(
-                Part::DeadLetters,
+                ReportPart::DeadLetters,
                 "All figures are partial: row-level security may hide rows.",
             );
         }
 
         let window = reader.window;
         let deaths = reader
-            .read(Part::DeadLetters, "the dead letters", async |tx| {
+            .read(ReportPart::DeadLetters, "the dead letters", async |tx| {
                 incident::deaths(tx, window).await
             })
             .await;
@@ -156,19 +159,19 @@ impl Report {
 }
 
 /// Reads one service, and notes what it could not read.
-pub(super) struct Reader<'r> {
+pub(super) struct IncidentReader<'r> {
     store: &'r mut Store,
     service: &'r str,
     capabilities: &'r Capabilities,
     read_at: Instant,
-    pub window: &'r Window,
+    pub window: &'r TimeWindow,
     /// For errors, which must be redacted before they are normalized: that breaks up tokens and
     /// checksums.
     redactor: &'r Redactor,
-    gaps: Vec<Gap>,
+    gaps: Vec<ReportGap>,
 }
 
-impl Reader<'_> {
+impl IncidentReader<'_> {
     pub fn within(&self) -> Duration {
         self.store.limits().statement
     }
@@ -177,11 +180,11 @@ impl Reader<'_> {
     /// "Could not read ...".
     pub async fn read<T>(
         &mut self,
-        part: Part,
+        part: ReportPart,
         what: &str,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
-        match self.store.read_of(self.service, work).await {
+        match self.store.read_service(self.service, work).await {
             Ok(value) => Some(value),
             Err(error) => {
                 self.note_error(part, what, &error);
@@ -190,11 +193,17 @@ impl Reader<'_> {
         }
     }
 
-    pub fn note_error(&mut self, part: Part, what: &str, error: &Error) {
+    pub fn note_error(&mut self, part: ReportPart, what: &str, error: &Error) {
         self.note_failure(part, what, Some(error.status()), &error.with_causes());
     }
 
-    fn note_failure(&mut self, part: Part, what: &str, status: Option<ExitStatus>, error: &str) {
+    fn note_failure(
+        &mut self,
+        part: ReportPart,
+        what: &str,
+        status: Option<ExitStatus>,
+        error: &str,
+    ) {
         let why = match status {
             Some(ExitStatus::Timeout) => {
                 let longer = self.within().as_secs().saturating_mul(4).max(60);
@@ -213,46 +222,46 @@ impl Reader<'_> {
             ),
         };
 
-        self.gaps.push(Gap {
+        self.gaps.push(ReportGap {
             part,
             why,
             failed: status != Some(ExitStatus::Schema),
         });
     }
 
-    pub fn left_out(&mut self, part: Part, why: impl Into<String>) {
-        self.gaps.push(Gap {
+    pub fn left_out(&mut self, part: ReportPart, why: impl Into<String>) {
+        self.gaps.push(ReportGap {
             part,
             why: why.into(),
             failed: false,
         });
     }
 
-    async fn affected(&mut self) -> Option<(Largest<Affected>, Largest<Affected>)> {
+    async fn affected(&mut self) -> Option<(TopRows<AffectedCustomer>, TopRows<AffectedCustomer>)> {
         let window = self.window;
         let rows = self
-            .read(Part::Customers, "the customers", async |tx| {
+            .read(ReportPart::Customers, "the customers", async |tx| {
                 incident::affected(tx, window, MAX_LISTED).await
             })
             .await?;
 
         let (tenants, customers): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| row.customer.is_none());
-        let largest = |rows: Vec<Affected>| Largest {
-            among: rows.first().map_or(0, |row| row.among),
+        let largest = |rows: Vec<AffectedCustomer>| TopRows {
+            total: rows.first().map_or(0, |row| row.among),
             rows,
         };
 
         Some((largest(tenants), largest(customers)))
     }
 
-    async fn backlog(&mut self) -> Vec<(WorkTable, Series)> {
+    async fn backlog(&mut self) -> Vec<(WorkTable, PeriodCounts)> {
         let window = self.window;
         let mut tables = Vec::new();
         for table in WorkTable::ALL {
             let what = format!("the {} backlog", table.name());
             let series = self
-                .read(Part::Backlog, &what, async |tx| {
+                .read(ReportPart::Backlog, &what, async |tx| {
                     incident::backlog(tx, window, table).await
                 })
                 .await;
@@ -261,7 +270,7 @@ impl Reader<'_> {
         tables
     }
 
-    async fn stuck(&mut self) -> Option<Stuck> {
+    async fn stuck(&mut self) -> Option<StuckStreamSeries> {
         let filter = BlockedFilter {
             stalled: true,
             scan_limit: Some(self.within()),
@@ -272,12 +281,12 @@ impl Reader<'_> {
             streams::blocked(tx, &filter, None, &circumstances, MAX_CHARTED_STREAMS).await
         };
         let found = self
-            .read(Part::StuckStreams, "the stuck streams", search)
+            .read(ReportPart::StuckStreams, "the stuck streams", search)
             .await?;
 
         if !found.gaps.is_empty() {
             let timeout = Some(ExitStatus::Timeout);
-            self.note_failure(Part::StuckStreams, "all streams", timeout, "");
+            self.note_failure(ReportPart::StuckStreams, "all streams", timeout, "");
         }
 
         // A stream that is stuck in several tables counts once, by its oldest message.
@@ -285,15 +294,15 @@ impl Reader<'_> {
         let oldest_lanes = found
             .lanes
             .iter()
-            .filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.head)));
+            .filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.position.head)));
         let series = self
             .window
-            .series(oldest_lanes.map(|lane| (self.window.period_of(lane.place.since), 1)));
+            .series(oldest_lanes.map(|lane| (self.window.period_of(lane.position.since), 1)));
 
         if series.total() < found.streams.stuck || found.streams.more {
-            let all = command!("stream blocked --stalled").of(self.service);
+            let all = command!("stream blocked --stalled").for_service(self.service);
             self.left_out(
-                Part::StuckStreams,
+                ReportPart::StuckStreams,
                 format!(
                     "The chart shows only the oldest stuck streams ({}). \
                      Run {all} to list them all.",
@@ -302,16 +311,18 @@ impl Reader<'_> {
             );
         }
 
-        Some(Stuck {
+        Some(StuckStreamSeries {
             count: found.streams.stuck,
             series,
         })
     }
 
-    async fn errors(&mut self) -> Option<Largest<ErrorGroup>> {
+    async fn errors(&mut self) -> Option<TopRows<ErrorGroup>> {
         let messages = MessageFilter {
-            newer_than: Some(Bound::at(self.window.since.saturating_sub(TICK))),
-            older_than: Some(Bound::at(self.window.until)),
+            newer_than: Some(TimeBound::from_instant(
+                self.window.since.saturating_sub(TICK),
+            )),
+            older_than: Some(TimeBound::from_instant(self.window.until)),
             ..MessageFilter::default()
         };
         let filter = DeadLetterFilter {
@@ -319,8 +330,8 @@ impl Reader<'_> {
             ..DeadLetterFilter::default()
         };
         let found = self
-            .read(Part::Errors, "the errors", async |tx| {
-                groups::groups(tx, &filter, MAX_LISTED, Details::default()).await
+            .read(ReportPart::Errors, "the errors", async |tx| {
+                groups::groups(tx, &filter, MAX_LISTED, GroupDetails::default()).await
             })
             .await?;
 
@@ -332,26 +343,28 @@ impl Reader<'_> {
             first_seen: group.oldest,
             last_seen: group.newest,
             command: command!("dlq show {}", group.sample_id)
-                .of(self.service)
+                .for_service(self.service)
                 .line(),
         });
 
-        Some(Largest {
+        Some(TopRows {
             rows: rows.collect(),
-            among: found.group_count,
+            total: found.group_count,
         })
     }
 
-    async fn changes(&mut self) -> Option<Vec<Change>> {
-        let actions = Action::ALL
+    async fn changes(&mut self) -> Option<Vec<ReportedChange>> {
+        let actions = ChangeAction::ALL
             .iter()
             .map(|action| action.name())
-            .filter(|name| *name != Action::Look.name());
+            .filter(|name| *name != ChangeAction::Look.name());
         let filter = OperationFilter {
             // A change of the whole database may name no service.
             services: vec![self.service.to_owned(), String::new()],
-            since: Some(Bound::at(self.window.since)),
-            until: Some(Bound::at(self.window.until.saturating_sub(TICK))),
+            since: Some(TimeBound::from_instant(self.window.since)),
+            until: Some(TimeBound::from_instant(
+                self.window.until.saturating_sub(TICK),
+            )),
             actions: actions.map(str::to_owned).collect(),
             idle: Some(false),
             fair_to_actors: true,
@@ -361,13 +374,16 @@ impl Reader<'_> {
         let list = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &filter, TimeOrder::Newest, None, MAX_CHANGES as i64 + 1).await
         };
-        let mut operations = self.read(Part::Changes, "the audit log", list).await?;
+        let mut operations = self
+            .read(ReportPart::Changes, "the audit log", list)
+            .await?;
 
         if operations.len() > MAX_CHANGES {
             operations.truncate(MAX_CHANGES);
-            let all = command!("audit list --since {}", self.window.since).of(self.service);
+            let all =
+                command!("audit list --since {}", self.window.since).for_service(self.service);
             self.left_out(
-                Part::Changes,
+                ReportPart::Changes,
                 format!(
                     "Showing {MAX_CHANGES} changes (each actor's most recent). \
                      Run {all} to list them all."
@@ -376,10 +392,10 @@ impl Reader<'_> {
         }
 
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
-        let changes = operations.into_iter().map(|operation| Change {
+        let changes = operations.into_iter().map(|operation| ReportedChange {
             result: counts(&operation),
             command: command!("audit show {}", operation.operation_id)
-                .of(self.service)
+                .for_service(self.service)
                 .line(),
             operation_id: operation.operation_id,
             started_at: operation.ran_at(),
@@ -397,15 +413,15 @@ impl Reader<'_> {
     }
 
     /// Lists held dead letters, parked messages and acknowledged checks.
-    async fn on_hold(&mut self, vitals: &Result<Vec<Vitals>>) -> Vec<Hold> {
+    async fn on_hold(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Vec<ReportedHold> {
         let service = self.service;
         let held = self
-            .read(Part::OnHold, "the held dead letters", async |tx| {
+            .read(ReportPart::OnHold, "the held dead letters", async |tx| {
                 incident::held(tx, MAX_LISTED + 1).await
             })
             .await;
         let parked = self
-            .read(Part::OnHold, "the parked messages", async |tx| {
+            .read(ReportPart::OnHold, "the parked messages", async |tx| {
                 checks::parked(tx, MAX_LISTED + 1).await
             })
             .await;
@@ -414,7 +430,7 @@ impl Reader<'_> {
 
         if held.len().max(parked.len()) > MAX_LISTED as usize {
             self.left_out(
-                Part::OnHold,
+                ReportPart::OnHold,
                 format!("Showing the latest {MAX_LISTED} holds and parks."),
             );
         }
@@ -434,11 +450,11 @@ impl Reader<'_> {
         holds
     }
 
-    fn needs(&mut self, vitals: &Result<Vec<Vitals>>) -> Option<Vec<Task>> {
+    fn needs(&mut self, vitals: &Result<Vec<ServiceVitals>>) -> Option<Vec<ReportedProblem>> {
         let services = match vitals {
             Ok(services) => services,
             Err(error) => {
-                self.note_error(Part::Needs, "the checks", error);
+                self.note_error(ReportPart::Needs, "the checks", error);
                 return None;
             }
         };
@@ -448,59 +464,61 @@ impl Reader<'_> {
             .findings;
 
         for finding in attention::unknown(findings) {
-            let check = command!("check {name}", name = finding.name).of(self.service);
+            let check = command!("check {name}", name = finding.name).for_service(self.service);
             let what = format!("the result of {check}");
-            self.note_failure(Part::Needs, &what, finding.failed, &finding.message);
+            self.note_failure(ReportPart::Needs, &what, finding.failed, &finding.message);
         }
 
-        let tasks = attention::needs(findings).into_iter().map(|need| Task {
-            check: need.finding.name,
-            state: need.finding.state.word(),
-            text: need.text.to_owned(),
-            command: need.command.line(),
-        });
+        let tasks = attention::needs(findings)
+            .into_iter()
+            .map(|need| ReportedProblem {
+                check: need.finding.name,
+                state: need.finding.state.word(),
+                text: need.text.to_owned(),
+                command: need.command.line(),
+            });
         Some(tasks.collect())
     }
 }
 
 /// The dead letters that share a `note`. Who held them, and when, is known only if we wrote it.
-fn held_dead_letters(service: &str, note: &str, count: i64) -> Hold {
-    let decision = holder::decision(note);
-    Hold {
+fn held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
+    let decision = holder::parse_decision(note);
+    ReportedHold {
         what: counted(count, "held dead letter", "held dead letters"),
         actor: decision.map(|(_, actor, _)| actor.to_owned()),
         since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
         reason: decision.map_or(note, |(.., reason)| reason).to_owned(),
         command: command!("dlq list --status held-by-operator")
-            .of(service)
+            .for_service(service)
             .line(),
     }
 }
 
-fn parked_messages(service: &str, operation: checks::Parked) -> Hold {
-    Hold {
+fn parked_messages(service: &str, operation: checks::ParkingOperation) -> ReportedHold {
+    ReportedHold {
         what: counted(operation.count, "parked message", "parked messages"),
         actor: Some(operation.actor),
         since: Some(operation.started_at),
         reason: operation.reason,
         command: command!("audit show {}", operation.operation_id)
-            .of(service)
+            .for_service(service)
             .line(),
     }
 }
 
-fn acknowledged_checks(vitals: &Vitals) -> Vec<Hold> {
+fn acknowledged_checks(vitals: &ServiceVitals) -> Vec<ReportedHold> {
     let mut holds = Vec::new();
     for finding in &vitals.findings {
         if let Some((acknowledgement, terms)) = &finding.acknowledged {
             let until = terms.until.rfc3339();
-            holds.push(Hold {
+            holds.push(ReportedHold {
                 what: format!("Acknowledged until {until}: {}", finding.message),
                 actor: Some(acknowledgement.actor.clone()),
                 since: Some(terms.at),
                 reason: acknowledgement.reason.clone(),
-                command: Command::new(&finding.command)
-                    .of(vitals.service.as_str())
+                command: SuggestedCommand::new(&finding.command)
+                    .for_service(vitals.service.as_str())
                     .line(),
             });
         }

@@ -4,11 +4,11 @@
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::base::time_window::{Series, Window};
-use crate::domain::change::Action;
+use crate::base::time_window::{PeriodCounts, TimeWindow};
+use crate::domain::change::ChangeAction;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
-use crate::store::service::health::incident::{Affected, DeadLetterSeries};
+use crate::store::service::health::incident::{AffectedCustomer, DeadLetterSeries};
 
 /// The report on one service. A part that is `None` is not known, and `left_out` says why.
 pub struct Incident {
@@ -16,35 +16,35 @@ pub struct Incident {
     pub database: String,
     pub profile: Option<String>,
     pub read_at: Instant,
-    pub window: Window,
+    pub window: TimeWindow,
     /// Whether all services in the database share one dead-letter table.
     pub shared_dead_letters: bool,
     pub deaths: Option<DeadLetterSeries>,
-    pub stuck: Option<Stuck>,
+    pub stuck: Option<StuckStreamSeries>,
     /// The tables that could be read.
-    pub backlog: Vec<(WorkTable, Series)>,
-    pub errors: Option<Largest<ErrorGroup>>,
-    pub tenants: Option<Largest<Affected>>,
-    pub customers: Option<Largest<Affected>>,
-    pub money: Vec<Sum>,
+    pub backlog: Vec<(WorkTable, PeriodCounts)>,
+    pub errors: Option<TopRows<ErrorGroup>>,
+    pub tenants: Option<TopRows<AffectedCustomer>>,
+    pub customers: Option<TopRows<AffectedCustomer>>,
+    pub money: Vec<MoneySum>,
     /// Oldest first.
-    pub changes: Option<Vec<Change>>,
-    pub needs: Option<Vec<Task>>,
-    pub on_hold: Vec<Hold>,
-    pub left_out: Vec<Gap>,
+    pub changes: Option<Vec<ReportedChange>>,
+    pub needs: Option<Vec<ReportedProblem>>,
+    pub on_hold: Vec<ReportedHold>,
+    pub left_out: Vec<ReportGap>,
 }
 
 /// The first rows of a longer list.
-pub struct Largest<T> {
+pub struct TopRows<T> {
     pub rows: Vec<T>,
     /// The length of the whole list.
-    pub among: i64,
+    pub total: i64,
 }
 
-pub struct Stuck {
+pub struct StuckStreamSeries {
     pub count: i64,
     /// By when the first waiting message was stored.
-    pub series: Series,
+    pub series: PeriodCounts,
 }
 
 pub struct ErrorGroup {
@@ -58,8 +58,8 @@ pub struct ErrorGroup {
 }
 
 /// Money in one currency. Sums of different sources overlap, so they are never added.
-pub struct Sum {
-    pub source: Source,
+pub struct MoneySum {
+    pub source: MoneySource,
     pub saga: Option<String>,
     pub currency: Option<String>,
     /// An exact decimal.
@@ -70,14 +70,14 @@ pub struct Sum {
 
 #[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Source {
+pub enum MoneySource {
     DeadLetters,
     NotRecovered,
     OpenSagas,
     StuckSagas,
 }
 
-pub struct Change {
+pub struct ReportedChange {
     pub operation_id: Uuid,
     pub started_at: Instant,
     pub actor: String,
@@ -93,11 +93,11 @@ pub struct Change {
     pub command: String,
 }
 
-impl Change {
+impl ReportedChange {
     /// A runbook counts its steps as items, and each step that changes something has its own
     /// record.
     pub fn items_changed(&self) -> i64 {
-        if self.action == Action::Runbook.name() {
+        if self.action == ChangeAction::Runbook.name() {
             0
         } else {
             self.done
@@ -106,7 +106,7 @@ impl Change {
 }
 
 /// A problem that needs attention.
-pub struct Task {
+pub struct ReportedProblem {
     pub check: &'static str,
     pub state: &'static str,
     pub text: String,
@@ -114,7 +114,7 @@ pub struct Task {
 }
 
 /// Work that somebody put off.
-pub struct Hold {
+pub struct ReportedHold {
     pub what: String,
     pub actor: Option<String>,
     pub since: Option<Instant>,
@@ -122,7 +122,7 @@ pub struct Hold {
     pub command: String,
 }
 
-impl Hold {
+impl ReportedHold {
     /// A summary, such as `3 held dead letters (maria: waiting for the fix)`.
     pub fn sentence(&self) -> String {
         let actor = self
@@ -141,8 +141,8 @@ impl Hold {
 }
 
 /// Something that the report lacks.
-pub struct Gap {
-    pub part: Part,
+pub struct ReportGap {
+    pub part: ReportPart,
     pub why: String,
     /// True if reading failed. False if there is nothing to read, it was not asked for, or a list
     /// was cut.
@@ -151,7 +151,7 @@ pub struct Gap {
 
 #[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Part {
+pub enum ReportPart {
     DeadLetters,
     StuckStreams,
     Backlog,
@@ -163,13 +163,13 @@ pub enum Part {
     OnHold,
 }
 
-impl Part {
+impl ReportPart {
     pub fn name(self) -> &'static str {
         self.into()
     }
 }
 
-impl Source {
+impl MoneySource {
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -238,17 +238,17 @@ impl Incident {
 
     /// The unprocessed messages, if all tables could be read.
     pub fn unprocessed(&self) -> Option<i64> {
-        if self.lacks(Part::Backlog) {
+        if self.lacks(ReportPart::Backlog) {
             return None;
         }
         Some(self.backlog.iter().map(|(_, series)| series.total()).sum())
     }
 
-    pub fn lacks(&self, part: Part) -> bool {
+    pub fn lacks(&self, part: ReportPart) -> bool {
         self.left_out.iter().any(|gap| gap.part == part)
     }
 
-    pub fn failures(&self) -> impl Iterator<Item = &Gap> {
+    pub fn failures(&self) -> impl Iterator<Item = &ReportGap> {
         self.left_out.iter().filter(|gap| gap.failed)
     }
 }

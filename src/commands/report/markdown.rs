@@ -1,11 +1,11 @@
 //! The report as Markdown, for a ticket or a job summary. It has no charts.
 
-use super::incident::{Change, ErrorGroup, Hold, Incident, Part};
+use super::incident::{ErrorGroup, Incident, ReportPart, ReportedChange, ReportedHold};
 use super::summary::{self, grouped};
-use super::time_format::Clock;
+use super::time_format::ReportZone;
 use crate::output::format::markdown::{code, table, text};
 
-pub(super) fn document(incidents: &[Incident], missing: &[String], clock: Clock) -> String {
+pub(super) fn document(incidents: &[Incident], missing: &[String], clock: ReportZone) -> String {
     let mut blocks: Vec<String> = missing
         .iter()
         .map(|why| format!("> {}\n", text(why)))
@@ -14,7 +14,7 @@ pub(super) fn document(incidents: &[Incident], missing: &[String], clock: Clock)
     blocks.join("\n")
 }
 
-fn service(incident: &Incident, clock: Clock) -> String {
+fn service(incident: &Incident, clock: ReportZone) -> String {
     let mut document = format!(
         "# Incident report: {}\n\n{}\n",
         text(&incident.name()),
@@ -22,25 +22,29 @@ fn service(incident: &Incident, clock: Clock) -> String {
     );
 
     let impact_parts = [
-        Part::DeadLetters,
-        Part::StuckStreams,
-        Part::Backlog,
-        Part::Money,
+        ReportPart::DeadLetters,
+        ReportPart::StuckStreams,
+        ReportPart::Backlog,
+        ReportPart::Money,
     ];
-    let sections: [(&str, String, &[Part]); 6] = [
-        ("Needs attention", tasks(incident), &[Part::Needs]),
-        ("On hold", holds(incident, clock), &[Part::OnHold]),
-        ("Actions taken", changes(incident, clock), &[Part::Changes]),
+    let sections: [(&str, String, &[ReportPart]); 6] = [
+        ("Needs attention", tasks(incident), &[ReportPart::Needs]),
+        ("On hold", holds(incident, clock), &[ReportPart::OnHold]),
+        (
+            "Actions taken",
+            changes(incident, clock),
+            &[ReportPart::Changes],
+        ),
         ("Impact", impact(incident), &impact_parts),
         (
             "Most frequent errors",
             errors(incident, clock),
-            &[Part::Errors],
+            &[ReportPart::Errors],
         ),
         (
             "Most affected tenants",
             tenants(incident),
-            &[Part::Customers],
+            &[ReportPart::Customers],
         ),
     ];
     for (title, body, parts) in sections {
@@ -78,7 +82,7 @@ fn tasks(incident: &Incident) -> String {
     table_or(&verdict, &["State", "Problem", "Command"], rows)
 }
 
-fn holds(incident: &Incident, clock: Clock) -> String {
+fn holds(incident: &Incident, clock: ReportZone) -> String {
     table_or(
         summary::no_holds(incident),
         &["What", "By", "Since", "Reason", "Command"],
@@ -86,7 +90,7 @@ fn holds(incident: &Incident, clock: Clock) -> String {
     )
 }
 
-fn hold_row(hold: &Hold, clock: Clock) -> Vec<String> {
+fn hold_row(hold: &ReportedHold, clock: ReportZone) -> Vec<String> {
     let since = hold.since.map(|since| clock.short(since));
     vec![
         text(&hold.what),
@@ -97,7 +101,7 @@ fn hold_row(hold: &Hold, clock: Clock) -> Vec<String> {
     ]
 }
 
-fn changes(incident: &Incident, clock: Clock) -> String {
+fn changes(incident: &Incident, clock: ReportZone) -> String {
     let Some(changes) = &incident.changes else {
         return UNKNOWN.to_owned();
     };
@@ -108,7 +112,7 @@ fn changes(incident: &Incident, clock: Clock) -> String {
     )
 }
 
-fn change_row(change: &Change, clock: Clock) -> Vec<String> {
+fn change_row(change: &ReportedChange, clock: ReportZone) -> Vec<String> {
     let mut remarks = vec![change.result.clone()];
     if change.state != "settled" {
         remarks.push(change.state.clone());
@@ -143,7 +147,7 @@ fn impact(incident: &Incident) -> String {
     table(&["Figure", "Value"], rows)
 }
 
-fn errors(incident: &Incident, clock: Clock) -> String {
+fn errors(incident: &Incident, clock: ReportZone) -> String {
     let Some(errors) = &incident.errors else {
         return UNKNOWN.to_owned();
     };
@@ -160,7 +164,7 @@ fn errors(incident: &Incident, clock: Clock) -> String {
     )
 }
 
-fn error_row(group: &ErrorGroup, clock: Clock) -> Vec<String> {
+fn error_row(group: &ErrorGroup, clock: ReportZone) -> Vec<String> {
     vec![
         grouped(group.count),
         grouped(group.needs_decision),

@@ -24,20 +24,20 @@ use std::time::Duration;
 use clap::Args;
 
 use crate::base::time_input::parse_duration;
-use crate::domain::alert::{Alert, Problem};
-use crate::domain::check::State;
+use crate::domain::alert::{Alert, AlertProblem};
+use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
 use crate::error::{ExitStatus, Result};
-use crate::output::format::{Format, Layout, Recorded, Summary};
-use crate::output::terminal::{Console, Destination};
+use crate::output::format::{Format, Layout, RecordedReport, Summary};
+use crate::output::terminal::{AtomicFile, Console};
 use crate::session::context::Context;
 use crate::session::fleet::Fleet;
 use money::BodyPath;
-use time_format::Clock;
+use time_format::ReportZone;
 
 #[derive(Args, Clone, Debug)]
-pub struct Report {
+pub struct ReportArgs {
     /// Start of the incident, such as `22:00` or `12h`
     #[arg(long, value_name = "TIME", default_value = "24h")]
     since: String,
@@ -64,10 +64,10 @@ pub struct Report {
     pub notify: Option<String>,
 }
 
-impl Report {
+impl ReportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         // Mistakes in the flags are found before the database does any work.
-        context.console.layout().shown(&KIND)?;
+        context.console.layout().select_columns(&KIND)?;
         self.destination()?;
 
         let incidents = self.gather(context).await?;
@@ -80,15 +80,16 @@ impl Report {
 
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
         self.destination()?;
-        let answers = fleet.ask(async |context| self.gather(context).await);
+        let answers = fleet.run_on_all(async |context| self.gather(context).await);
         let incidents: Vec<Incident> = answers
             .into_iter()
             .flat_map(|answer| answer.value)
             .collect();
 
         if prints_fields(fleet.console.layout()) {
-            let report =
-                Recorded::by_profile(&KIND, &incidents, |incident| incident.profile.as_deref());
+            let report = RecordedReport::by_profile(&KIND, &incidents, |incident| {
+                incident.profile.as_deref()
+            });
             fleet.emit_recorded(report, Summary::new())?;
         }
 
@@ -114,9 +115,9 @@ impl Report {
     ) -> Result<Conclusion> {
         let layout = console.layout();
         let clock = if layout.absolute && !layout.local {
-            Clock::Utc
+            ReportZone::Utc
         } else {
-            Clock::Local
+            ReportZone::Local
         };
         let has_summary = prints_summary(layout);
         let prints_markdown = layout.format == Format::Markdown;
@@ -178,10 +179,10 @@ impl Report {
         extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
     }
 
-    fn destination(&self) -> Result<Option<Destination>> {
+    fn destination(&self) -> Result<Option<AtomicFile>> {
         self.to
             .as_deref()
-            .map(|path| Destination::create(path, self.force))
+            .map(|path| AtomicFile::create(path, self.force))
             .transpose()
     }
 }
@@ -193,7 +194,7 @@ fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
     for why in missing {
         alert
             .problems
-            .push(problem(State::Unknown, why.clone(), None));
+            .push(problem(CheckState::Unknown, why.clone(), None));
     }
 
     for (incident, name) in incidents.iter().zip(&names) {
@@ -210,7 +211,7 @@ fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
 /// Adds one service to the alert. Each of its texts starts with `prefix`.
 fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     for task in incident.needs.iter().flatten() {
-        let state = State::from_word(task.state).unwrap_or(State::Unknown);
+        let state = CheckState::from_word(task.state).unwrap_or(CheckState::Unknown);
         let text = format!("{prefix}{}", task.text);
         alert
             .problems
@@ -218,7 +219,9 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     }
     for gap in incident.failures() {
         let text = format!("{prefix}{}", gap.why);
-        alert.problems.push(problem(State::Unknown, text, None));
+        alert
+            .problems
+            .push(problem(CheckState::Unknown, text, None));
     }
 
     for hold in &incident.on_hold {
@@ -239,8 +242,8 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     }
 }
 
-fn problem(state: State, text: String, command: Option<String>) -> Problem {
-    Problem {
+fn problem(state: CheckState, text: String, command: Option<String>) -> AlertProblem {
+    AlertProblem {
         key: None,
         state,
         count: 0,

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use super::gather::Reader;
-use super::incident::{Part, Source, Sum};
+use super::gather::IncidentReader;
+use super::incident::{MoneySource, MoneySum, ReportPart};
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::domain::saga::Definition;
-use crate::domain::saga::report::Tally;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::report::SagaStatistics;
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::ReadTx;
@@ -51,12 +51,12 @@ impl BodyPath {
 }
 
 pub(super) async fn in_bodies(
-    reader: &mut Reader<'_>,
+    reader: &mut IncidentReader<'_>,
     amount: Option<&BodyPath>,
     currency: Option<&BodyPath>,
-) -> Vec<Sum> {
+) -> Vec<MoneySum> {
     let Some(amount) = amount else {
-        reader.left_out(Part::Money, NO_PATH);
+        reader.left_out(ReportPart::Money, NO_PATH);
         return Vec::new();
     };
 
@@ -65,22 +65,22 @@ pub(super) async fn in_bodies(
     let currency = currency.map(|path| path.0.clone());
     let sum = async move |tx: &mut ReadTx<'_>| incident::money(tx, window, amount, currency).await;
     let rows = reader
-        .read(Part::Money, "the amounts in dead letters", sum)
+        .read(ReportPart::Money, "the amounts in dead letters", sum)
         .await
         .unwrap_or_default();
 
     if !rows.is_empty() && rows.iter().all(|row| row.counted == 0) {
         reader.left_out(
-            Part::Money,
+            ReportPart::Money,
             "No dead letter has a number at the `--amount` path.",
         );
     }
 
-    let sums = rows.into_iter().map(|row| Sum {
+    let sums = rows.into_iter().map(|row| MoneySum {
         source: if row.not_recovered {
-            Source::NotRecovered
+            MoneySource::NotRecovered
         } else {
-            Source::DeadLetters
+            MoneySource::DeadLetters
         },
         saga: None,
         currency: row.currency,
@@ -104,22 +104,22 @@ pub(super) struct SagaIdentity {
 
 /// The sagas that were already summed for earlier services. A query that names its schema returns
 /// the same sagas for every service.
-pub(super) type Summed = BTreeSet<SagaIdentity>;
+pub(super) type SummedSagas = BTreeSet<SagaIdentity>;
 
 pub(super) async fn in_sagas(
-    reader: &mut Reader<'_>,
+    reader: &mut IncidentReader<'_>,
     settings: &Settings,
-    summed: &mut Summed,
-) -> Vec<Sum> {
-    let definitions = match settings.sagas.known("which sagas there are") {
+    summed: &mut SummedSagas,
+) -> Vec<MoneySum> {
+    let definitions = match settings.sagas.require("which sagas there are") {
         Ok(sagas) => sagas.value.clone(),
         Err(error) => {
-            reader.note_error(Part::Money, "the sagas", &error);
+            reader.note_error(ReportPart::Money, "the sagas", &error);
             return Vec::new();
         }
     };
     if definitions.is_empty() {
-        reader.left_out(Part::Money, NO_SAGAS);
+        reader.left_out(ReportPart::Money, NO_SAGAS);
     }
 
     let until = reader.window.until;
@@ -129,7 +129,7 @@ pub(super) async fn in_sagas(
         let name = &definition.name;
         let what = format!("the {name} sagas");
         let read = async |tx: &mut ReadTx<'_>| sum_open_sagas(tx, &definition, until, summed).await;
-        let Some(totals) = reader.read(Part::Money, &what, read).await else {
+        let Some(totals) = reader.read(ReportPart::Money, &what, read).await else {
             continue;
         };
 
@@ -138,16 +138,16 @@ pub(super) async fn in_sagas(
         } = totals;
         if repeated > 0 {
             let why = format!("An earlier service's totals already include {repeated} of {what}.");
-            reader.left_out(Part::Money, why);
+            reader.left_out(ReportPart::Money, why);
         }
         if !totals.sums.is_empty() && totals.sums.iter().all(|sum| sum.counted == 0) {
             let why = format!("The `[saga.{name}]` query returns no `amount`.");
-            reader.left_out(Part::Money, why);
+            reader.left_out(ReportPart::Money, why);
         }
         if unknown > 0 {
             let why =
                 format!("Excluded {unknown} of {what} because they may or may not have ended.");
-            reader.left_out(Part::Money, why);
+            reader.left_out(ReportPart::Money, why);
         }
 
         sums.extend(totals.sums);
@@ -159,7 +159,7 @@ pub(super) async fn in_sagas(
 /// The money in one kind of saga.
 #[derive(Default)]
 struct SagaTotals {
-    sums: Vec<Sum>,
+    sums: Vec<MoneySum>,
     /// How many sagas may or may not have ended.
     unknown: i64,
     /// How many sagas were left out because they were summed for an earlier service.
@@ -169,21 +169,21 @@ struct SagaTotals {
 /// Sums the sagas that began before `until` and have not ended, and adds them to `summed`.
 async fn sum_open_sagas(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     until: Instant,
-    summed: &mut Summed,
+    summed: &mut SummedSagas,
 ) -> Result<SagaTotals> {
     let now = tx.now();
     let mut totals = SagaTotals::default();
-    let mut open = Tally::default();
-    let mut stuck = Tally::default();
-    let mut added = Summed::new();
+    let mut open = SagaStatistics::default();
+    let mut stuck = SagaStatistics::default();
+    let mut added = SummedSagas::new();
 
     sagas::each(tx, definition, |saga| {
         if saga.started_at.is_some_and(|began| began >= until) {
             return;
         }
-        if definition.standing(&saga).terminal().is_none() {
+        if definition.status(&saga).terminal().is_none() {
             totals.unknown += 1;
         }
         let Some(judgement) = definition.judge(&saga, now) else {
@@ -210,18 +210,22 @@ async fn sum_open_sagas(
     .await?;
     summed.append(&mut added);
 
-    totals.sums = sums_by_currency(Source::OpenSagas, definition, open);
+    totals.sums = sums_by_currency(MoneySource::OpenSagas, definition, open);
     totals
         .sums
-        .extend(sums_by_currency(Source::StuckSagas, definition, stuck));
+        .extend(sums_by_currency(MoneySource::StuckSagas, definition, stuck));
     Ok(totals)
 }
 
-fn sums_by_currency(source: Source, definition: &Definition, tally: Tally) -> Vec<Sum> {
+fn sums_by_currency(
+    source: MoneySource,
+    definition: &SagaDefinition,
+    tally: SagaStatistics,
+) -> Vec<MoneySum> {
     let mut sums = Vec::new();
     for (currency, money) in tally.at_risk {
         let amount = if money.sagas > 0 { money.amount } else { None };
-        sums.push(Sum {
+        sums.push(MoneySum {
             source,
             saga: Some(definition.name.clone()),
             currency,

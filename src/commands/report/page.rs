@@ -1,15 +1,18 @@
 //! The report as one HTML file that runs no script and loads nothing.
 
-use super::chart::{Layer, chart};
+use super::chart::{ChartLayer, chart};
 use super::html::{Html, Markup, html, prose};
-use super::incident::{Change, ErrorGroup, Hold, Incident, Largest, Part, Sum, Task};
+use super::incident::{
+    ErrorGroup, Incident, MoneySum, ReportPart, ReportedChange, ReportedHold, ReportedProblem,
+    TopRows,
+};
 use super::summary::{self, Figure, UNKNOWN, counted};
-use super::time_format::Clock;
+use super::time_format::ReportZone;
 use crate::base::duration::exact;
 use crate::domain::tables::WorkTable;
-use crate::store::service::health::incident::Affected;
+use crate::store::service::health::incident::AffectedCustomer;
 
-pub(super) fn page(incidents: &[Incident], missing: &[String], clock: Clock) -> String {
+pub(super) fn page(incidents: &[Incident], missing: &[String], clock: ReportZone) -> String {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
     let has_several_services = incidents.len() + missing.len() > 1;
     let index = has_several_services.then(|| index(incidents, missing));
@@ -71,7 +74,7 @@ fn index(incidents: &[Incident], missing: &[String]) -> Html {
     )
 }
 
-fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
+fn service(number: i64, incident: &Incident, clock: ReportZone) -> Html {
     let sections = [
         ("left", "Needs attention", tasks(incident)),
         ("held", "On hold", holds(incident, clock)),
@@ -170,7 +173,7 @@ fn note(text: &str) -> Html {
     html!("<p class='gap'>{}</p>", prose(text))
 }
 
-fn gaps(incident: &Incident, part: Part) -> Html {
+fn gaps(incident: &Incident, part: ReportPart) -> Html {
     incident
         .left_out
         .iter()
@@ -212,7 +215,7 @@ fn meter(count: i64, max_count: i64) -> Html {
     )
 }
 
-fn timeline(incident: &Incident, clock: Clock) -> Html {
+fn timeline(incident: &Incident, clock: ReportZone) -> Html {
     let changes: Vec<_> = incident
         .changes
         .iter()
@@ -221,7 +224,7 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
         .map(|change| change.started_at)
         .collect();
 
-    let figure = |part: Part, title: &str, about: &str, layers: Vec<Layer<'_>>| {
+    let figure = |part: ReportPart, title: &str, about: &str, layers: Vec<ChartLayer<'_>>| {
         html!(
             "<figure><figcaption><h3>{}</h3><p class='small'>{}</p></figcaption>{}{}</figure>\n",
             title,
@@ -232,20 +235,20 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
     };
 
     let deaths = figure(
-        Part::DeadLetters,
+        ReportPart::DeadLetters,
         "Dead letters",
         "By time dead-lettered. A replayed message may not count as recovered until it has run. \
          Deleted dead letters are not included.",
         dead_letter_layers(incident),
     );
     let stuck = figure(
-        Part::StuckStreams,
+        ReportPart::StuckStreams,
         "Streams that are still stuck",
         "By the time their first waiting message was stored. They may have become stuck later.",
         stuck_layers(incident),
     );
     let backlog = figure(
-        Part::Backlog,
+        ReportPart::Backlog,
         "Backlog of unprocessed messages",
         "By time stored. Includes running, scheduled and parked messages.",
         backlog_layers(incident),
@@ -261,17 +264,17 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
     )
 }
 
-fn dead_letter_layers(incident: &Incident) -> Vec<Layer<'_>> {
+fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
     let Some(deaths) = &incident.deaths else {
         return Vec::new();
     };
     vec![
-        Layer {
+        ChartLayer {
             name: "not recovered",
             colour: "red",
             series: &deaths.not_recovered,
         },
-        Layer {
+        ChartLayer {
             name: "recovered",
             colour: "pale",
             series: &deaths.recovered,
@@ -279,18 +282,18 @@ fn dead_letter_layers(incident: &Incident) -> Vec<Layer<'_>> {
     ]
 }
 
-fn stuck_layers(incident: &Incident) -> Vec<Layer<'_>> {
+fn stuck_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
     let Some(stuck) = &incident.stuck else {
         return Vec::new();
     };
-    vec![Layer {
+    vec![ChartLayer {
         name: "stuck",
         colour: "amber",
         series: &stuck.series,
     }]
 }
 
-fn backlog_layers(incident: &Incident) -> Vec<Layer<'_>> {
+fn backlog_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
     let mut layers = Vec::new();
     for (table, series) in &incident.backlog {
         let (name, colour) = match table {
@@ -298,7 +301,7 @@ fn backlog_layers(incident: &Incident) -> Vec<Layer<'_>> {
             WorkTable::Inbox => ("inbox", "teal"),
             WorkTable::Perspective => ("projections", "pale"),
         };
-        layers.push(Layer {
+        layers.push(ChartLayer {
             name,
             colour,
             series,
@@ -307,9 +310,9 @@ fn backlog_layers(incident: &Incident) -> Vec<Layer<'_>> {
     layers
 }
 
-fn errors(incident: &Incident, clock: Clock) -> Html {
+fn errors(incident: &Incident, clock: ReportZone) -> Html {
     let Some(errors) = &incident.errors else {
-        return gaps(incident, Part::Errors);
+        return gaps(incident, ReportPart::Errors);
     };
 
     let max_count = errors
@@ -327,11 +330,11 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
         "<p class='about'>Dead letters grouped by error signature, \
          with ids, numbers and quoted values removed.</p>{}{}",
         rows,
-        note_of_more(errors.rows.len(), errors.among),
+        note_of_more(errors.rows.len(), errors.total),
     )
 }
 
-fn error_row(group: &ErrorGroup, max_count: i64, clock: Clock) -> Html {
+fn error_row(group: &ErrorGroup, max_count: i64, clock: ReportZone) -> Html {
     let tag = if group.needs_decision > 0 {
         let undecided = counted(group.needs_decision, "needs a decision", "need a decision");
         html!("<span class='tag warning'>{}</span> ", undecided)
@@ -371,14 +374,14 @@ fn customers(incident: &Incident) -> Html {
     html!(
         "<p class='about'>Tenants and customers with dead letters, \
          based on each message's scope.</p>{}{}{}",
-        gaps(incident, Part::Customers),
+        gaps(incident, ReportPart::Customers),
         tenants,
         customers,
     )
 }
 
-fn affected(title: &str, all: &Largest<Affected>) -> Html {
-    if all.among == 0 {
+fn affected(title: &str, all: &TopRows<AffectedCustomer>) -> Html {
+    if all.total == 0 {
         return html!(
             "<p class='empty'>No dead letter from this period has a {} in its scope.</p>",
             title.to_lowercase()
@@ -396,11 +399,11 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
     html!(
         "{}{}",
         table([title, "Dead letters", "Not recovered"], rows.collect()),
-        note_of_more(named, all.among)
+        note_of_more(named, all.total)
     )
 }
 
-fn affected_row(row: &Affected, max_count: i64) -> Html {
+fn affected_row(row: &AffectedCustomer, max_count: i64) -> Html {
     let name = match (&row.customer, &row.tenant) {
         (Some(customer), Some(tenant)) => {
             html!(
@@ -436,7 +439,7 @@ fn table(headings: [&str; 3], rows: Html) -> Html {
 }
 
 fn money(incident: &Incident) -> Html {
-    if incident.money.is_empty() && !incident.lacks(Part::Money) {
+    if incident.money.is_empty() && !incident.lacks(ReportPart::Money) {
         return html!(
             "<p class='empty'>No dead letters were found in this period, \
              and all sagas have ended.</p>"
@@ -455,11 +458,11 @@ fn money(incident: &Incident) -> Html {
     };
     let tables: Html = summary::by_source(incident).map(money_table).collect();
 
-    html!("{}{}{}", about, tables, gaps(incident, Part::Money))
+    html!("{}{}{}", about, tables, gaps(incident, ReportPart::Money))
 }
 
 /// The sums of one source, with a row for each currency.
-fn money_table(sums: &[Sum]) -> Html {
+fn money_table(sums: &[MoneySum]) -> Html {
     let title = format!("In {}", summary::source(&sums[0]));
     let unit = if sums[0].saga.is_some() {
         "Sagas"
@@ -478,7 +481,7 @@ fn money_table(sums: &[Sum]) -> Html {
     table([title.as_str(), unit, "No amount"], rows.collect())
 }
 
-fn changes(incident: &Incident, clock: Clock) -> Html {
+fn changes(incident: &Incident, clock: ReportZone) -> Html {
     let empty = "No changes were recorded in this period.";
     let rows = incident
         .changes
@@ -489,11 +492,11 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
         "<p class='about'>Changes made with whizbang, who made them and why. \
          Changes made any other way are not in the audit log.</p>{}{}",
         rows,
-        gaps(incident, Part::Changes),
+        gaps(incident, ReportPart::Changes),
     )
 }
 
-fn change_row(change: &Change, clock: Clock) -> Html {
+fn change_row(change: &ReportedChange, clock: ReportZone) -> Html {
     let tag = |class: &str, text: &str| html!(" <span class='tag {}'>{}</span>", class, text);
     let mut tags = Vec::new();
     if change.state != "settled" {
@@ -524,15 +527,15 @@ fn change_row(change: &Change, clock: Clock) -> Html {
     )
 }
 
-fn holds(incident: &Incident, clock: Clock) -> Html {
+fn holds(incident: &Incident, clock: ReportZone) -> Html {
     let empty = summary::no_holds(incident);
     let rows = list("steps", &incident.on_hold, empty, |hold| {
         hold_row(hold, clock)
     });
-    html!("{}{}", rows, gaps(incident, Part::OnHold))
+    html!("{}{}", rows, gaps(incident, ReportPart::OnHold))
 }
 
-fn hold_row(hold: &Hold, clock: Clock) -> Html {
+fn hold_row(hold: &ReportedHold, clock: ReportZone) -> Html {
     let since = hold.since.map(|since| clock.short(since));
     let actor = hold
         .actor
@@ -560,11 +563,11 @@ fn tasks(incident: &Incident) -> Html {
         "<p class='about'>Current problems, regardless of when they started. \
          Acknowledged checks are excluded.</p>{}{}",
         list("steps", tasks, &verdict, task_row),
-        gaps(incident, Part::Needs),
+        gaps(incident, ReportPart::Needs),
     )
 }
 
-fn task_row(task: &Task) -> Html {
+fn task_row(task: &ReportedProblem) -> Html {
     html!(
         "<li><div><span class='tag {0}'>{0}</span></div>\
          <div><p>{1}</p><code class='command'>{2}</code></div></li>\n",

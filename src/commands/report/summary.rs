@@ -1,7 +1,7 @@
 //! The few figures that a report begins with, on the page and in the terminal.
 
-use super::incident::{Change, ErrorGroup, Incident, Part, Source, Sum};
-use super::time_format::Clock;
+use super::incident::{ErrorGroup, Incident, MoneySource, MoneySum, ReportPart, ReportedChange};
+use super::time_format::ReportZone;
 use crate::base::text::escape_terminal;
 use crate::output::format::{short_error, wrap};
 
@@ -19,7 +19,7 @@ impl Figure {
     fn new(
         incident: &Incident,
         label: &'static str,
-        part: Part,
+        part: ReportPart,
         count: Option<i64>,
         detail: Option<String>,
     ) -> Self {
@@ -60,7 +60,7 @@ pub(super) fn counted(count: i64, one: &str, many: &str) -> String {
 /// sentence.
 pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
     match incident.needs.as_deref() {
-        Some([]) if !incident.lacks(Part::Needs) => (
+        Some([]) if !incident.lacks(ReportPart::Needs) => (
             "ok",
             "The checks found nothing that needs attention.".to_owned(),
         ),
@@ -74,7 +74,7 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
             } else {
                 "warning"
             };
-            let at_least = if incident.lacks(Part::Needs) {
+            let at_least = if incident.lacks(ReportPart::Needs) {
                 "At least "
             } else {
                 ""
@@ -87,7 +87,7 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
 
 /// What to say if nothing is known to be on hold.
 pub(super) fn no_holds(incident: &Incident) -> &'static str {
-    if incident.lacks(Part::OnHold) {
+    if incident.lacks(ReportPart::OnHold) {
         "Nothing is known to be on hold."
     } else {
         "Nothing is on hold."
@@ -108,19 +108,19 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let not_recovered = incident
         .not_recovered()
         .map(|count| format!("{} not recovered", grouped(count)));
-    let errors = incident.errors.as_ref().map(|errors| errors.among);
+    let errors = incident.errors.as_ref().map(|errors| errors.total);
 
     // Dead letters that name no tenant do not prove that none was affected.
     let tenants = incident
         .tenants
         .as_ref()
-        .filter(|tenants| tenants.among > 0 || tenants.rows.is_empty())
-        .map(|tenants| tenants.among);
+        .filter(|tenants| tenants.total > 0 || tenants.rows.is_empty())
+        .map(|tenants| tenants.total);
     let customers = incident
         .customers
         .as_ref()
-        .filter(|customers| customers.among > 0)
-        .map(|customers| counted(customers.among, "customer", "customers"));
+        .filter(|customers| customers.total > 0)
+        .map(|customers| counted(customers.total, "customer", "customers"));
 
     let stuck = incident.stuck.as_ref().map(|stuck| stuck.count);
     let backlog = incident.unprocessed();
@@ -134,22 +134,27 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let changes = incident.changes.as_ref();
     let change_count = changes.map(|changes| changes.len() as i64);
     let items = changes.map(|changes| {
-        let items = changes.iter().map(Change::items_changed).sum();
+        let items = changes.iter().map(ReportedChange::items_changed).sum();
         counted(items, "item changed", "items changed")
     });
 
     [
         figure(
             "Dead letters",
-            Part::DeadLetters,
+            ReportPart::DeadLetters,
             incident.dead_letters(),
             not_recovered,
         ),
-        figure("Distinct errors", Part::Errors, errors, None),
-        figure("Tenants affected", Part::Customers, tenants, customers),
-        figure("Stuck streams now", Part::StuckStreams, stuck, None),
-        figure("Backlog now", Part::Backlog, backlog, Some(older)),
-        figure("Recorded changes", Part::Changes, change_count, items),
+        figure("Distinct errors", ReportPart::Errors, errors, None),
+        figure(
+            "Tenants affected",
+            ReportPart::Customers,
+            tenants,
+            customers,
+        ),
+        figure("Stuck streams now", ReportPart::StuckStreams, stuck, None),
+        figure("Backlog now", ReportPart::Backlog, backlog, Some(older)),
+        figure("Recorded changes", ReportPart::Changes, change_count, items),
     ]
 }
 
@@ -183,7 +188,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         ));
     }
 
-    let with_amounts: Vec<&[Sum]> = by_source(incident)
+    let with_amounts: Vec<&[MoneySum]> = by_source(incident)
         .filter(|sums| sums.iter().any(|sum| sum.amount.is_some()))
         .collect();
     for (index, sums) in with_amounts.iter().enumerate() {
@@ -208,30 +213,30 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         ));
     }
 
-    if with_amounts.is_empty() && incident.lacks(Part::Money) {
+    if with_amounts.is_empty() && incident.lacks(ReportPart::Money) {
         facts.push(("Money", UNKNOWN.to_owned()));
     }
 
     facts
 }
 
-pub(super) fn by_source(incident: &Incident) -> impl Iterator<Item = &[Sum]> {
+pub(super) fn by_source(incident: &Incident) -> impl Iterator<Item = &[MoneySum]> {
     incident
         .money
         .chunk_by(|a, b| a.source == b.source && a.saga == b.saga)
 }
 
-pub(super) fn source(sum: &Sum) -> String {
+pub(super) fn source(sum: &MoneySum) -> String {
     let saga = sum.saga.as_deref().unwrap_or_default();
     match sum.source {
-        Source::DeadLetters => "dead letters".to_owned(),
-        Source::NotRecovered => "unrecovered dead letters".to_owned(),
-        Source::OpenSagas => format!("unfinished {saga} sagas"),
-        Source::StuckSagas => format!("stuck {saga} sagas"),
+        MoneySource::DeadLetters => "dead letters".to_owned(),
+        MoneySource::NotRecovered => "unrecovered dead letters".to_owned(),
+        MoneySource::OpenSagas => format!("unfinished {saga} sagas"),
+        MoneySource::StuckSagas => format!("stuck {saga} sagas"),
     }
 }
 
-pub(super) fn amount(sum: &Sum) -> String {
+pub(super) fn amount(sum: &MoneySum) -> String {
     match (&sum.amount, &sum.currency) {
         (Some(amount), Some(currency)) => format!("{} {currency}", grouped(amount)),
         (Some(amount), None) => format!("{} (currency {UNKNOWN})", grouped(amount)),
@@ -242,7 +247,7 @@ pub(super) fn amount(sum: &Sum) -> String {
 
 /// The summary for a terminal. If there are `several` services, the verdict names the one it is
 /// about.
-pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: bool) -> String {
+pub(super) fn text(incident: &Incident, clock: ReportZone, width: usize, several: bool) -> String {
     let mut lines = vec![
         format!("{}, {}", incident.name(), clock.window(&incident.window)),
         String::new(),
@@ -272,7 +277,7 @@ pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: boo
     let mut rows = figures_and_facts(incident);
     for gap in &incident.left_out {
         // A part that the schema lacks is noted once already, under another part that needs it.
-        if !gap.failed && gap.part != Part::OnHold {
+        if !gap.failed && gap.part != ReportPart::OnHold {
             rows.push(("Note", gap.why.clone()));
         }
     }

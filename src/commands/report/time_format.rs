@@ -3,15 +3,15 @@
 use chrono::{DateTime, FixedOffset, Local};
 
 use crate::base::instant::Instant;
-use crate::base::time_window::Window;
+use crate::base::time_window::TimeWindow;
 
 #[derive(Clone, Copy)]
-pub(super) enum Clock {
+pub(super) enum ReportZone {
     Local,
     Utc,
 }
 
-impl Clock {
+impl ReportZone {
     /// Formats a time like `24 Dec 22:00`.
     pub fn short(self, time: Instant) -> String {
         self.format(time, "%-d %b %H:%M")
@@ -23,7 +23,7 @@ impl Clock {
             .replace("+00:00", "")
     }
 
-    pub fn window(self, window: &Window) -> String {
+    pub fn window(self, window: &TimeWindow) -> String {
         let same_year_and_offset =
             self.format(window.since, "%Y%z") == self.format(window.until, "%Y%z");
         let since = if same_year_and_offset {

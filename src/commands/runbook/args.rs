@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::file;
-use super::process::Launcher;
-use super::steps::Steps;
+use super::process::StepLauncher;
+use super::steps::RunbookRun;
 use crate::base::text::{contains_control, counted};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
@@ -16,7 +16,7 @@ use crate::invocation::shell::quote_argument;
 use crate::output::terminal::Console;
 use crate::session::child_process;
 use crate::session::context::Context;
-use crate::session::single_run::AloneFlags;
+use crate::session::single_run::SingleRunArgs;
 use crate::settings::{Env, PARENT_OPERATION, configured_redactor};
 
 #[derive(Args, Clone, Debug)]
@@ -36,7 +36,7 @@ pub struct RunbookArgs {
     #[arg(long, value_name = "NAME", conflicts_with_all = ["check", "dry_run"])]
     pub notify: Option<String>,
     #[command(flatten)]
-    alone: AloneFlags,
+    alone: SingleRunArgs,
     /// Reason for the changes, for the audit log [default: from the file] [env: WHIZBANG_REASON]
     // The id differs from that of a change's `--reason`, which is required. This one may come from
     // the file.
@@ -63,7 +63,7 @@ const EXAMPLE: &str = include_str!("example.toml");
 
 impl RunbookArgs {
     /// Handles `--example` and `--check`, which need no database.
-    pub fn run_alone(
+    pub fn run_offline(
         &self,
         console: &mut Console,
         env: &Env,
@@ -128,7 +128,7 @@ impl RunbookArgs {
             return Ok(ExitStatus::Ok.into());
         };
 
-        let steps = Steps {
+        let steps = RunbookRun {
             book: &runbook,
             dry_run: self.dry_run,
             yes: self.yes || runbook.yes,
@@ -168,7 +168,7 @@ pub fn launcher(
     context: &Context<'_>,
     runbook: &Runbook,
     parent: Option<uuid::Uuid>,
-) -> Result<Launcher> {
+) -> Result<StepLauncher> {
     let variables = [
         ("WHIZBANG_REASON", runbook.reason.clone()),
         ("WHIZBANG_TICKET", runbook.ticket.clone()),
@@ -188,5 +188,5 @@ pub fn launcher(
     }
     flags.extend(std::iter::repeat_n("--verbose", output.verbose.into()));
 
-    Launcher::new(flags, child_process::environment(context, variables))
+    StepLauncher::new(flags, child_process::environment(context, variables))
 }

@@ -9,9 +9,11 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
 use crate::base::text::{abbreviate, contains_control};
-use crate::domain::runbook::{Comparison, Condition, Runbook, Step, StepAccess};
+use crate::domain::runbook::{
+    ConditionComparison, Runbook, RunbookStep, StepAccess, StepCondition,
+};
 use crate::error::{Error, Result};
-use crate::flags::global::{Globals, innermost_command};
+use crate::flags::global::{GlobalArgs, innermost_command};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 use crate::invocation::catalog::is_change;
 use crate::invocation::suggest::command;
@@ -60,9 +62,9 @@ struct ConditionFile {
     #[serde(default)]
     exit: OneOrMany<u8>,
     #[serde(default, deserialize_with = "maybe_comparison")]
-    rows: Option<Comparison>,
+    rows: Option<ConditionComparison>,
     #[serde(default, deserialize_with = "comparisons")]
-    summary: BTreeMap<String, Comparison>,
+    summary: BTreeMap<String, ConditionComparison>,
 }
 
 #[derive(Default, Deserialize)]
@@ -107,9 +109,11 @@ fn duration<'de, D: Deserializer<'de>>(
         .map_err(serde::de::Error::custom)
 }
 
-fn comparison<E: serde::de::Error>(value: &toml::Value) -> std::result::Result<Comparison, E> {
+fn comparison<E: serde::de::Error>(
+    value: &toml::Value,
+) -> std::result::Result<ConditionComparison, E> {
     match value {
-        toml::Value::Integer(number) => Ok(Comparison::equal_to(*number)),
+        toml::Value::Integer(number) => Ok(ConditionComparison::equal_to(*number)),
         toml::Value::String(text) => text.parse().map_err(E::custom),
         _ => Err(E::custom(
             "expected an integer or a comparison such as \">0\"",
@@ -119,13 +123,13 @@ fn comparison<E: serde::de::Error>(value: &toml::Value) -> std::result::Result<C
 
 fn maybe_comparison<'de, D: Deserializer<'de>>(
     deserializer: D,
-) -> std::result::Result<Option<Comparison>, D::Error> {
+) -> std::result::Result<Option<ConditionComparison>, D::Error> {
     comparison(&toml::Value::deserialize(deserializer)?).map(Some)
 }
 
 fn comparisons<'de, D: Deserializer<'de>>(
     deserializer: D,
-) -> std::result::Result<BTreeMap<String, Comparison>, D::Error> {
+) -> std::result::Result<BTreeMap<String, ConditionComparison>, D::Error> {
     let values = BTreeMap::<String, toml::Value>::deserialize(deserializer)?;
     values
         .into_iter()
@@ -272,10 +276,10 @@ fn validate(
 /// Returns a step even if it has `mistakes`, so that later steps can refer to it.
 fn validate_step(
     step: StepFile,
-    earlier: &[Step],
+    earlier: &[RunbookStep],
     program: &clap::Command,
     mistakes: &mut Vec<RunbookMistake>,
-) -> Step {
+) -> RunbookStep {
     let name_offset = step.name.span().start;
     let run_offset = step.run.span().start;
     let name = step.name.into_inner();
@@ -290,7 +294,7 @@ fn validate_step(
         mistakes.push(RunbookMistake::new(name_offset, message));
     }
 
-    let when: Vec<Condition> = step.when.0.into_iter().map(condition).collect();
+    let when: Vec<StepCondition> = step.when.0.into_iter().map(condition).collect();
     for condition in &when {
         if !is_earlier(&condition.step) {
             let message = format!(
@@ -309,7 +313,7 @@ fn validate_step(
         StepAccess::default()
     });
 
-    Step {
+    RunbookStep {
         access,
         when,
         allow: step.allow.0.into_iter().collect(),
@@ -321,8 +325,8 @@ fn validate_step(
     }
 }
 
-fn condition(file: ConditionFile) -> Condition {
-    Condition {
+fn condition(file: ConditionFile) -> StepCondition {
+    StepCondition {
         step: file.step,
         exit: file.exit.0.into_iter().collect::<BTreeSet<u8>>(),
         rows: file.rows,
@@ -370,7 +374,7 @@ fn parse_command(
         Some(_) => {}
     }
 
-    let globals = Globals::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+    let globals = GlobalArgs::from_arg_matches(&matches).map_err(|error| error.to_string())?;
     check_globals(&globals)?;
 
     Ok(step_access(&matches))
@@ -395,7 +399,7 @@ fn invalid_command(error: &clap::Error) -> String {
 }
 
 /// Rejects the global flags that a step may not set.
-fn check_globals(globals: &Globals) -> std::result::Result<(), &'static str> {
+fn check_globals(globals: &GlobalArgs) -> std::result::Result<(), &'static str> {
     let connection = &globals.connection;
     if connection.database_url.is_some()
         || connection.profile.is_some()

@@ -13,24 +13,24 @@ use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
 use crate::base::duration;
-use crate::domain::runbook::{Step, StepOutput};
+use crate::domain::runbook::{RunbookStep, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::program;
-use crate::session::child_process::{ChildGuard, GRACE};
+use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
 use crate::settings::{Env, PARENT_OPERATION};
 
 /// How much of a step's output is kept. No report should come near this.
 const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Starts steps with the flags and environment that they share.
-pub struct Launcher {
+pub struct StepLauncher {
     program: PathBuf,
     /// Output flags, such as `--quiet`.
     flags: Vec<&'static str>,
     environment: Vec<(OsString, OsString)>,
 }
 
-impl Launcher {
+impl StepLauncher {
     pub fn new(flags: Vec<&'static str>, environment: Vec<(OsString, OsString)>) -> Result<Self> {
         let program = std::env::current_exe().map_err(|cause| {
             Error::new(
@@ -51,7 +51,7 @@ impl Launcher {
     /// that is not a report.
     pub async fn run(
         &self,
-        step: &Step,
+        step: &RunbookStep,
         extra_flags: &[&str],
     ) -> Result<(StepOutput, Option<String>)> {
         let spawn_error = |cause: io::Error| {
@@ -66,7 +66,7 @@ impl Launcher {
 
         let wait = wait_with_output(&mut guard.0);
         let ended = match step.timeout {
-            Some(timeout) => tokio::time::timeout(timeout + GRACE, wait).await,
+            Some(timeout) => tokio::time::timeout(timeout + GRACE_PERIOD, wait).await,
             None => Ok(wait.await),
         };
         let Ok(ended) = ended else {
@@ -84,7 +84,7 @@ impl Launcher {
         Ok(parse_output(step, status, &stdout))
     }
 
-    fn command(&self, step: &Step, extra_flags: &[&str]) -> Command {
+    fn command(&self, step: &RunbookStep, extra_flags: &[&str]) -> Command {
         // After `--`, our flags would be taken for values.
         let end_of_flags = step
             .run
@@ -131,7 +131,7 @@ async fn wait_with_output(child: &mut Child) -> io::Result<(process::ExitStatus,
 
 /// Returns a step's result, and its output if that is not a report.
 fn parse_output(
-    step: &Step,
+    step: &RunbookStep,
     status: process::ExitStatus,
     stdout: &[u8],
 ) -> (StepOutput, Option<String>) {

@@ -5,10 +5,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::domain::runbook::{StepOutput, StepResult};
-use crate::output::format::{Column, Kind, Shape};
+use crate::output::format::{Column, ReportKind, ReportShape};
 
 /// A step and its result.
-pub struct Line {
+pub struct StepReport {
     pub name: String,
     pub result: StepResult,
     pub command: String,
@@ -19,7 +19,7 @@ pub struct Line {
     pub message: Option<String>,
 }
 
-impl Line {
+impl StepReport {
     /// The duration, cut to whole milliseconds.
     fn duration(&self) -> Option<Duration> {
         self.took
@@ -44,52 +44,52 @@ impl Line {
     }
 }
 
-pub static KIND: Kind<Line> = Kind {
+pub static KIND: ReportKind<StepReport> = ReportKind {
     name: "runbook",
     version: 1,
     doc: "One runbook step and its result",
     columns: &[
-        Column::new("step", "its name").shows(|step| step.name.clone().into()),
+        Column::new("step", "its name").with_cell(|step| step.name.clone().into()),
         Column::new(
             "result",
             "done, skipped (a condition was not met), failed, or not-run (an earlier step failed)",
         )
-        .shows(|step| step.result.name().into()),
+        .with_cell(|step| step.result.name().into()),
         Column::new(
             "exit_code",
             "the command's exit code; null if it did not run",
         )
-        .right()
-        .shows(|step| {
+        .align_right()
+        .with_cell(|step| {
             step.output
                 .as_ref()
                 .map(|output| i32::from(output.exit))
                 .into()
         }),
         Column::new("duration", "how long it ran")
-            .spare()
-            .shows(|step| step.duration().into()),
+            .low_priority()
+            .with_cell(|step| step.duration().into()),
         Column::new(
             "rows",
             "number of rows in its report; null if there was no report",
         )
-        .right()
-        .shows(|step| step.output.as_ref().and_then(|output| output.rows).into()),
+        .align_right()
+        .with_cell(|step| step.output.as_ref().and_then(|output| output.rows).into()),
         Column::new("command", "the command it runs")
-            .spare()
-            .shows(|step| step.command.clone().into()),
+            .low_priority()
+            .with_cell(|step| step.command.clone().into()),
         Column::new("summary", "the summary of its report")
-            .wide()
-            .shows(|step| step.summary().into()),
+            .wide_only()
+            .with_cell(|step| step.summary().into()),
         Column::new(
             "message",
             "why it was skipped or failed, or its output if that is not a report",
         )
-        .whole()
-        .shows(|step| step.message.clone().into()),
+        .no_truncate()
+        .with_cell(|step| step.message.clone().into()),
     ],
     id: "step",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("runbook", "its name"),
         ("dry_run", "whether changes were only previewed"),

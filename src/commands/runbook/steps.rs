@@ -6,22 +6,24 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::args::launcher;
-use super::process::Launcher;
-use super::report::{KIND, Line};
+use super::process::StepLauncher;
+use super::report::{KIND, StepReport};
 use crate::base::text::counted;
-use crate::domain::alert::{Alert, Problem};
-use crate::domain::change::{Action, ItemResult, Outcome, Tally};
-use crate::domain::check::State;
+use crate::domain::alert::{Alert, AlertProblem};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
+use crate::domain::check::CheckState;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
-use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
+use crate::domain::runbook::{
+    Runbook, RunbookStep, StepOutput, StepResult, step_exit_status, worst,
+};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::shell::quote_argument;
-use crate::invocation::suggest::Command;
+use crate::invocation::suggest::SuggestedCommand;
 use crate::output::format::Summary;
 use crate::session::context::Context;
-use crate::store::Request;
+use crate::store::OperationSpec;
 
 const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped messages. \
                        To continue anyway, set this in the step: allow_skipped = true";
@@ -29,7 +31,7 @@ const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped mess
 const FOUND_MESSAGE: &str =
     "The step failed because --fail-if-found or --fail-if-new found a match";
 
-pub struct Steps<'b> {
+pub struct RunbookRun<'b> {
     pub book: &'b Runbook,
     pub dry_run: bool,
     /// Whether its changes are made without asking.
@@ -48,7 +50,7 @@ enum ConditionCheck {
     Unknown(String),
 }
 
-impl Steps<'_> {
+impl RunbookRun<'_> {
     pub async fn run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let changes = self.book.steps.iter().any(|step| step.access.changes);
         let request = if changes && !self.dry_run {
@@ -65,12 +67,18 @@ impl Steps<'_> {
         let (lines, exit) = self.run_steps(context, &launcher).await;
 
         // Print the report even if the result can't be recorded.
-        let outcomes: Vec<Outcome> = lines.iter().map(outcome).collect();
+        let outcomes: Vec<ItemOutcome> = lines.iter().map(outcome).collect();
         let recorded = match &request {
             Some(request) => context.store.end_operation(request, &outcomes).await,
             None => Ok(()),
         };
-        self.report(context, &lines, &Tally::of(&outcomes), operation, exit)?;
+        self.report(
+            context,
+            &lines,
+            &ItemTally::from_outcomes(&outcomes),
+            operation,
+            exit,
+        )?;
         recorded?;
 
         Ok(Conclusion::from(exit).with_alert(self.alert(context, &lines)))
@@ -80,9 +88,9 @@ impl Steps<'_> {
     async fn run_steps(
         &self,
         context: &mut Context<'_>,
-        launcher: &Launcher,
-    ) -> (Vec<Line>, ExitStatus) {
-        let mut lines: Vec<Line> = Vec::with_capacity(self.book.steps.len());
+        launcher: &StepLauncher,
+    ) -> (Vec<StepReport>, ExitStatus) {
+        let mut lines: Vec<StepReport> = Vec::with_capacity(self.book.steps.len());
         let mut exits = Vec::new();
         for (number, step) in (1..).zip(&self.book.steps) {
             let has_failed = lines.iter().any(|line| line.result == StepResult::Failed);
@@ -98,7 +106,7 @@ impl Steps<'_> {
     }
 
     /// What `--notify` posts: the step that failed, with its command.
-    fn alert(&self, context: &Context<'_>, lines: &[Line]) -> Alert {
+    fn alert(&self, context: &Context<'_>, lines: &[StepReport]) -> Alert {
         let database = &context.settings.target.database.value;
         let mut alert = Alert::new("runbook", format!("{} on {database}", self.book.name));
         for (step, line) in self.book.steps.iter().zip(lines) {
@@ -109,7 +117,7 @@ impl Steps<'_> {
         alert
     }
 
-    fn problem(&self, step: &Step, line: &Line) -> Problem {
+    fn problem(&self, step: &RunbookStep, line: &StepReport) -> AlertProblem {
         let name = &line.name;
         let output = line.output.as_ref();
         let count = output.and_then(|output| output.rows).unwrap_or_default();
@@ -140,16 +148,16 @@ impl Steps<'_> {
             .collect();
 
         let is_only_new = found_matches && repeatable.run != step.run;
-        Problem {
+        AlertProblem {
             key: (!is_only_new).then(|| name.clone()),
-            state: State::Critical,
+            state: CheckState::Critical,
             count,
             text,
-            command: Some(Command::new(words.join(" ")).line()),
+            command: Some(SuggestedCommand::new(words.join(" ")).line()),
         }
     }
 
-    fn request(&self, context: &Context<'_>) -> Result<Request> {
+    fn request(&self, context: &Context<'_>) -> Result<OperationSpec> {
         let Some(reason) = self.book.reason.clone() else {
             return Err(
                 Error::usage("the runbook makes changes, so it needs a reason")
@@ -164,9 +172,9 @@ impl Steps<'_> {
             .map(|step| json!({"step": step.name, "run": redact_argv(&step.run, &self.redactor)}))
             .collect();
 
-        Ok(Request {
+        Ok(OperationSpec {
             operation_id: Uuid::now_v7(),
-            action: Action::Runbook,
+            action: ChangeAction::Runbook,
             actor: context.actor()?,
             reason,
             ticket: self.book.ticket.clone(),
@@ -187,11 +195,11 @@ impl Steps<'_> {
     async fn run_step(
         &self,
         context: &mut Context<'_>,
-        launcher: &Launcher,
-        step: &Step,
+        launcher: &StepLauncher,
+        step: &RunbookStep,
         number: usize,
-        earlier: &[Line],
-    ) -> (Line, ExitStatus) {
+        earlier: &[StepReport],
+    ) -> (StepReport, ExitStatus) {
         let assumption = match self.check_conditions(step, earlier) {
             ConditionCheck::Met { assumption } => assumption,
             ConditionCheck::NotMet(why) => {
@@ -222,14 +230,14 @@ impl Steps<'_> {
             }
         };
 
-        let exit = exit_of(step, &output);
+        let exit = step_exit_status(step, &output);
         let (result, explanation) = if step.allows(&output) {
             (StepResult::Done, None)
         } else {
             (StepResult::Failed, explain_failure(&output))
         };
         let message = explanation.map(str::to_owned).or(printed).or(assumption);
-        let line = Line {
+        let line = StepReport {
             output: Some(output),
             took: Some(started.elapsed()),
             ..self.line(step, result, message)
@@ -237,7 +245,7 @@ impl Steps<'_> {
         (line, exit)
     }
 
-    fn check_conditions(&self, step: &Step, earlier: &[Line]) -> ConditionCheck {
+    fn check_conditions(&self, step: &RunbookStep, earlier: &[StepReport]) -> ConditionCheck {
         let mut assumption = None;
         for condition in &step.when {
             let name = &condition.step;
@@ -248,7 +256,7 @@ impl Steps<'_> {
                     .iter()
                     .any(|step| step.name == *name && step.access.changes);
             let effective = if was_previewed {
-                condition.of_preview()
+                condition.for_preview()
             } else {
                 condition.clone()
             };
@@ -278,8 +286,8 @@ impl Steps<'_> {
     /// Runs a step with the flags that `--dry-run` and `--yes` call for.
     async fn launch(
         &self,
-        launcher: &Launcher,
-        step: &Step,
+        launcher: &StepLauncher,
+        step: &RunbookStep,
     ) -> Result<(StepOutput, Option<String>)> {
         let mut extra_flags = Vec::new();
         if self.dry_run {
@@ -297,8 +305,8 @@ impl Steps<'_> {
     }
 
     /// The line of a step that has no output.
-    fn line(&self, step: &Step, result: StepResult, message: Option<String>) -> Line {
-        Line {
+    fn line(&self, step: &RunbookStep, result: StepResult, message: Option<String>) -> StepReport {
+        StepReport {
             name: step.name.clone(),
             result,
             command: redact_argv(&step.run, &self.redactor).join(" "),
@@ -311,8 +319,8 @@ impl Steps<'_> {
     fn report(
         &self,
         context: &mut Context<'_>,
-        lines: &[Line],
-        tally: &Tally,
+        lines: &[StepReport],
+        tally: &ItemTally,
         operation: Option<Uuid>,
         exit: ExitStatus,
     ) -> Result<()> {
@@ -367,7 +375,7 @@ fn explain_failure(output: &StepOutput) -> Option<&'static str> {
 
 /// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already
 /// reported.
-fn without_fail_if_new(step: &Step) -> Step {
+fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
     let mut run = Vec::with_capacity(step.run.len());
     let mut words = step.run.iter();
     while let Some(word) = words.next() {
@@ -381,13 +389,13 @@ fn without_fail_if_new(step: &Step) -> Step {
         }
     }
 
-    Step {
+    RunbookStep {
         run,
         ..step.clone()
     }
 }
 
-fn outcome(line: &Line) -> Outcome {
+fn outcome(line: &StepReport) -> ItemOutcome {
     let (result, code) = match line.result {
         StepResult::Done => (ItemResult::Done, None),
         StepResult::Skipped => (ItemResult::Skipped, Some("condition")),
@@ -395,8 +403,8 @@ fn outcome(line: &Line) -> Outcome {
         StepResult::NotRun => (ItemResult::Pending, Some("not-run")),
     };
 
-    Outcome {
-        named: line.name.clone(),
+    ItemOutcome {
+        requested_id: line.name.clone(),
         target: None,
         result,
         code: code.map(str::to_owned),

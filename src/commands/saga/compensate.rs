@@ -2,20 +2,20 @@
 
 use clap::Args;
 
-use super::manual_repair::ByHand;
+use super::manual_repair::ManualRepairArgs;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::saga::repair::Repair;
+use crate::domain::saga::repair::SagaRepair;
 use crate::error::Result;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Compensate {
+pub struct SagaCompensateArgs {
     #[command(flatten)]
-    by_hand: ByHand,
+    by_hand: ManualRepairArgs,
 }
 
-impl Compensate {
+impl SagaCompensateArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.by_hand.run(context, Repair::Compensate).await
+        self.by_hand.run(context, SagaRepair::Compensate).await
     }
 }

@@ -3,22 +3,22 @@
 
 use clap::Args;
 
-use super::manual_repair::ByHand;
+use super::manual_repair::ManualRepairArgs;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::saga::repair::Repair;
+use crate::domain::saga::repair::SagaRepair;
 use crate::error::Result;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Complete {
+pub struct SagaCompleteArgs {
     #[command(flatten)]
-    by_hand: ByHand,
+    by_hand: ManualRepairArgs,
 }
 
-impl Complete {
+impl SagaCompleteArgs {
     /// Plans the repair and exits with declined (5), unless `--break-glass` is given. After
     /// approval, `operation apply` carries it out.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        self.by_hand.run(context, Repair::Complete).await
+        self.by_hand.run(context, SagaRepair::Complete).await
     }
 }

@@ -4,18 +4,18 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
-use super::pages::{PageCollector, Place};
+use super::pages::{PageCollector, SagaSortKey};
 use super::sources::{self, SagaFlags};
 use crate::base::text::counted;
-use crate::domain::saga::{Definition, Saga, Standing};
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
-use crate::flags::time::bound;
-use crate::output::format::{Cell, Column, Field, Kind, Shape, Summary};
-use crate::reporting::listing::PageFlags;
+use crate::flags::time::parse_bound;
+use crate::output::format::{Cell, Column, Field, ReportKind, ReportShape, Summary};
+use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct List {
+pub struct SagaListArgs {
     #[command(flatten)]
     sagas: SagaFlags,
     /// Only sagas started after this time, such as `12h`
@@ -29,25 +29,25 @@ pub struct List {
     states: Vec<String>,
     /// Only sagas with this standing, which the configuration derives from the state
     #[arg(long = "standing", value_name = "STANDING",
-          value_parser = PossibleValuesParser::new(Standing::ALL.map(Standing::name)))]
+          value_parser = PossibleValuesParser::new(SagaStatus::ALL.map(SagaStatus::name)))]
     standings: Vec<String>,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
-impl List {
+impl SagaListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions_in_fleet(context, None).await?;
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
-        let since = bound("--since", self.since.clone())?;
-        let until = bound("--until", self.until.clone())?;
+        let since = parse_bound("--since", self.since.clone())?;
+        let until = parse_bound("--until", self.until.clone())?;
         let has_time_filter = since.is_some() || until.is_some();
 
         let mut matched = 0_u64;
         let mut unreadable = 0_u64;
         let mut undated = 0_u64;
         let status = sources::each(context, &definitions, |definition, saga, now| {
-            let standing = definition.standing(&saga);
+            let standing = definition.status(&saga);
             if !self.matches_state(&saga, standing) {
                 return;
             }
@@ -58,17 +58,17 @@ impl List {
                 };
                 if since
                     .as_ref()
-                    .is_some_and(|since| started_at <= since.fix(now))
+                    .is_some_and(|since| started_at <= since.resolve(now))
                     || until
                         .as_ref()
-                        .is_some_and(|until| started_at >= until.fix(now))
+                        .is_some_and(|until| started_at >= until.resolve(now))
                 {
                     return;
                 }
             }
 
             matched += 1;
-            if !saga.odd.is_empty() {
+            if !saga.problems.is_empty() {
                 unreadable += 1;
             }
             let key = sort_key(definition, &saga);
@@ -78,13 +78,13 @@ impl List {
                 standing,
                 details: (),
             };
-            collector.take(key, row);
+            collector.add(key, row);
         })
         .await?;
 
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched))]);
         let count = collector.print(context, &KIND, &summary)?;
-        sources::note_odd(context, unreadable);
+        sources::note_unreadable(context, unreadable);
         if undated > 0 {
             context.console.note(&format!(
                 "excluded {} with an unknown start time",
@@ -99,7 +99,7 @@ impl List {
         })
     }
 
-    fn matches_state(&self, saga: &Saga, standing: Standing) -> bool {
+    fn matches_state(&self, saga: &Saga, standing: SagaStatus) -> bool {
         let state_matches = self.states.is_empty()
             || saga
                 .state
@@ -112,8 +112,8 @@ impl List {
 }
 
 /// Sorts newest first. Sagas without a start time come last.
-fn sort_key(definition: &Definition, saga: &Saga) -> Place {
-    Place {
+fn sort_key(definition: &SagaDefinition, saga: &Saga) -> SagaSortKey {
+    SagaSortKey {
         order: "newest".to_owned(),
         rank: saga
             .started_at
@@ -127,15 +127,15 @@ fn sort_key(definition: &Definition, saga: &Saga) -> Place {
 pub struct SagaRow<T> {
     pub kind: String,
     pub saga: Saga,
-    pub standing: Standing,
+    pub standing: SagaStatus,
     pub details: T,
 }
 
 pub(super) fn odd_cell(saga: &Saga) -> Cell {
-    if saga.odd.is_empty() {
+    if saga.problems.is_empty() {
         Cell::None
     } else {
-        saga.odd.clone().into()
+        saga.problems.clone().into()
     }
 }
 
@@ -146,58 +146,58 @@ pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
             "saga",
             "saga name: NAME in [saga.NAME], or a library saga's SagaName",
         )
-        .shows(|row| row.kind.clone().into()),
+        .with_cell(|row| row.kind.clone().into()),
         Column::new("saga_id", "saga id")
-            .whole()
-            .shows(|row| row.saga.saga_id.clone().into()),
+            .no_truncate()
+            .with_cell(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service")
-            .shows(|row| row.saga.state.clone().into()),
+            .with_cell(|row| row.saga.state.clone().into()),
         Column::new(
             "standing",
             "derived from the state by the configuration: running, compensating, \
              compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
         )
-        .labelled("Status")
-        .spare()
-        .shows(|row| row.standing.name().into()),
+        .with_label("Status")
+        .low_priority()
+        .with_cell(|row| row.standing.name().into()),
         Column::new("progress", "its progress, as returned by the query")
-            .spare()
-            .shows(|row| row.saga.progress.clone().into()),
+            .low_priority()
+            .with_cell(|row| row.saga.progress.clone().into()),
         Column::new("started_at", "when it started")
-            .spare_last()
-            .shows(|row| row.saga.started_at.into()),
+            .medium_priority()
+            .with_cell(|row| row.saga.started_at.into()),
         Column::new("updated_at", "when it last changed")
-            .spare()
-            .shows(|row| row.saga.updated_at.into()),
+            .low_priority()
+            .with_cell(|row| row.saga.updated_at.into()),
         Column::new("deadline", "when it must finish")
-            .ahead()
-            .spare()
-            .shows(|row| row.saga.deadline.into()),
+            .future_time()
+            .low_priority()
+            .with_cell(|row| row.saga.deadline.into()),
         Column::new(
             "amount",
             "money at risk until it ends, as an exact decimal string",
         )
-        .right()
-        .spare_last()
-        .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
+        .align_right()
+        .medium_priority()
+        .with_cell(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
         Column::new("currency", "the currency of the amount")
-            .spare()
-            .shows(|row| row.saga.currency.clone().into()),
+            .low_priority()
+            .with_cell(|row| row.saga.currency.clone().into()),
         Column::new("version", "the version that the next update must match")
-            .wide()
-            .shows(|row| row.saga.version.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.saga.version.clone().into()),
         Column::new("odd", "values in its row that could not be read")
-            .shows(|row| odd_cell(&row.saga)),
+            .with_cell(|row| odd_cell(&row.saga)),
     ]
 }
 
-pub static KIND: Kind<SagaRow<()>> = Kind {
+pub static KIND: ReportKind<SagaRow<()>> = ReportKind {
     name: "sagas",
     version: 1,
     doc: "One saga; fields that its query doesn't return are null",
     columns: &columns(),
     id: "saga_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[(
         "matched",
         "number of matching sagas, including those not shown",

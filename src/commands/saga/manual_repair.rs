@@ -3,32 +3,34 @@
 use clap::Args;
 use serde_json::json;
 
-use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition, Source};
-use crate::changes::{self, OneStep};
+use super::sources::{self, SagaFlags, SagaIds, SagaSource, SagaWithDefinition};
+use crate::changes::{self, OneStepChange};
 use crate::commands::reconcile::refresh_findings;
-use crate::domain::change::{Action, ItemResult, Outcome};
-use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::finding::Finding;
-use crate::domain::saga::Definition;
-use crate::domain::saga::call::Callee;
-use crate::domain::saga::repair::{Key, ParticipantAnswer, RecordedRepair, Repair};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
+use crate::domain::finding::InvariantFinding;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::call::SagaCallee;
+use crate::domain::saga::repair::{ParticipantAnswer, RecordedRepair, RepairKey, SagaRepair};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded;
-use crate::sagas::findings::failed_compensations;
-use crate::sagas::probe::Questions;
-use crate::sagas::repair::{self, By, PAST_DEADLINE, RepairOptions, Repaired, Task, hold};
+use crate::sagas::findings::record_failed_compensations;
+use crate::sagas::probe::Prober;
+use crate::sagas::repair::{
+    self, PAST_DEADLINE, RepairInitiator, RepairOptions, RepairReport, RepairTask, hold,
+};
 use crate::session::context::Context;
-use crate::store::operator::repairs::{self, Refusal};
+use crate::store::operator::repairs::{self, RepairRefusal};
 use crate::store::operator::{approvals, findings};
-use crate::store::{ReadTx, Request, Settled};
+use crate::store::{OperationResult, OperationSpec, ReadTx};
 
 const PROBES_PER_SECOND: u32 = 10;
 /// The invariant that a repair is recorded under when no other one fits.
 const BY_HAND: &str = "by-hand";
 
 #[derive(Args, Clone, Debug)]
-pub struct ByHand {
+pub struct ManualRepairArgs {
     /// Saga id
     #[arg(value_name = "ID")]
     id: String,
@@ -42,7 +44,7 @@ pub struct ByHand {
     #[arg(long)]
     again: bool,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
 /// What the database knows about a saga before it is repaired.
@@ -57,17 +59,17 @@ struct RepairHistory {
 impl RepairHistory {
     async fn read(
         tx: &mut ReadTx<'_>,
-        definition: &Definition,
+        definition: &SagaDefinition,
         saga_id: &str,
-        repair: Repair,
+        repair: SagaRepair,
         environment: Option<&str>,
     ) -> Result<Self> {
         tx.capabilities().require_repairs()?;
         let service = tx.capabilities().service.clone();
         let ids = [saga_id.to_owned()];
 
-        let repairs = repairs::of_sagas(tx, &definition.name, Some(&ids)).await?;
-        let violated = findings::named(tx, std::slice::from_ref(&service), &[], &ids)
+        let repairs = repairs::for_sagas(tx, &definition.name, Some(&ids)).await?;
+        let violated = findings::look_up(tx, std::slice::from_ref(&service), &[], &ids)
             .await?
             .into_iter()
             .filter(|finding| finding.is_open() && finding.saga.as_ref() == Some(&definition.name))
@@ -88,7 +90,12 @@ impl RepairHistory {
     ///
     /// An open repair of the same kind comes first, then an earlier one, then the saga's open
     /// finding if it has exactly one.
-    fn choose_invariant(&self, definition: &Definition, repair: Repair, overdue: bool) -> String {
+    fn choose_invariant(
+        &self,
+        definition: &SagaDefinition,
+        repair: SagaRepair,
+        overdue: bool,
+    ) -> String {
         let same_kind = || {
             self.repairs
                 .iter()
@@ -108,14 +115,14 @@ impl RepairHistory {
     }
 }
 
-impl ByHand {
+impl ManualRepairArgs {
     /// Repairs the saga, or previews the repair.
     ///
     /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if
     /// several kinds have the id.
-    pub async fn run(self, context: &mut Context<'_>, repair: Repair) -> Result<Conclusion> {
+    pub async fn run(self, context: &mut Context<'_>, repair: SagaRepair) -> Result<Conclusion> {
         let reason = changes::reason(context, &self.change)?;
-        let step = OneStep::new(context, repair.action(), &self.change)?;
+        let step = OneStepChange::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
 
         if runs_probe_commands(&definition) && context.fleet_member().is_some() {
@@ -123,7 +130,7 @@ impl ByHand {
                 "the saga was found, but the repair was not checked because --fleet doesn't run \
                  external probe commands",
             );
-            return Ok(Previewed::ready(1).into());
+            return Ok(PreviewCounts::ready(1).into());
         }
 
         let environment = context.actor()?.environment;
@@ -142,20 +149,20 @@ impl ByHand {
 
         let overdue = definition
             .judge(&saga, context.now())
-            .is_some_and(|judgement| judgement.late());
+            .is_some_and(|judgement| judgement.is_late());
         let invariant = match &self.invariant {
             Some(invariant) => invariant.clone(),
             None => history.choose_invariant(&definition, repair, overdue),
         };
-        let task = Task {
+        let task = RepairTask {
             definition: &definition,
             saga: &saga,
             invariant: &invariant,
             repair,
-            by: By::Person { again: self.again },
+            initiator: RepairInitiator::Person { again: self.again },
         };
 
-        let mut questions = Questions::at(PROBES_PER_SECOND);
+        let mut questions = Prober::with_rate(PROBES_PER_SECOND);
         let plan = plan(context, &task, &history, &mut questions).await?;
         let is_ready = plan.result == ItemResult::Pending;
         let can_be_planned = if needs_approval && !is_ready {
@@ -195,7 +202,7 @@ impl ByHand {
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
         let definitions = self
             .sagas
-            .definitions_in_fleet(context, Some(Source::Configured))
+            .definitions_in_fleet(context, Some(SagaSource::Configured))
             .await?;
         let mut matches =
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
@@ -203,36 +210,36 @@ impl ByHand {
         match matches.sagas.len() {
             1 => Ok(matches.sagas.swap_remove(0)),
             // A query that failed may hide the saga.
-            0 if matches.status != ExitStatus::Ok => {
-                Err(Error::conflict(repair::not_one(&self.id, &[]).to_string()))
-            }
+            0 if matches.status != ExitStatus::Ok => Err(Error::conflict(
+                repair::no_unique_saga(&self.id, &[]).to_string(),
+            )),
             _ => {
                 let kinds: Vec<String> = matches
                     .sagas
                     .into_iter()
                     .map(|found| found.definition.name)
                     .collect();
-                Err(repair::not_one(&self.id, &kinds))
+                Err(repair::no_unique_saga(&self.id, &kinds))
             }
         }
     }
 }
 
-fn runs_probe_commands(definition: &Definition) -> bool {
+fn runs_probe_commands(definition: &SagaDefinition) -> bool {
     definition
         .probes
         .iter()
-        .any(|probe| matches!(probe.call.what, Callee::Command(_)))
+        .any(|probe| matches!(probe.call.callee, SagaCallee::Command(_)))
 }
 
 /// Carries out an approved repair.
 ///
 /// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then
 /// stays valid. Fails with declined (5) if the approval has been used already.
-pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
+pub async fn apply(context: &mut Context<'_>, request: &OperationSpec) -> Result<Conclusion> {
     let options: RepairOptions = recorded::options(&request.parameters)?;
     let saga_id = options.saga_id.as_str();
-    let repair = Repair::named(&options.repair).ok_or_else(|| {
+    let repair = SagaRepair::from_name(&options.repair).ok_or_else(|| {
         Error::schema(format!(
             "this version of whizbang doesn't support the repair '{}'",
             options.repair
@@ -240,32 +247,32 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
     })?;
 
     let definitions = SagaFlags::from(options.saga.as_str())
-        .definitions(context, Some(Source::Configured))
+        .definitions(context, Some(SagaSource::Configured))
         .await?;
     let mut matches = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
     let Some(mut found) = matches.sagas.pop() else {
-        return Err(repair::not_one(saga_id, &[]));
+        return Err(repair::no_unique_saga(saga_id, &[]));
     };
 
     // The approval covers this version only, so the repair does not start if the saga has changed
     // since.
     found.saga.version = options.version;
-    let task = Task {
+    let task = RepairTask {
         definition: &found.definition,
         saga: &found.saga,
         invariant: &options.invariant,
         repair,
-        by: By::Person {
+        initiator: RepairInitiator::Person {
             again: options.again,
         },
     };
 
-    let planned = Request {
+    let planned = OperationSpec {
         named: vec![saga_id.to_owned()],
         ..request.clone()
     };
     let revision = options.revision.as_deref();
-    let mut questions = Questions::at(PROBES_PER_SECOND);
+    let mut questions = Prober::with_rate(PROBES_PER_SECOND);
     let repaired = repair::run_planned(context, &task, &planned, revision, &mut questions).await?;
 
     finish(context, &found.definition, request.action, repaired).await
@@ -274,55 +281,56 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
 /// Updates the saga's findings, and reports the outcome.
 async fn finish(
     context: &mut Context<'_>,
-    definition: &Definition,
-    action: Action,
-    repaired: Repaired,
+    definition: &SagaDefinition,
+    action: ChangeAction,
+    repaired: RepairReport,
 ) -> Result<Conclusion> {
     let service = context
         .store
         .read(async |tx| Ok(tx.capabilities().service.clone()))
         .await?;
-    failed_compensations(context, definition, &service).await?;
+    record_failed_compensations(context, definition, &service).await?;
 
     if repaired.outcome.result == ItemResult::Done {
-        let saga_id = &repaired.outcome.named;
+        let saga_id = &repaired.outcome.requested_id;
         let (found, _) = context
             .store
-            .read(async |tx| findings::of_saga(tx, &definition.name, saga_id).await)
+            .read(async |tx| findings::for_saga(tx, &definition.name, saga_id).await)
             .await?;
-        if found.iter().any(Finding::is_open) {
+        if found.iter().any(InvariantFinding::is_open) {
             refresh_findings(context, definition, &service).await;
         }
     }
 
     let status = repair::status(&[repaired.outcome.result]);
-    let result = Settled {
+    let result = OperationResult {
         operation_id: repaired.operation_id,
         outcomes: vec![repaired.outcome],
     };
-    Ok(OneStep::report(context, action, &result)?.with_status(status))
+    Ok(OneStepChange::report(context, action, &result)?.with_status(status))
 }
 
 /// Predicts the outcome without changing anything.
 async fn plan(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     history: &RepairHistory,
-    questions: &mut Questions,
-) -> Result<Outcome> {
-    let key: Key = task.key(history.service.clone());
+    questions: &mut Prober,
+) -> Result<ItemOutcome> {
+    let key: RepairKey = task.key(history.service.clone());
     let replies = questions
-        .ask_all(context, task.definition, &key.saga_id)
+        .probe_all(context, task.definition, &key.saga_id)
         .await?;
     let mut refusal = task
         .call()
         .err()
-        .or_else(|| task.before(&history.repairs, key.id()).err())
+        .or_else(|| task.check_earlier_repairs(&history.repairs, key.id()).err())
         .or_else(|| task.objection(&replies));
 
     let mut messages_to_hold = 0;
-    if task.repair == Repair::Compensate && refusal.is_none() {
-        let read = async |tx: &mut ReadTx<'_>| hold::look(tx, task.definition, task.saga).await;
+    if task.repair == SagaRepair::Compensate && refusal.is_none() {
+        let read =
+            async |tx: &mut ReadTx<'_>| hold::find_pending(tx, task.definition, task.saga).await;
         match context.store.read(read).await? {
             Ok(pending) => messages_to_hold = pending.count(),
             Err(cannot_hold) => refusal = Some(cannot_hold),
@@ -330,19 +338,19 @@ async fn plan(
     }
 
     Ok(match refusal {
-        Some(Refusal { code, why }) => Outcome {
+        Some(RepairRefusal { code, why }) => ItemOutcome {
             code: Some(code.to_owned()),
-            ..Outcome::new(key.saga_id, ItemResult::Skipped, why)
+            ..ItemOutcome::new(key.saga_id, ItemResult::Skipped, why)
         },
         None => {
             let effect = describe_effect(task, messages_to_hold, &replies);
-            Outcome::new(key.saga_id, ItemResult::Pending, effect)
+            ItemOutcome::new(key.saga_id, ItemResult::Pending, effect)
         }
     })
 }
 
 fn describe_effect(
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     messages_to_hold: usize,
     replies: &[ParticipantAnswer],
 ) -> String {

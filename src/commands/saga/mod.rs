@@ -20,24 +20,24 @@ use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-pub enum Command {
+pub enum SagaCommand {
     /// Run a saga's compensation to reverse its effects
-    Compensate(compensate::Compensate),
+    Compensate(compensate::SagaCompensateArgs),
     /// List sagas, newest first
-    List(list::List),
+    List(list::SagaListArgs),
     /// Mark a saga as completed once all its effects are confirmed (needs approval)
-    Complete(complete::Complete),
+    Complete(complete::SagaCompleteArgs),
     /// Ask a saga's participants which steps took effect
-    Probe(probe::Probe),
+    Probe(probe::SagaProbeArgs),
     /// Report saga success rates, durations, delays and money at risk
-    Report(report::Report),
+    Report(report::SagaReportArgs),
     /// Show a saga's steps, messages and history
-    Show(show::Show),
+    Show(show::SagaShowArgs),
     /// List stuck sagas, longest stuck first
-    Stuck(stuck::Stuck),
+    Stuck(stuck::SagaStuckArgs),
 }
 
-impl Command {
+impl SagaCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Compensate(compensate) => compensate.run(context).await,

@@ -1,17 +1,17 @@
 //! Paging for sagas. The configured queries return them in any order, so we scan all and keep the
 //! first page.
 
-use crate::base::cursor::{Cursor, Position};
+use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Kind, Page, Summary};
+use crate::output::format::{PageInfo, ReportKind, Summary};
 use crate::output::terminal::output_failure;
-use crate::reporting::listing::PageFlags;
+use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
 /// The sort key of a saga.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct SagaSortKey {
     /// The name of the sort order.
     pub order: String,
     /// Smaller ranks come first.
@@ -21,7 +21,7 @@ pub struct Place {
     pub saga_id: String,
 }
 
-impl Position for Place {
+impl CursorKey for SagaSortKey {
     fn parts(&self) -> Vec<String> {
         vec![
             self.order.clone(),
@@ -48,22 +48,22 @@ impl Position for Place {
 /// Collects the first rows after a cursor from an unordered stream. It holds about two pages or
 /// 1,000 rows, whichever is more.
 pub struct PageCollector<R> {
-    after: Option<(Place, String)>,
+    after: Option<(SagaSortKey, String)>,
     /// See [`Context::cursor_prefix`].
     prefix: String,
     limit: u64,
-    rows: Vec<(Place, R)>,
+    rows: Vec<(SagaSortKey, R)>,
 }
 
 impl<R> PageCollector<R> {
     /// Fails if the cursor belongs to an order other than `order`.
-    pub fn new(context: &Context<'_>, flags: &PageFlags, order: &str) -> Result<Self> {
+    pub fn new(context: &Context<'_>, flags: &PageArgs, order: &str) -> Result<Self> {
         let wrong_cursor =
             |message: String| Error::usage(message).hint("use a cursor printed by this same list");
         let after = flags
             .after
             .as_ref()
-            .map(Cursor::decode::<Place>)
+            .map(PageCursor::decode::<SagaSortKey>)
             .transpose()
             .map_err(|error| wrong_cursor(error.to_string()))?;
         if let Some((place, _)) = &after
@@ -82,7 +82,7 @@ impl<R> PageCollector<R> {
         })
     }
 
-    pub fn take(&mut self, place: Place, row: R) {
+    pub fn add(&mut self, place: SagaSortKey, row: R) {
         if let Some((after, prefix)) = &self.after
             && (&place, &self.prefix) <= (after, prefix)
         {
@@ -111,7 +111,7 @@ impl<R> PageCollector<R> {
     pub fn print(
         mut self,
         context: &mut Context<'_>,
-        kind: &Kind<R>,
+        kind: &ReportKind<R>,
         summary: &Summary,
     ) -> Result<u64> {
         self.sort_and_truncate();
@@ -119,10 +119,10 @@ impl<R> PageCollector<R> {
         self.rows.truncate(self.rows_to_keep() - 1);
 
         let next = match self.rows.last() {
-            Some((last, _)) if has_more => Some(Cursor::encode(last, &self.prefix).to_string()),
+            Some((last, _)) if has_more => Some(PageCursor::encode(last, &self.prefix).to_string()),
             _ => None,
         };
-        let page = Page {
+        let page = PageInfo {
             limit: self.limit,
             count: self.rows.len() as u64,
             next,
@@ -130,14 +130,14 @@ impl<R> PageCollector<R> {
 
         let mut writer = context.console.report(kind)?;
         for (place, row) in &self.rows {
-            writer.place(place, &self.prefix);
+            writer.record_position(place, &self.prefix);
             writer.row(kind, row).map_err(output_failure)?;
         }
         writer
             .finish(Some(&page), summary)
             .map_err(output_failure)?;
 
-        context.console.offer_next(&page);
+        context.console.offer_next_page(&page);
         if let Some((first, _)) = self.rows.first() {
             let show = command!("saga show {}", quote(&first.saga_id));
             context.next_step("show the first saga", &show);

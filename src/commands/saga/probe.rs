@@ -4,17 +4,17 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
-use crate::domain::saga::Definition;
-use crate::domain::saga::call::Answer;
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::call::ProbeAnswer;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::flags::ids::status_of_shown;
-use crate::output::format::{Column, Kind, Shape, Summary};
-use crate::sagas::probe::{Questions, Reply};
+use crate::flags::ids::lookup_status;
+use crate::output::format::{Column, ReportKind, ReportShape, Summary};
+use crate::sagas::probe::{ProbeReply, Prober};
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Probe {
+pub struct SagaProbeArgs {
     #[command(flatten)]
     ids: SagaIds,
     #[command(flatten)]
@@ -27,23 +27,23 @@ pub struct Probe {
     rate: u32,
 }
 
-impl Probe {
+impl SagaProbeArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self
             .sagas
-            .definitions(context, Some(sources::Source::Configured))
+            .definitions(context, Some(sources::SagaSource::Configured))
             .await?;
         self.check_probe_names(&definitions)?;
 
         let matches = sources::find(context, &definitions, &self.ids).await?;
-        let mut questions = Questions::at(self.rate);
+        let mut questions = Prober::with_rate(self.rate);
         let mut rows = Vec::new();
         for SagaWithDefinition { definition, saga } in &matches.sagas {
             for probe in &definition.probes {
                 if !self.probes.is_empty() && !self.probes.contains(&probe.name) {
                     continue;
                 }
-                let reply = questions.ask(context, probe, &saga.saga_id).await?;
+                let reply = questions.probe(context, probe, &saga.saga_id).await?;
                 rows.push(ProbeRow {
                     kind: definition.name.clone(),
                     saga_id: saga.saga_id.clone(),
@@ -61,11 +61,11 @@ impl Probe {
         }
         let any_found = !matches.sagas.is_empty();
         let any_unknown = !matches.unknown_ids.is_empty();
-        Ok(status_of_shown(shown, any_found, any_unknown))
+        Ok(lookup_status(shown, any_found, any_unknown))
     }
 
     /// Fails if `--probe` names a probe that isn't configured, or if none is configured.
-    fn check_probe_names(&self, definitions: &[Definition]) -> Result<()> {
+    fn check_probe_names(&self, definitions: &[SagaDefinition]) -> Result<()> {
         let configured: Vec<&String> = definitions
             .iter()
             .flat_map(|definition| &definition.probes)
@@ -97,12 +97,12 @@ fn summary(rows: &[ProbeRow]) -> Summary {
     summary
 }
 
-fn summary_key(answer: &Answer) -> &'static str {
+fn summary_key(answer: &ProbeAnswer) -> &'static str {
     match answer {
-        Answer::Durable { .. } => "durable",
-        Answer::NotDurable => "not_durable",
-        Answer::Repeated => "repeated",
-        Answer::Unknown(_) => "unknown",
+        ProbeAnswer::Durable { .. } => "durable",
+        ProbeAnswer::NotDurable => "not_durable",
+        ProbeAnswer::Repeated => "repeated",
+        ProbeAnswer::Unknown(_) => "unknown",
     }
 }
 
@@ -110,38 +110,38 @@ pub struct ProbeRow {
     kind: String,
     saga_id: String,
     probe: String,
-    reply: Reply,
+    reply: ProbeReply,
 }
 
-pub static KIND: Kind<ProbeRow> = Kind {
+pub static KIND: ReportKind<ProbeRow> = ReportKind {
     name: "saga-probes",
     version: 1,
     doc: "One participant's answer about one saga",
     columns: &[
         Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
-            .shows(|row| row.kind.clone().into()),
+            .with_cell(|row| row.kind.clone().into()),
         Column::new("saga_id", "its id")
-            .whole()
-            .shows(|row| row.saga_id.clone().into()),
-        Column::new("probe", "the probe that was run").shows(|row| row.probe.clone().into()),
+            .no_truncate()
+            .with_cell(|row| row.saga_id.clone().into()),
+        Column::new("probe", "the probe that was run").with_cell(|row| row.probe.clone().into()),
         Column::new(
             "answer",
             "durable (the effect exists), not-durable (it doesn't), repeated (it exists more than \
              once) or unknown",
         )
-        .shows(|row| row.reply.answer.name().into()),
+        .with_cell(|row| row.reply.answer.name().into()),
         Column::new("took", "how long the probe took")
-            .right()
-            .shows(|row| row.reply.took.into()),
+            .align_right()
+            .with_cell(|row| row.reply.took.into()),
         Column::new("details", "additional data from the participant, as JSON")
-            .wide()
-            .shows(|row| row.reply.details.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.reply.details.clone().into()),
         Column::new("why", "why the answer is unknown")
-            .whole()
-            .shows(|row| row.reply.answer.why().into()),
+            .no_truncate()
+            .with_cell(|row| row.reply.answer.why().into()),
     ],
     id: "saga_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("durable", "probes that found the effect"),
         ("not_durable", "probes that did not find the effect"),

@@ -7,16 +7,16 @@ use clap::{Args, ValueEnum};
 
 use super::sources::{self, SagaFlags};
 use crate::base::instant::Instant;
-use crate::domain::saga::report::{Money, Period, Tally};
-use crate::domain::saga::{Saga, Standing};
+use crate::domain::saga::report::{MoneyAtRisk, ReportPeriod, SagaStatistics};
+use crate::domain::saga::{Saga, SagaStatus};
 use crate::error::{ExitStatus, Result};
-use crate::flags::time::bound;
-use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
+use crate::flags::time::parse_bound;
+use crate::output::format::{Cell, Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::reporting::histogram::ratio;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Report {
+pub struct SagaReportArgs {
     #[command(flatten)]
     sagas: SagaFlags,
     /// Exclude sagas that ended before this time; unfinished sagas are always counted
@@ -24,12 +24,12 @@ pub struct Report {
     since: Option<String>,
     /// Also group sagas by start time: hour, day or week
     #[arg(long, value_enum, value_name = "PERIOD")]
-    by: Option<By>,
+    by: Option<PeriodLength>,
 }
 
 /// A length of the periods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum By {
+enum PeriodLength {
     /// Hours
     Hour,
     /// Days, in UTC
@@ -38,37 +38,37 @@ enum By {
     Week,
 }
 
-impl By {
-    const fn period(self) -> Period {
+impl PeriodLength {
+    const fn period(self) -> ReportPeriod {
         match self {
-            Self::Hour => Period::Hour,
-            Self::Day => Period::Day,
-            Self::Week => Period::Week,
+            Self::Hour => ReportPeriod::Hour,
+            Self::Day => ReportPeriod::Day,
+            Self::Week => ReportPeriod::Week,
         }
     }
 }
 
 #[derive(Default)]
 struct KindTallies {
-    all: Tally,
-    periods: BTreeMap<Option<Instant>, Tally>,
+    all: SagaStatistics,
+    periods: BTreeMap<Option<Instant>, SagaStatistics>,
 }
 
-impl Report {
+impl SagaReportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context, None).await?;
-        let since = bound("--since", self.since.clone())?;
+        let since = parse_bound("--since", self.since.clone())?;
 
         let mut by_kind: BTreeMap<String, KindTallies> = BTreeMap::new();
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let tallies = by_kind.entry(definition.name.clone()).or_default();
-            let since = since.as_ref().map(|since| since.fix(now));
-            if !is_counted(&saga, definition.standing(&saga), since) {
+            let since = since.as_ref().map(|since| since.resolve(now));
+            if !is_counted(&saga, definition.status(&saga), since) {
                 return;
             }
 
             if let Some(by) = self.by {
-                let period = saga.started_at.and_then(|time| by.period().of(time));
+                let period = saga.started_at.and_then(|time| by.period().start_of(time));
                 let tally = tallies.periods.entry(period).or_default();
                 tally.add(definition, &saga, now);
             }
@@ -105,7 +105,7 @@ impl Report {
 /// Leaves out only sagas that are known to have ended before `since`.
 ///
 /// Unfinished sagas always count, because the oldest of them matter most.
-fn is_counted(saga: &Saga, standing: Standing, since: Option<Instant>) -> bool {
+fn is_counted(saga: &Saga, standing: SagaStatus, since: Option<Instant>) -> bool {
     let ended_before = since
         .zip(saga.updated_at)
         .is_some_and(|(since, ended_at)| ended_at < since);
@@ -114,31 +114,31 @@ fn is_counted(saga: &Saga, standing: Standing, since: Option<Instant>) -> bool {
 
 pub struct KindRow {
     kind: String,
-    figures: Figures,
+    figures: SagaFigures,
     /// `None` without `--by`, which is not the same as having no periods.
     periods: Option<Vec<PeriodRow>>,
 }
 
 impl KindRow {
-    fn period_rows(&self) -> Option<Rows> {
-        Some(Rows::of(PERIODS, self.periods.as_ref()?))
+    fn period_rows(&self) -> Option<NestedRows> {
+        Some(NestedRows::new(PERIODS, self.periods.as_ref()?))
     }
 }
 
 struct PeriodRow {
     from: Option<Instant>,
-    figures: Figures,
+    figures: SagaFigures,
 }
 
 /// A finished tally with its percentiles.
-struct Figures {
-    tally: Tally,
+struct SagaFigures {
+    tally: SagaStatistics,
     median: Option<Duration>,
     p95: Option<Duration>,
 }
 
-impl From<Tally> for Figures {
-    fn from(mut tally: Tally) -> Self {
+impl From<SagaStatistics> for SagaFigures {
+    fn from(mut tally: SagaStatistics) -> Self {
         Self {
             median: tally.percentile(50),
             p95: tally.percentile(95),
@@ -147,9 +147,9 @@ impl From<Tally> for Figures {
     }
 }
 
-impl Figures {
+impl SagaFigures {
     fn ended(&self) -> i64 {
-        Standing::ALL
+        SagaStatus::ALL
             .into_iter()
             .filter(|standing| standing.terminal() == Some(true))
             .map(|standing| self.tally.count(standing))
@@ -170,14 +170,14 @@ impl Figures {
 }
 
 /// The total, if the amount of any saga is known.
-fn known_amount(money: &Money) -> Option<String> {
+fn known_amount(money: &MoneyAtRisk) -> Option<String> {
     if money.sagas <= 0 {
         return None;
     }
     money.amount.map(|amount| amount.to_string())
 }
 
-fn describe_sum(currency: Option<&str>, money: &Money) -> String {
+fn describe_sum(currency: Option<&str>, money: &MoneyAtRisk) -> String {
     let amount = known_amount(money).unwrap_or_else(|| "unknown".to_owned());
     format!("{amount} {}", currency.unwrap_or("of no currency"))
 }
@@ -188,87 +188,87 @@ macro_rules! figures {
         [
             $first,
             Column::new("sagas", "number of sagas")
-                .right()
-                .shows(|row| row.figures.tally.total().into()),
+                .align_right()
+                .with_cell(|row| row.figures.tally.total().into()),
             Column::new("running", "sagas that are running")
-                .right()
-                .shows(|row| row.figures.tally.count(Standing::Running).into()),
+                .align_right()
+                .with_cell(|row| row.figures.tally.count(SagaStatus::Running).into()),
             Column::new("compensating", "sagas being compensated")
-                .right()
-                .spare()
-                .shows(|row| row.figures.tally.count(Standing::Compensating).into()),
+                .align_right()
+                .low_priority()
+                .with_cell(|row| row.figures.tally.count(SagaStatus::Compensating).into()),
             Column::new("compensation_failed", "sagas whose compensation failed")
-                .right()
-                .spare_last()
-                .shows(|row| row.figures.tally.count(Standing::CompensationFailed).into()),
+                .align_right()
+                .medium_priority()
+                .with_cell(|row| row.figures.tally.count(SagaStatus::CompensationFailed).into()),
             Column::new("ended", "sagas that have ended")
-                .right()
-                .spare()
-                .shows(|row| row.figures.ended().into()),
+                .align_right()
+                .low_priority()
+                .with_cell(|row| row.figures.ended().into()),
             Column::new("succeeded", "sagas that ended successfully")
-                .right()
-                .spare_last()
-                .shows(|row| row.figures.tally.count(Standing::Succeeded).into()),
+                .align_right()
+                .medium_priority()
+                .with_cell(|row| row.figures.tally.count(SagaStatus::Succeeded).into()),
             Column::new("failed", "sagas that ended unsuccessfully")
-                .right()
-                .spare_last()
-                .shows(|row| row.figures.tally.count(Standing::Failed).into()),
+                .align_right()
+                .medium_priority()
+                .with_cell(|row| row.figures.tally.count(SagaStatus::Failed).into()),
             Column::new(
                 "success_rate",
                 "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or \
                  some outcomes are unknown",
             )
-            .right()
-            .shows(|row| row.figures.success_rate().map(Cell::Share).into()),
+            .align_right()
+            .with_cell(|row| row.figures.success_rate().map(Cell::Share).into()),
             Column::new("median_time", "median duration of ended sagas, from start to updated_at")
-                .right()
-                .shows(|row| row.figures.median.into()),
+                .align_right()
+                .with_cell(|row| row.figures.median.into()),
             Column::new("p95_time", "95th percentile duration of ended sagas")
-                .right()
-                .shows(|row| row.figures.p95.into()),
+                .align_right()
+                .with_cell(|row| row.figures.p95.into()),
             Column::new(
                 "past_sla",
                 "sagas stuck past their deadline or SLA; \
                  excludes late sagas that are still making progress",
             )
-            .right()
-            .shows(|row| row.figures.tally.late.into()),
+            .align_right()
+            .with_cell(|row| row.figures.tally.late.into()),
             Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays")
-                .right()
-                .spare()
-                .shows(|row| row.figures.tally.late_unknown.into()),
+                .align_right()
+                .low_priority()
+                .with_cell(|row| row.figures.tally.late_unknown.into()),
             Column::new("untimed", "ended sagas with an unknown duration")
-                .right()
-                .spare()
-                .shows(|row| row.figures.tally.untimed.into()),
+                .align_right()
+                .low_priority()
+                .with_cell(|row| row.figures.tally.untimed.into()),
             Column::new("unknown", "sagas that may or may not have ended")
-                .right()
-                .spare()
-                .shows(|row| row.figures.tally.count(Standing::Unknown).into()),
+                .align_right()
+                .low_priority()
+                .with_cell(|row| row.figures.tally.count(SagaStatus::Unknown).into()),
             $($last),+
         ]
     };
 }
 
-const AT_RISK: &[Field<(Option<String>, Money)>] = &[
+const AT_RISK: &[Field<(Option<String>, MoneyAtRisk)>] = &[
     Column::new("currency", "the currency; null if the row has none")
-        .shows(|(currency, _)| currency.clone().into()),
+        .with_cell(|(currency, _)| currency.clone().into()),
     Column::new(
         "amount",
         "total for this currency, as an exact decimal string; null if no amount is known or the \
          total exceeds 38 digits",
     )
-    .right()
-    .shows(|(_, money)| known_amount(money).into()),
+    .align_right()
+    .with_cell(|(_, money)| known_amount(money).into()),
     Column::new("sagas", "sagas whose amount is in the sum")
-        .right()
-        .shows(|(_, money)| money.sagas.into()),
+        .align_right()
+        .with_cell(|(_, money)| money.sagas.into()),
     Column::new(
         "unknown",
         "sagas excluded from the total because their amount is unknown",
     )
-    .right()
-    .shows(|(_, money)| money.unknown.into()),
+    .align_right()
+    .with_cell(|(_, money)| money.unknown.into()),
 ];
 
 const PERIODS: &[Field<PeriodRow>] = &figures!(
@@ -276,32 +276,32 @@ const PERIODS: &[Field<PeriodRow>] = &figures!(
         "from",
         "start of the period in which the sagas started; null if unknown"
     )
-    .shows(|row| row.from.into()),
+    .with_cell(|row| row.from.into()),
     Column::new("at_risk", "total amount in unfinished sagas, by currency")
-        .shows(|row| row.figures.sums_at_risk().into()),
+        .with_cell(|row| row.figures.sums_at_risk().into()),
 );
 
-pub static KIND: Kind<KindRow> = Kind {
+pub static KIND: ReportKind<KindRow> = ReportKind {
     name: "saga-report",
     version: 1,
     doc: "Statistics for one kind of saga",
     columns: &figures!(
         Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
-            .shows(|row| row.kind.clone().into()),
+            .with_cell(|row| row.kind.clone().into()),
         Column::nested(
             "at_risk",
             "total amount in unfinished sagas, by currency",
             &AT_RISK
         )
-        .shows(|row| Rows::of(AT_RISK, row.figures.tally.at_risk.clone()).into()),
+        .with_cell(|row| NestedRows::new(AT_RISK, row.figures.tally.at_risk.clone()).into()),
         Column::nested(
             "periods",
             "the same statistics per period, with --by",
             &PERIODS
         )
-        .shows(|row| row.period_rows().into()),
+        .with_cell(|row| row.period_rows().into()),
     ),
     id: "saga",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -5,32 +5,32 @@ use clap::Args;
 use super::list::{self, SagaRow};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use super::timeline;
-use crate::domain::saga::library::{self, Progress};
-use crate::domain::saga::steps::{Completion, Step};
-use crate::domain::saga::stuck::Judgement;
-use crate::domain::saga::{Definition, Saga, Standing};
+use crate::domain::saga::library::{self, SagaItemCounts};
+use crate::domain::saga::steps::{SagaCompletion, SagaStep};
+use crate::domain::saga::stuck::SagaJudgement;
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
 use crate::error::{ExitStatus, Result};
-use crate::flags::ids::status_of_shown;
-use crate::invocation::suggest::{Command, command, quote};
-use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::flags::ids::lookup_status;
+use crate::invocation::suggest::{SuggestedCommand, command, quote};
+use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::operator::{findings, repairs};
-use crate::store::service::sagas::library::{Item, Tables};
-use crate::store::service::sagas::messages::Items;
+use crate::store::service::sagas::library::{LibrarySagaItem, SagaTables};
+use crate::store::service::sagas::messages::SagaItemScope;
 use crate::store::service::{sagas, streams};
 
 const ITEMS_PER_STATE: i64 = 10;
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct SagaShowArgs {
     #[command(flatten)]
     ids: SagaIds,
     #[command(flatten)]
     sagas: SagaFlags,
 }
 
-impl Show {
+impl SagaShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context, None).await?;
         let matches = sources::find(context, &definitions, &self.ids).await?;
@@ -64,17 +64,17 @@ impl Show {
         }
         let any_found = !rows.is_empty();
         let any_unknown = !matches.unknown_ids.is_empty();
-        Ok(status_of_shown(shown, any_found, any_unknown))
+        Ok(lookup_status(shown, any_found, any_unknown))
     }
 }
 
 /// Suggests a command for an unfinished saga: retry a failed compensation, or ask the participants.
 fn next_step(
     SagaWithDefinition { definition, saga }: &SagaWithDefinition,
-) -> Option<(&'static str, Command)> {
+) -> Option<(&'static str, SuggestedCommand)> {
     let id = quote(&saga.saga_id);
-    match definition.standing(saga) {
-        Standing::CompensationFailed if definition.compensate.is_some() => Some((
+    match definition.status(saga) {
+        SagaStatus::CompensationFailed if definition.compensate.is_some() => Some((
             "retry the compensation",
             command!("saga compensate {id} --again"),
         )),
@@ -93,7 +93,7 @@ async fn load(
         mut saga,
     }: SagaWithDefinition,
     notes: &mut Vec<String>,
-) -> Result<(SagaRow<Details>, bool)> {
+) -> Result<(SagaRow<SagaDetails>, bool)> {
     let mut is_complete = true;
     let steps = context
         .store
@@ -109,16 +109,16 @@ async fn load(
         Err(error) => return Err(error),
     };
 
-    let mut entries = timeline::of_row(&saga);
-    entries.extend(timeline::of_steps(steps.as_deref().unwrap_or_default()));
+    let mut entries = timeline::row_entries(&saga);
+    entries.extend(timeline::step_entries(steps.as_deref().unwrap_or_default()));
     entries.extend(recorded_entries(context, &definition, &saga).await?);
     entries.extend(message_entries(context, &definition, &saga, notes).await?);
 
-    let standing = definition.standing(&saga);
+    let standing = definition.status(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let mut items = None;
     let mut next = None;
-    if definition.is_of_library() {
+    if definition.is_library_saga() {
         items = Some(load_items(context, &mut saga, notes).await?);
         if !judgement.reasons.is_empty() {
             next = Some(library::next_step(&saga));
@@ -126,14 +126,14 @@ async fn load(
     }
 
     for step in steps.iter().flatten() {
-        saga.odd.extend(step.odd.clone());
+        saga.problems.extend(step.problems.clone());
     }
-    let details = Details {
+    let details = SagaDetails {
         judgement,
         next,
         completion: steps
             .as_ref()
-            .map(|steps| Completion::of(&definition.expected_steps, steps)),
+            .map(|steps| SagaCompletion::from_steps(&definition.expected_steps, steps)),
         steps,
         items,
         timeline: timeline::sorted(entries),
@@ -150,31 +150,31 @@ async fn load(
 /// The timeline entries of the saga's findings and repairs.
 async fn recorded_entries(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     saga: &Saga,
-) -> Result<Vec<timeline::Entry>> {
+) -> Result<Vec<timeline::SagaTimelineEntry>> {
     let (findings, changes) = context
         .store
-        .read(async |tx| findings::of_saga(tx, &definition.name, &saga.saga_id).await)
+        .read(async |tx| findings::for_saga(tx, &definition.name, &saga.saga_id).await)
         .await?;
     let ids = [saga.saga_id.clone()];
     let repairs = context
         .store
-        .read(async |tx| repairs::of_sagas(tx, &definition.name, Some(&ids)).await)
+        .read(async |tx| repairs::for_sagas(tx, &definition.name, Some(&ids)).await)
         .await?;
 
-    let mut entries = timeline::of_findings(&findings, changes);
-    entries.extend(timeline::of_repairs(&repairs));
+    let mut entries = timeline::finding_entries(&findings, changes);
+    entries.extend(timeline::repair_entries(&repairs));
     Ok(entries)
 }
 
 /// The timeline entries of the saga's messages. `notes` gets what could not be found.
 async fn message_entries(
     context: &mut Context<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     saga: &Saga,
     notes: &mut Vec<String>,
-) -> Result<Vec<timeline::Entry>> {
+) -> Result<Vec<timeline::SagaTimelineEntry>> {
     let Some(location) = &definition.messages else {
         notes.push(format!(
             "can't find the saga's messages because [saga.{}] has no `messages` setting; \
@@ -186,7 +186,8 @@ async fn message_entries(
 
     let read = async |tx: &mut ReadTx<'_>| {
         let circumstances = streams::circumstances(tx).await?;
-        let messages = sagas::messages::of(tx, location, saga, Items::FirstInTrouble).await?;
+        let messages =
+            sagas::messages::for_saga(tx, location, saga, SagaItemScope::FirstInTrouble).await?;
         Ok((messages, circumstances))
     };
     let (messages, circumstances) = context.store.read(read).await?;
@@ -194,8 +195,12 @@ async fn message_entries(
         notes.push(format!("{} is shown without {what}", saga.saga_id));
     }
 
-    let is_running = definition.standing(saga) == Standing::Running;
-    Ok(timeline::of_messages(&messages, &circumstances, is_running))
+    let is_running = definition.status(saga) == SagaStatus::Running;
+    Ok(timeline::message_entries(
+        &messages,
+        &circumstances,
+        is_running,
+    ))
 }
 
 /// Returns a library saga's first unfinished and failed items, and updates its progress.
@@ -203,9 +208,9 @@ async fn load_items(
     context: &mut Context<'_>,
     saga: &mut Saga,
     notes: &mut Vec<String>,
-) -> Result<Vec<Item>> {
+) -> Result<Vec<LibrarySagaItem>> {
     let read = async |tx: &mut ReadTx<'_>| {
-        let tables = Tables::required(tx).await?;
+        let tables = SagaTables::required(tx).await?;
         tables.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
     };
     let mut items = context.store.read(read).await?;
@@ -229,15 +234,15 @@ async fn load_items(
 
 /// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps
 /// such rows.
-fn progress(saga: &Saga, items: &[Item]) -> Progress {
-    let documented = Progress::of(&saga.more);
+fn progress(saga: &Saga, items: &[LibrarySagaItem]) -> SagaItemCounts {
+    let documented = SagaItemCounts::from_row(&saga.other_columns);
     if items.is_empty() {
         return documented;
     }
 
     let first = |state: &str| items.iter().find(|item| item.state == state);
     let count = |state| first(state).map_or(0, |item| item.in_state);
-    Progress {
+    SagaItemCounts {
         total: documented.total,
         done: count("completed"),
         failed: count("failed"),
@@ -248,7 +253,7 @@ fn progress(saga: &Saga, items: &[Item]) -> Progress {
 }
 
 /// Explains why the saga is stuck, and which tests could not be run.
-fn why_stuck(judgement: &Judgement) -> Vec<String> {
+fn why_stuck(judgement: &SagaJudgement) -> Vec<String> {
     let mut lines = Vec::new();
     for reason in &judgement.reasons {
         lines.push(format!("{}: {}", reason.test.name(), reason.why));
@@ -262,21 +267,21 @@ fn why_stuck(judgement: &Judgement) -> Vec<String> {
     lines
 }
 
-pub struct Details {
-    judgement: Judgement,
+pub struct SagaDetails {
+    judgement: SagaJudgement,
     next: Option<&'static str>,
-    completion: Option<Completion>,
-    steps: Option<Vec<Step>>,
-    items: Option<Vec<Item>>,
-    timeline: Vec<timeline::Entry>,
+    completion: Option<SagaCompletion>,
+    steps: Option<Vec<SagaStep>>,
+    items: Option<Vec<LibrarySagaItem>>,
+    timeline: Vec<timeline::SagaTimelineEntry>,
 }
 
-impl Details {
+impl SagaDetails {
     fn completion_sentence(&self) -> Option<String> {
         self.completion.as_ref()?.sentence()
     }
 
-    fn problem_rows(&self) -> Option<Rows> {
+    fn problem_rows(&self) -> Option<NestedRows> {
         let problems: Vec<_> = self
             .timeline
             .iter()
@@ -285,81 +290,81 @@ impl Details {
         if problems.is_empty() {
             return None;
         }
-        Some(Rows::of(timeline::PROBLEMS, problems))
+        Some(NestedRows::new(timeline::PROBLEMS, problems))
     }
 
-    fn item_rows(&self) -> Option<Rows> {
-        Some(Rows::of(ITEMS, self.items.as_ref()?))
+    fn item_rows(&self) -> Option<NestedRows> {
+        Some(NestedRows::new(ITEMS, self.items.as_ref()?))
     }
 
-    fn step_rows(&self) -> Option<Rows> {
-        Some(Rows::of(STEPS, self.steps.as_ref()?))
+    fn step_rows(&self) -> Option<NestedRows> {
+        Some(NestedRows::new(STEPS, self.steps.as_ref()?))
     }
 }
 
-const STEPS: &[Field<Step>] = &[
-    Column::new("step", "step name").shows(|step| step.name.clone().into()),
-    Column::new("done", "whether it is done; null if unknown").shows(|step| step.done.into()),
+const STEPS: &[Field<SagaStep>] = &[
+    Column::new("step", "step name").with_cell(|step| step.name.clone().into()),
+    Column::new("done", "whether it is done; null if unknown").with_cell(|step| step.done.into()),
     Column::new("state", "its state, as named by the service")
-        .shows(|step| step.state.clone().into()),
-    Column::new("at", "when it reached this state").shows(|step| step.at.into()),
+        .with_cell(|step| step.state.clone().into()),
+    Column::new("at", "when it reached this state").with_cell(|step| step.at.into()),
 ];
 
-const ITEMS: &[Field<Item>] = &[
-    Column::new("item", "its identifier").shows(|item| item.identifier.clone().into()),
-    Column::new("state", "pending, running or failed").shows(|item| item.state.clone().into()),
-    Column::new("since", "when it last changed").shows(|item| item.since.into()),
+const ITEMS: &[Field<LibrarySagaItem>] = &[
+    Column::new("item", "its identifier").with_cell(|item| item.identifier.clone().into()),
+    Column::new("state", "pending, running or failed").with_cell(|item| item.state.clone().into()),
+    Column::new("since", "when it last changed").with_cell(|item| item.since.into()),
     Column::new("stream_id", "its stream")
-        .wide()
-        .shows(|item| item.stream_id.into()),
+        .wide_only()
+        .with_cell(|item| item.stream_id.into()),
     Column::new("error", "its error, redacted")
-        .below()
-        .shows(|item| item.error.clone().into()),
+        .overflow_below()
+        .with_cell(|item| item.error.clone().into()),
 ];
 
 /// The columns that follow those of `saga list`.
-const DETAILS: [Field<SagaRow<Details>>; 7] = [
+const DETAILS: [Field<SagaRow<SagaDetails>>; 7] = [
     Column::new(
         "stuck",
         "why it is stuck, and which tests could not run; empty if it has ended",
     )
-    .lead()
-    .shows(|row| why_stuck(&row.details.judgement).into()),
+    .leading()
+    .with_cell(|row| why_stuck(&row.details.judgement).into()),
     Column::new("next", "recommended action (stuck library sagas only)")
-        .lead()
-        .labelled("What to do")
-        .shows(|row| row.details.next.into()),
+        .leading()
+        .with_label("What to do")
+        .with_cell(|row| row.details.next.into()),
     Column::new("completion", "which steps are done, and which are missing")
-        .shows(|row| row.details.completion_sentence().into()),
+        .with_cell(|row| row.details.completion_sentence().into()),
     Column::nested(
         "problems",
         "its unrecovered dead letters and blocking messages, including those of its items",
         &timeline::PROBLEMS,
     )
-    .shows(|row| row.details.problem_rows().into()),
+    .with_cell(|row| row.details.problem_rows().into()),
     Column::nested(
         "items",
         "its first unfinished and failed items (library sagas only)",
         &ITEMS,
     )
-    .shows(|row| row.details.item_rows().into()),
+    .with_cell(|row| row.details.item_rows().into()),
     Column::nested(
         "steps",
         "its steps, as returned by the configured query",
         &STEPS,
     )
-    .shows(|row| row.details.step_rows().into()),
+    .with_cell(|row| row.details.step_rows().into()),
     Column::nested(
         "timeline",
         "its history, oldest first: its row, steps, messages, findings and repairs",
         &timeline::COLUMNS,
     )
-    .shows(|row| Rows::of(timeline::COLUMNS, &row.details.timeline).into()),
+    .with_cell(|row| NestedRows::new(timeline::COLUMNS, &row.details.timeline).into()),
 ];
 
 /// Concatenates the two arrays of columns. Iterators aren't available in a `const fn`.
-const fn columns() -> [Field<SagaRow<Details>>; 19] {
-    let common = list::columns::<Details>();
+const fn columns() -> [Field<SagaRow<SagaDetails>>; 19] {
+    let common = list::columns::<SagaDetails>();
     let mut columns = [common[0]; 19];
     let mut index = 0;
     while index < columns.len() {
@@ -373,12 +378,12 @@ const fn columns() -> [Field<SagaRow<Details>>; 19] {
     columns
 }
 
-pub static KIND: Kind<SagaRow<Details>> = Kind {
+pub static KIND: ReportKind<SagaRow<SagaDetails>> = ReportKind {
     name: "saga",
     version: 1,
     doc: "One saga with its steps and history",
     columns: &columns(),
     id: "saga_id",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[],
 };

@@ -6,10 +6,10 @@ use clap::{Args, ValueEnum};
 
 use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::domain::saga::{Definition, Saga};
+use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::ids::text_of;
-use crate::input::ids::{Entry, entries};
+use crate::flags::ids::open_id_source;
+use crate::input::ids::{IdEntry, for_each_entry};
 use crate::session::context::Context;
 use crate::store::service::sagas::{self, library};
 
@@ -30,7 +30,7 @@ impl From<&str> for SagaFlags {
 
 /// Where a kind of saga is defined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Source {
+pub enum SagaSource {
     /// In the configuration file
     Configured,
     /// Defined by Whizbang.Sagas, not in the config file
@@ -43,11 +43,12 @@ impl SagaFlags {
     pub async fn definitions(
         &self,
         context: &mut Context<'_>,
-        only: Option<Source>,
-    ) -> Result<Vec<Definition>> {
+        only: Option<SagaSource>,
+    ) -> Result<Vec<SagaDefinition>> {
         let available = self.available(context, only).await?;
-        let has_library = only != Some(Source::Configured) && context.settings.library_sagas.value;
-        if available.is_empty() && only != Some(Source::Library) {
+        let has_library =
+            only != Some(SagaSource::Configured) && context.settings.library_sagas.value;
+        if available.is_empty() && only != Some(SagaSource::Library) {
             return Err(no_sagas(context, has_library));
         }
 
@@ -76,8 +77,8 @@ impl SagaFlags {
     pub async fn definitions_in_fleet(
         &self,
         context: &mut Context<'_>,
-        only: Option<Source>,
-    ) -> Result<Vec<Definition>> {
+        only: Option<SagaSource>,
+    ) -> Result<Vec<SagaDefinition>> {
         if context.fleet_member().is_none() {
             return self.definitions(context, only).await;
         }
@@ -92,7 +93,7 @@ impl SagaFlags {
     }
 
     /// Keeps the kinds that `--saga` names, if it names any.
-    fn select(&self, mut definitions: Vec<Definition>) -> Vec<Definition> {
+    fn select(&self, mut definitions: Vec<SagaDefinition>) -> Vec<SagaDefinition> {
         definitions
             .retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
         definitions
@@ -102,12 +103,12 @@ impl SagaFlags {
     async fn available(
         &self,
         context: &mut Context<'_>,
-        only: Option<Source>,
-    ) -> Result<Vec<Definition>> {
+        only: Option<SagaSource>,
+    ) -> Result<Vec<SagaDefinition>> {
         let configured = context
             .settings
             .sagas
-            .known("which sagas there are")?
+            .require("which sagas there are")?
             .value
             .clone();
         let is_configured =
@@ -116,7 +117,7 @@ impl SagaFlags {
 
         let mut from_library = Vec::new();
         if context.settings.library_sagas.value
-            && only != Some(Source::Configured)
+            && only != Some(SagaSource::Configured)
             && !all_are_configured
         {
             let library = context
@@ -137,7 +138,7 @@ impl SagaFlags {
             }
         }
 
-        if only == Some(Source::Library) {
+        if only == Some(SagaSource::Library) {
             return Ok(from_library);
         }
         Ok(configured.into_iter().chain(from_library).collect())
@@ -164,7 +165,7 @@ fn no_sagas(context: &Context<'_>, has_library: bool) -> Error {
 }
 
 /// Notes how many sagas have values that cannot be read.
-pub fn note_odd(context: &mut Context<'_>, count: u64) {
+pub fn note_unreadable(context: &mut Context<'_>, count: u64) {
     if count > 0 {
         context.console.note(&format!(
             "{} unreadable values; see the `odd` column",
@@ -180,10 +181,10 @@ pub fn note_odd(context: &mut Context<'_>, count: u64) {
 /// first error is returned.
 pub async fn each(
     context: &mut Context<'_>,
-    definitions: &[Definition],
-    mut visit: impl FnMut(&Definition, Saga, Instant),
+    definitions: &[SagaDefinition],
+    mut visit: impl FnMut(&SagaDefinition, Saga, Instant),
 ) -> Result<ExitStatus> {
-    let fixed_now = context.clock_is_given.then(|| context.now());
+    let fixed_now = context.clock_is_fixed.then(|| context.now());
     let mut failed = Vec::new();
     for definition in definitions {
         let read = context
@@ -207,7 +208,7 @@ pub async fn each(
 /// Warns about failed queries and picks the exit code.
 fn report_failed_queries(
     context: &mut Context<'_>,
-    definitions: &[Definition],
+    definitions: &[SagaDefinition],
     mut failed: Vec<Error>,
 ) -> Result<ExitStatus> {
     context.adopt_server_clock();
@@ -265,10 +266,10 @@ impl SagaIds {
         for id in &self.ids {
             if id != "-" {
                 add(id);
-            } else if let Some((name, text)) = text_of(id, context.console)? {
-                entries(name, text, &["saga_id", "id"], |line, entry| match entry {
-                    Entry::Text(text) => add(unquoted(text)),
-                    Entry::Nameless => lines_without_id.push(line),
+            } else if let Some((name, text)) = open_id_source(id, context.console)? {
+                for_each_entry(name, text, &["saga_id", "id"], |line, entry| match entry {
+                    IdEntry::Text(text) => add(unquoted(text)),
+                    IdEntry::NoId => lines_without_id.push(line),
                 })?;
             }
         }
@@ -281,7 +282,7 @@ impl SagaIds {
 }
 
 pub struct SagaWithDefinition {
-    pub definition: Definition,
+    pub definition: SagaDefinition,
     pub saga: Saga,
 }
 
@@ -298,7 +299,7 @@ pub struct SagaMatches {
 /// Looks up sagas by id, in every kind.
 pub async fn find(
     context: &mut Context<'_>,
-    definitions: &[Definition],
+    definitions: &[SagaDefinition],
     ids: &SagaIds,
 ) -> Result<SagaMatches> {
     let mut ids = ids.read(context)?;

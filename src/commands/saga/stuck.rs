@@ -7,31 +7,31 @@ use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
 use super::list::odd_cell;
-use super::pages::{PageCollector, Place};
-use super::sources::{self, SagaFlags, Source};
+use super::pages::{PageCollector, SagaSortKey};
+use super::sources::{self, SagaFlags, SagaSource};
 use crate::base::text::counted;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::stuck::{Judgement, Test};
-use crate::domain::saga::{Definition, Saga, Standing, library};
+use crate::domain::saga::stuck::{SagaJudgement, StuckTest};
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus, library};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::{command, quote};
-use crate::output::format::{Cell, Column, Kind, Shape, Summary};
-use crate::reporting::listing::PageFlags;
+use crate::output::format::{Cell, Column, ReportKind, ReportShape, Summary};
+use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
-pub struct Stuck {
+pub struct SagaStuckArgs {
     #[command(flatten)]
     sagas: SagaFlags,
     /// Only configured sagas, or only library sagas
     #[arg(long, value_enum, value_name = "SOURCE")]
-    source: Option<Source>,
+    source: Option<SagaSource>,
     /// Only sagas that fail this test: too old, no progress, or in a dead-end state
     #[arg(long = "test", value_name = "TEST",
-          value_parser = PossibleValuesParser::new(Test::ALL.map(Test::name)))]
+          value_parser = PossibleValuesParser::new(StuckTest::ALL.map(StuckTest::name)))]
     tests: Vec<String>,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
 /// Test results over all sagas, shown or not.
@@ -41,15 +41,15 @@ struct StuckCounts {
     stuck: i64,
     slow: i64,
     unknown_standing: BTreeMap<String, i64>,
-    by_test: BTreeMap<Test, i64>,
+    by_test: BTreeMap<StuckTest, i64>,
     /// By test and kind of saga.
-    unknown: BTreeMap<(Test, String), i64>,
+    unknown: BTreeMap<(StuckTest, String), i64>,
     odd: u64,
     /// The kinds with stuck sagas that `reconcile` may repair.
     repairable: BTreeSet<String>,
 }
 
-impl Stuck {
+impl SagaStuckArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self
             .sagas
@@ -65,19 +65,19 @@ impl Stuck {
                 return;
             };
 
-            if !saga.odd.is_empty() {
+            if !saga.problems.is_empty() {
                 counts.odd += 1;
             }
             let key = sort_key(definition, &saga, &judgement);
             let row = StuckSaga {
                 kind: definition.name.clone(),
                 next: definition
-                    .is_of_library()
+                    .is_library_saga()
                     .then(|| library::next_step(&saga)),
                 saga,
                 judgement,
             };
-            collector.take(key, row);
+            collector.add(key, row);
         })
         .await?;
 
@@ -91,7 +91,7 @@ impl Stuck {
         for note in counts.notes(&definitions) {
             context.console.note(&note);
         }
-        sources::note_odd(context, counts.odd);
+        sources::note_unreadable(context, counts.odd);
 
         Ok(if status == ExitStatus::Ok {
             self.page.status(context, count)
@@ -100,16 +100,17 @@ impl Stuck {
         })
     }
 
-    fn selects(&self, judgement: &Judgement) -> bool {
-        let wanted =
-            |test: Test| self.tests.is_empty() || self.tests.iter().any(|name| name == test.name());
+    fn selects(&self, judgement: &SagaJudgement) -> bool {
+        let wanted = |test: StuckTest| {
+            self.tests.is_empty() || self.tests.iter().any(|name| name == test.name())
+        };
         judgement.reasons.iter().any(|reason| wanted(reason.test))
     }
 }
 
 /// Sorts the longest stuck first. Sagas that are stuck for an unknown time come last.
-fn sort_key(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Place {
-    Place {
+fn sort_key(definition: &SagaDefinition, saga: &Saga, judgement: &SagaJudgement) -> SagaSortKey {
+    SagaSortKey {
         order: "stuck".to_owned(),
         rank: judgement
             .since()
@@ -120,10 +121,10 @@ fn sort_key(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Plac
 }
 
 impl StuckCounts {
-    fn add(&mut self, definition: &Definition, saga: &Saga, judgement: Option<&Judgement>) {
+    fn add(&mut self, definition: &SagaDefinition, saga: &Saga, judgement: Option<&SagaJudgement>) {
         self.examined += 1;
         let Some(judgement) = judgement else {
-            if definition.standing(saga) == Standing::Unknown {
+            if definition.status(saga) == SagaStatus::Unknown {
                 *self
                     .unknown_standing
                     .entry(definition.name.clone())
@@ -137,7 +138,7 @@ impl StuckCounts {
             let is_automatic = definition
                 .repair
                 .is_some_and(|policy| policy != RepairPolicy::Human);
-            if is_automatic && definition.standing(saga) != Standing::CompensationFailed {
+            if is_automatic && definition.status(saga) != SagaStatus::CompensationFailed {
                 self.repairable.insert(definition.name.clone());
             }
         }
@@ -157,7 +158,7 @@ impl StuckCounts {
     }
 
     fn summary(&self) -> Summary {
-        let unknown = |wanted: Test| {
+        let unknown = |wanted: StuckTest| {
             self.unknown
                 .iter()
                 .filter(|((test, _), _)| *test == wanted)
@@ -168,12 +169,12 @@ impl StuckCounts {
         let mut summary = Summary::new();
         summary.insert("looked_at".to_owned(), json!(self.examined));
         summary.insert("stuck".to_owned(), json!(self.stuck));
-        for test in Test::ALL {
+        for test in StuckTest::ALL {
             let count = self.by_test.get(&test).copied().unwrap_or(0);
             summary.insert(format!("by_{}", test.name()), json!(count));
         }
         summary.insert("slow".to_owned(), json!(self.slow));
-        for test in Test::ALL {
+        for test in StuckTest::ALL {
             summary.insert(format!("{}_unknown", test.name()), json!(unknown(test)));
         }
         let standing: i64 = self.unknown_standing.values().sum();
@@ -182,7 +183,7 @@ impl StuckCounts {
     }
 
     /// Explains what could not be determined, and why.
-    fn notes(&self, definitions: &[Definition]) -> Vec<String> {
+    fn notes(&self, definitions: &[SagaDefinition]) -> Vec<String> {
         let mut notes = Vec::new();
         match self.slow {
             0 => {}
@@ -216,26 +217,26 @@ impl StuckCounts {
     }
 }
 
-fn why_untested(test: Test, definition: Option<&Definition>) -> &'static str {
+fn why_untested(test: StuckTest, definition: Option<&SagaDefinition>) -> &'static str {
     let lacks_sla = definition.is_some_and(|definition| definition.sla.is_none());
     let lacks_no_progress = definition.is_some_and(|definition| definition.no_progress.is_none());
     match test {
-        Test::Age if lacks_sla => "no deadline is set and `sla` is not configured",
-        Test::Age => "neither deadline nor started_at is set",
-        Test::Progress if lacks_no_progress => "`no_progress` is not configured",
-        Test::Progress => "updated_at is not set and progress is not a timestamp",
-        Test::State => "no state is set",
+        StuckTest::Age if lacks_sla => "no deadline is set and `sla` is not configured",
+        StuckTest::Age => "neither deadline nor started_at is set",
+        StuckTest::Progress if lacks_no_progress => "`no_progress` is not configured",
+        StuckTest::Progress => "updated_at is not set and progress is not a timestamp",
+        StuckTest::State => "no state is set",
     }
 }
 
 pub struct StuckSaga {
     kind: String,
     saga: Saga,
-    judgement: Judgement,
+    judgement: SagaJudgement,
     next: Option<&'static str>,
 }
 
-fn test_names(tests: impl Iterator<Item = Test>) -> Cell {
+fn test_names(tests: impl Iterator<Item = StuckTest>) -> Cell {
     Cell::List(tests.map(|test| test.name().to_owned()).collect())
 }
 
@@ -244,7 +245,7 @@ fn reasons(row: &StuckSaga) -> Cell {
     Cell::List(reasons.iter().map(|reason| reason.why.clone()).collect())
 }
 
-pub static KIND: Kind<StuckSaga> = Kind {
+pub static KIND: ReportKind<StuckSaga> = ReportKind {
     name: "stuck-sagas",
     version: 1,
     doc: "One unfinished saga that at least one test reports as stuck",
@@ -253,57 +254,59 @@ pub static KIND: Kind<StuckSaga> = Kind {
             "saga",
             "saga name: NAME in [saga.NAME], or a library saga's SagaName",
         )
-        .shows(|row| row.kind.clone().into()),
+        .with_cell(|row| row.kind.clone().into()),
         Column::new("saga_id", "saga id")
-            .whole()
-            .shows(|row| row.saga.saga_id.clone().into()),
+            .no_truncate()
+            .with_cell(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service")
-            .shows(|row| row.saga.state.clone().into()),
+            .with_cell(|row| row.saga.state.clone().into()),
         Column::new(
             "tests",
             "the tests it fails: age (past its deadline, or past the SLA without progress), \
              progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
         )
-        .wide()
-        .shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
+        .wide_only()
+        .with_cell(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
         Column::new("since", "when it became stuck")
-            .spare_last()
-            .shows(|row| row.judgement.since().into()),
+            .medium_priority()
+            .with_cell(|row| row.judgement.since().into()),
         Column::new("amount", "money at risk, as an exact decimal string")
-            .right()
-            .spare_last()
-            .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
+            .align_right()
+            .medium_priority()
+            .with_cell(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
         Column::new("currency", "the currency of the amount")
-            .spare()
-            .shows(|row| row.saga.currency.clone().into()),
+            .low_priority()
+            .with_cell(|row| row.saga.currency.clone().into()),
         Column::new("progress", "its progress, as returned by the query")
-            .spare()
-            .shows(|row| row.saga.progress.clone().into()),
+            .low_priority()
+            .with_cell(|row| row.saga.progress.clone().into()),
         Column::new("started_at", "when it started")
-            .wide()
-            .shows(|row| row.saga.started_at.into()),
+            .wide_only()
+            .with_cell(|row| row.saga.started_at.into()),
         Column::new("updated_at", "when it last changed")
-            .spare()
-            .shows(|row| row.saga.updated_at.into()),
+            .low_priority()
+            .with_cell(|row| row.saga.updated_at.into()),
         Column::new("deadline", "when it must finish")
-            .ahead()
-            .wide()
-            .shows(|row| row.saga.deadline.into()),
+            .future_time()
+            .wide_only()
+            .with_cell(|row| row.saga.deadline.into()),
         Column::new("version", "the version that the next update must match")
-            .wide()
-            .shows(|row| row.saga.version.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.saga.version.clone().into()),
         Column::new("unknown", "the tests that could not run")
-            .wide()
-            .shows(|row| test_names(row.judgement.unknown.iter().copied())),
+            .wide_only()
+            .with_cell(|row| test_names(row.judgement.unknown.iter().copied())),
         Column::new("odd", "values in its row that could not be read")
-            .shows(|row| odd_cell(&row.saga)),
-        Column::new("why", "why it is stuck").whole().shows(reasons),
+            .with_cell(|row| odd_cell(&row.saga)),
+        Column::new("why", "why it is stuck")
+            .no_truncate()
+            .with_cell(reasons),
         Column::new("next", "recommended action (library sagas only)")
-            .whole()
-            .shows(|row| row.next.into()),
+            .no_truncate()
+            .with_cell(|row| row.next.into()),
     ],
     id: "saga_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         ("looked_at", "how many sagas the queries returned"),
         ("stuck", "number of stuck sagas, including those not shown"),

@@ -6,23 +6,23 @@ use crate::base::instant::Instant;
 use crate::base::text::{counted, first_line};
 use crate::commands::stream::show::entry_status;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::diagnosis::{Circumstances, cause};
-use crate::domain::finding::{Finding, FindingChange};
-use crate::domain::replay::choice::unrecovered;
+use crate::domain::diagnosis::{ServiceCircumstances, cause};
+use crate::domain::finding::{FindingChange, InvariantFinding};
+use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
-use crate::domain::saga::steps::Step;
+use crate::domain::saga::steps::SagaStep;
 use crate::domain::tables::table_name;
 use crate::domain::work_row::WorkRow;
-use crate::invocation::suggest::{Command, command};
+use crate::invocation::suggest::{SuggestedCommand, command};
 use crate::output::format::{Column, Field, short_error, short_type};
-use crate::store::Decoded;
-use crate::store::service::sagas::messages::{Event, SagaMessages};
+use crate::store::DecodedRow;
+use crate::store::service::sagas::messages::{SagaEvent, SagaMessages};
 use crate::store::service::streams::{self, EntryContent};
 
 /// A past or planned event.
 #[derive(Clone, Debug, Default)]
-pub struct Entry {
+pub struct SagaTimelineEntry {
     pub at: Option<Instant>,
     /// The kind of event, in a word or two.
     pub what: &'static str,
@@ -34,7 +34,7 @@ pub struct Entry {
     pub command: Option<String>,
 }
 
-impl Entry {
+impl SagaTimelineEntry {
     fn new(at: Option<Instant>, what: &'static str, detail: impl Into<String>) -> Self {
         Self {
             at,
@@ -49,69 +49,69 @@ impl Entry {
     }
 }
 
-pub(super) const COLUMNS: &[Field<Entry>] = &[
+pub(super) const COLUMNS: &[Field<SagaTimelineEntry>] = &[
     Column::new(
         "at",
         "when it happened, or a future time if it is scheduled",
     )
-    .shows(|entry| entry.at.into()),
+    .with_cell(|entry| entry.at.into()),
     Column::new(
         "what",
         "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, \
          repair",
     )
-    .shows(|entry| entry.what.into()),
+    .with_cell(|entry| entry.what.into()),
     Column::new(
         "message_id",
         "the message (event_work_id of a perspective event, event_id of an event)",
     )
-    .shows(|entry| entry.message_id.into()),
+    .with_cell(|entry| entry.message_id.into()),
     Column::new("dead_letter_id", "the dead letter, if the entry is one")
-        .wide()
-        .shows(|entry| entry.dead_letter_id.into()),
+        .wide_only()
+        .with_cell(|entry| entry.dead_letter_id.into()),
     Column::new(
         "detail",
         "details such as a state, a type or the first line of an error",
     )
-    .whole()
-    .shows(|entry| entry.detail().into()),
+    .no_truncate()
+    .with_cell(|entry| entry.detail().into()),
 ];
 
-pub(super) const PROBLEMS: &[Field<Entry>] = &[
-    Column::new("at", "when it was stored or dead-lettered").shows(|entry| entry.at.into()),
+pub(super) const PROBLEMS: &[Field<SagaTimelineEntry>] = &[
+    Column::new("at", "when it was stored or dead-lettered").with_cell(|entry| entry.at.into()),
     Column::new("what", "outbox, inbox, perspective or dead letter")
-        .shows(|entry| entry.what.into()),
+        .with_cell(|entry| entry.what.into()),
     Column::new("detail", "its type, state and error")
-        .below()
-        .shows(|entry| entry.detail.clone().into()),
+        .overflow_below()
+        .with_cell(|entry| entry.detail.clone().into()),
     Column::new("command", "the command that helps")
-        .whole()
-        .shows(|entry| entry.command.clone().into()),
+        .no_truncate()
+        .with_cell(|entry| entry.command.clone().into()),
 ];
 
 /// Sorts oldest first. Entries without a time come last.
-pub fn sorted(mut entries: Vec<Entry>) -> Vec<Entry> {
+pub fn sorted(mut entries: Vec<SagaTimelineEntry>) -> Vec<SagaTimelineEntry> {
     entries.sort_by_key(|entry| (entry.at.is_none(), entry.at));
     entries
 }
 
-pub fn of_row(saga: &Saga) -> Vec<Entry> {
+pub fn row_entries(saga: &Saga) -> Vec<SagaTimelineEntry> {
     let state = saga.state.as_deref().unwrap_or_default();
     [
-        Entry::new(saga.started_at, "began", ""),
-        Entry::new(saga.updated_at, "changed", state),
-        Entry::new(saga.deadline, "deadline", ""),
+        SagaTimelineEntry::new(saga.started_at, "began", ""),
+        SagaTimelineEntry::new(saga.updated_at, "changed", state),
+        SagaTimelineEntry::new(saga.deadline, "deadline", ""),
     ]
     .into_iter()
     .filter(|entry| entry.at.is_some())
     .collect()
 }
 
-pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
+pub fn step_entries(steps: &[SagaStep]) -> Vec<SagaTimelineEntry> {
     steps.iter().map(step_entry).collect()
 }
 
-fn step_entry(step: &Step) -> Entry {
+fn step_entry(step: &SagaStep) -> SagaTimelineEntry {
     let done = match step.done {
         Some(true) => "done",
         Some(false) => "not done",
@@ -121,10 +121,13 @@ fn step_entry(step: &Step) -> Entry {
         Some(state) => format!("{} {done} ({state})", step.name),
         None => format!("{} {done}", step.name),
     };
-    Entry::new(step.at, "step", detail)
+    SagaTimelineEntry::new(step.at, "step", detail)
 }
 
-pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Entry> {
+pub fn finding_entries(
+    findings: &[InvariantFinding],
+    changes: Vec<FindingChange>,
+) -> Vec<SagaTimelineEntry> {
     let mut entries = Vec::new();
     for change in changes {
         let Some(finding) = findings
@@ -141,33 +144,41 @@ pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Ent
         if let Some(reason) = change.reason {
             detail.push_str(&format!(": {reason}"));
         }
-        entries.push(Entry::new(Some(change.at), "finding", detail));
+        entries.push(SagaTimelineEntry::new(Some(change.at), "finding", detail));
     }
     entries
 }
 
-pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
+pub fn repair_entries(repairs: &[RecordedRepair]) -> Vec<SagaTimelineEntry> {
     let mut entries = Vec::new();
     for recorded in repairs {
         let repair = recorded.repair;
         let start = format!("{repair} for {}, by {}", recorded.invariant, recorded.actor);
-        entries.push(Entry::new(Some(recorded.started_at), "repair", start));
+        entries.push(SagaTimelineEntry::new(
+            Some(recorded.started_at),
+            "repair",
+            start,
+        ));
 
         let mut status = format!("{repair} is {}", recorded.state.name());
         if !recorded.remains.is_empty() {
             status.push_str(&format!("; remaining: {}", recorded.remains.join(", ")));
         }
-        entries.push(Entry::new(Some(recorded.changed_at), "repair", status));
+        entries.push(SagaTimelineEntry::new(
+            Some(recorded.changed_at),
+            "repair",
+            status,
+        ));
     }
     entries
 }
 
-pub fn of_messages(
+pub fn message_entries(
     messages: &SagaMessages,
-    circumstances: &Circumstances,
+    circumstances: &ServiceCircumstances,
     is_running: bool,
-) -> Vec<Entry> {
-    let entries = messages.entries.iter().map(|entry| Entry {
+) -> Vec<SagaTimelineEntry> {
+    let entries = messages.entries.iter().map(|entry| SagaTimelineEntry {
         command: remedy(entry, circumstances, is_running).map(|command| command.line()),
         ..message_entry(entry, circumstances)
     });
@@ -179,12 +190,12 @@ pub fn of_messages(
 /// The command for a message that holds the saga up. A replay is suggested only while the saga
 /// waits for it.
 fn remedy(
-    entry: &streams::Entry,
-    circumstances: &Circumstances,
+    entry: &streams::StreamTimelineEntry,
+    circumstances: &ServiceCircumstances,
     is_running: bool,
-) -> Option<Command> {
-    match entry.what.as_ref()?.as_read()? {
-        EntryContent::DeadLetter(letter) if !unrecovered(letter) => None,
+) -> Option<SuggestedCommand> {
+    match entry.content.as_ref()?.as_read()? {
+        EntryContent::DeadLetter(letter) if !is_unrecovered(letter) => None,
         EntryContent::DeadLetter(letter) if is_running => {
             Some(command!("replay {}", letter.dead_letter_id))
         }
@@ -205,41 +216,46 @@ fn remedy(
     }
 }
 
-fn event_entry(event: &Event) -> Entry {
+fn event_entry(event: &SagaEvent) -> SagaTimelineEntry {
     let version = event
         .version
         .map_or_else(String::new, |version| format!(", version {version}"));
     let detail = format!("{}{version}", short_type(&event.event_type));
 
-    Entry {
+    SagaTimelineEntry {
         message_id: Some(event.event_id),
-        ..Entry::new(Some(event.created_at), "event", detail)
+        ..SagaTimelineEntry::new(Some(event.created_at), "event", detail)
     }
 }
 
-fn message_entry(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
+fn message_entry(
+    entry: &streams::StreamTimelineEntry,
+    circumstances: &ServiceCircumstances,
+) -> SagaTimelineEntry {
     let state = entry_status(entry, circumstances).state;
-    let described = match &entry.what {
-        Some(Decoded::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
-        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => dead_letter_entry(letter, &state),
-        Some(Decoded::Unreadable(unreadable)) => {
-            Entry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
+    let described = match &entry.content {
+        Some(DecodedRow::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
+        Some(DecodedRow::Read(EntryContent::DeadLetter(letter))) => {
+            dead_letter_entry(letter, &state)
         }
-        None => Entry::new(
+        Some(DecodedRow::Unreadable(unreadable)) => {
+            SagaTimelineEntry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
+        }
+        None => SagaTimelineEntry::new(
             Some(entry.key.at),
             "gone",
             "processed or deleted while this command was running",
         ),
     };
 
-    Entry {
+    SagaTimelineEntry {
         message_id: Some(entry.message_id),
         dead_letter_id: Some(entry.key.dead_letter_id).filter(|id| !id.is_nil()),
         ..described
     }
 }
 
-fn work_row_entry(row: &WorkRow, state: &str) -> Entry {
+fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
     let name = row
         .message_type
         .as_deref()
@@ -256,10 +272,10 @@ fn work_row_entry(row: &WorkRow, state: &str) -> Entry {
         counted(row.attempts, "attempt", "attempts"),
         error_suffix(row.error.as_deref())
     );
-    Entry::new(Some(row.created_at), row.table.name(), detail)
+    SagaTimelineEntry::new(Some(row.created_at), row.table.name(), detail)
 }
 
-fn dead_letter_entry(letter: &DeadLetter, state: &str) -> Entry {
+fn dead_letter_entry(letter: &DeadLetter, state: &str) -> SagaTimelineEntry {
     let name = letter
         .perspective_name
         .as_deref()
@@ -270,7 +286,7 @@ fn dead_letter_entry(letter: &DeadLetter, state: &str) -> Entry {
         table_name(&letter.source_table),
         error_suffix(letter.error_text.as_deref())
     );
-    Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
+    SagaTimelineEntry::new(Some(letter.dead_lettered_at), "dead letter", detail)
 }
 
 fn error_suffix(error: Option<&str>) -> String {

@@ -6,14 +6,14 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::verbs::erase_stream::Erasing;
-use crate::changes::{self, Chosen};
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::verbs::erase_stream::EraseStreamVerb;
+use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::erasure;
 
 #[derive(Args, Clone, Debug)]
@@ -23,7 +23,7 @@ use crate::store::operator::erasure;
     This command deletes both, regardless of age.\n\n\
     This can't be undone, and no copy is kept. \
     Ids, reasons and command lines stay in the audit log.")]
-pub struct Erase {
+pub struct StreamEraseArgs {
     /// Purged streams
     #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present = "all")]
     ids: Vec<Uuid>,
@@ -31,12 +31,12 @@ pub struct Erase {
     #[arg(long, conflicts_with = "ids")]
     all: bool,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Erase {
+impl StreamEraseArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut streams = self.ids;
         if self.all {
@@ -50,7 +50,7 @@ impl Erase {
         streams.dedup();
 
         let selection = json!({"ids": streams.len(), "all": self.all});
-        let chosen = Chosen::new(Members::Ids(streams), selection);
-        changes::run(context, &Erasing, &chosen, &self.change, &self.bulk).await
+        let chosen = SelectedItems::new(MemberSelection::Ids(streams), selection);
+        changes::run(context, &EraseStreamVerb, &chosen, &self.change, &self.bulk).await
     }
 }

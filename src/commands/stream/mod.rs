@@ -18,22 +18,22 @@ use crate::session::context::Context;
     clippy::large_enum_variant,
     reason = "there is one, and it lives for the whole run"
 )]
-pub enum Command {
+pub enum StreamCommand {
     /// Explain why a stream is stuck and how to fix it, or list all blocked streams
-    Blocked(blocked::Blocked),
+    Blocked(blocked::StreamBlockedArgs),
     /// List a stream's messages and dead letters in order
-    Show(show::Show),
+    Show(show::StreamShowArgs),
     /// Park all waiting messages in a stream
     #[command(visible_alias = "quarantine")]
-    Park(park::Park),
+    Park(park::StreamParkArgs),
     /// Unpark the messages that `stream park` parked
     #[command(visible_alias = "release")]
-    Unpark(unpark::Unpark),
+    Unpark(unpark::StreamUnparkArgs),
     /// Delete the dead letters and saved rows of streams that the service has purged
-    Erase(erase::Erase),
+    Erase(erase::StreamEraseArgs),
 }
 
-impl Command {
+impl StreamCommand {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Blocked(command) => command.run(context).await.map(Conclusion::from),

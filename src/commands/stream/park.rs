@@ -5,23 +5,23 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::base::ids::parse_uuid;
-use crate::changes::engine::bulk::BulkFlags;
-use crate::changes::verbs::work_rows::Guards;
-use crate::changes::verbs::work_rows::park::{Parking, ResetFlag};
+use crate::changes::engine::bulk::BulkArgs;
+use crate::changes::verbs::work_rows::WorkRowGuardArgs;
+use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
-use crate::changes::{self, Chosen, Verb};
+use crate::changes::{self, SelectedItems, Verb};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{MessageFilter, WorkFilter};
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
-use crate::flags::time::Moment;
+use crate::flags::reason::ChangeArgs;
+use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
-use crate::store::service::streams::{Subject, resolve};
+use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::streams::{DiagnosisSubject, resolve};
 
 #[derive(Args, Clone, Debug)]
-pub struct Park {
+pub struct StreamParkArgs {
     /// The stream, or a message in it
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
@@ -30,14 +30,14 @@ pub struct Park {
     #[command(flatten)]
     reset: ResetFlag,
     #[command(flatten)]
-    guards: Guards,
+    guards: WorkRowGuardArgs,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Park {
+impl StreamParkArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = stream_of(context, self.id).await?;
         let filter = WorkFilter {
@@ -48,9 +48,9 @@ impl Park {
             ..WorkFilter::default()
         };
 
-        let verb = Parking::new(Moment::none(), self.retention, self.reset, self.guards);
-        let chosen = Chosen::new(
-            verb.members(Members::work_rows(filter)),
+        let verb = ParkVerb::new(FutureTime::none(), self.retention, self.reset, self.guards);
+        let chosen = SelectedItems::new(
+            verb.members(MemberSelection::work_rows(filter)),
             json!({"quarantine": stream}),
         );
         let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
@@ -68,9 +68,9 @@ impl Park {
 pub(super) async fn stream_of(context: &mut Context<'_>, id: Uuid) -> Result<Uuid> {
     let resolved = context.store.read(async |tx| resolve(tx, id).await).await?;
     Ok(match resolved.subject(id) {
-        Subject::Stream(stream) => stream,
+        DiagnosisSubject::Stream(stream) => stream,
         // A message without a stream has no stream to park, so its id is passed on and matches no
         // rows.
-        Subject::Message(_) => id,
+        DiagnosisSubject::Message(_) => id,
     })
 }

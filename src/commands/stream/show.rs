@@ -5,31 +5,35 @@ use std::collections::BTreeSet;
 use clap::Args;
 use uuid::Uuid;
 
-use crate::base::cursor::Position;
+use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::text::first_line;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::diagnosis::{Cause, Circumstances, blocks, cause};
+use crate::domain::diagnosis::{ServiceCircumstances, WaitCause, blocks, cause};
 use crate::domain::tables::table_name;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::with_tenant;
-use crate::flags::ids::status_of_shown;
+use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, InService, Kind, Shape, Shown, WordAt};
-use crate::reporting::listing::{self, After, PageFlags};
+use crate::output::format::{
+    Cell, Column, ColumnSelection, InService, ReportKind, ReportShape, TimedStatus,
+};
+use crate::reporting::listing::{self, PageArgs, PageStart};
 use crate::reporting::other_ids;
 use crate::session::context::Context;
-use crate::store::service::streams::{self, Entry, EntryContent, EntryKey, Subject};
-use crate::store::{Decoded, ReadTx};
+use crate::store::service::streams::{
+    self, DiagnosisSubject, EntryContent, EntryKey, StreamTimelineEntry,
+};
+use crate::store::{DecodedRow, ReadTx};
 
 /// How many matches of `--where` are followed to their streams.
 const MAX_MATCHES: i64 = 1_000;
 
 #[derive(Args, Clone, Debug)]
-pub struct Show {
+pub struct StreamShowArgs {
     /// The stream, or a message, event or dead letter in it
     #[arg(
         value_name = "ID",
@@ -45,10 +49,10 @@ pub struct Show {
     #[arg(long, value_name = "NAME")]
     tenant: Option<String>,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
-impl Show {
+impl StreamShowArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut list = StreamRows {
             id: self.id,
@@ -70,11 +74,11 @@ impl Show {
             && !list.known
             && list.conditions.is_empty()
         {
-            let instead = other_ids::instead(context, id).await?;
+            let instead = other_ids::explain(context, id).await?;
             context.console.warn(&instead);
             let any_found = false;
             let any_unknown = true;
-            return Ok(status_of_shown(status, any_found, any_unknown));
+            return Ok(lookup_status(status, any_found, any_unknown));
         }
         Ok(status)
     }
@@ -96,9 +100,9 @@ impl StreamRows {
         let mut stream = None;
         if let Some(id) = self.id {
             let resolved = streams::resolve(tx, id).await?;
-            self.known |= resolved.leads_somewhere();
+            self.known |= resolved.is_found();
 
-            let Subject::Stream(stream_id) = resolved.subject(id) else {
+            let DiagnosisSubject::Stream(stream_id) = resolved.subject(id) else {
                 let blocked = command!("stream blocked {id}");
                 let note = format!("{id} has no stream; run {blocked} to see its status");
                 self.notes.insert(note);
@@ -115,7 +119,7 @@ impl StreamRows {
 
         let matches = streams::matching(tx, &self.conditions, stream, MAX_MATCHES).await?;
         if matches.more {
-            self.notes.insert(cut_note(MAX_MATCHES));
+            self.notes.insert(truncation_note(MAX_MATCHES));
         }
 
         // Without an id, each matching stream is shown in full.
@@ -126,14 +130,14 @@ impl StreamRows {
 }
 
 /// The note that `--where` matched more messages than were followed.
-pub(super) fn cut_note(limit: i64) -> String {
+pub(super) fn truncation_note(limit: i64) -> String {
     format!(
         "more than {limit} messages have this value; only the first {limit} were checked, so some \
          streams may be missing"
     )
 }
 
-impl Position for EntryKey {
+impl CursorKey for EntryKey {
     fn parts(&self) -> Vec<String> {
         vec![
             self.stream_id.to_string(),
@@ -171,21 +175,21 @@ pub(in crate::commands) struct EntryStatus {
 }
 
 pub(in crate::commands) fn entry_status(
-    entry: &Entry,
-    circumstances: &Circumstances,
+    entry: &StreamTimelineEntry,
+    circumstances: &ServiceCircumstances,
 ) -> EntryStatus {
-    match &entry.what {
-        Some(Decoded::Read(EntryContent::Row(facts))) => {
+    match &entry.content {
+        Some(DecodedRow::Read(EntryContent::Row(facts))) => {
             let cause = cause(facts, circumstances);
             let blocks = blocks(&facts.row, circumstances);
             let waits_for_earlier =
-                !blocks && entry.before > 0 && !matches!(cause, Cause::LiveLease { .. });
+                !blocks && entry.before > 0 && !matches!(cause, WaitCause::LiveLease { .. });
             let state = match &cause {
                 _ if facts.row.was_refused() => "refused",
-                Cause::NotBlocked if facts.row.processed_at.is_some() => "done",
-                Cause::AwaitsStreamHead => "blocked",
+                WaitCause::NotBlocked if facts.row.processed_at.is_some() => "done",
+                WaitCause::AwaitsStreamHead => "blocked",
                 _ if waits_for_earlier => "blocked",
-                Cause::NotBlocked => "claimable",
+                WaitCause::NotBlocked => "claimable",
                 cause => cause.name(),
             };
             EntryStatus {
@@ -194,7 +198,7 @@ pub(in crate::commands) fn entry_status(
                 blocks,
             }
         }
-        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => EntryStatus {
+        Some(DecodedRow::Read(EntryContent::DeadLetter(letter))) => EntryStatus {
             state: format!("dead-letter-{}", letter.recovery_status),
             next_at: letter.next_recovery_at,
             blocks: false,
@@ -209,14 +213,14 @@ pub(in crate::commands) fn entry_status(
 
 /// A row of the report.
 pub struct ExplainedEntry {
-    entry: Entry,
+    entry: StreamTimelineEntry,
     status: EntryStatus,
 }
 
 impl ExplainedEntry {
     /// `None` if the entry vanished between two statements. Only its stream is shown then.
     fn content(&self) -> Option<&EntryContent> {
-        self.entry.what.as_ref()?.as_read()
+        self.entry.content.as_ref()?.as_read()
     }
 
     fn work(&self) -> Option<&WorkRow> {
@@ -284,9 +288,9 @@ impl ExplainedEntry {
 
     fn state_cell(&self) -> Cell {
         match self.status.state.as_str() {
-            "claimable" => WordAt {
+            "claimable" => TimedStatus {
                 word: "claimable",
-                shown: "can run now",
+                label: "can run now",
                 at: None,
             }
             .into(),
@@ -295,21 +299,21 @@ impl ExplainedEntry {
     }
 }
 
-impl listing::List for StreamRows {
+impl listing::PagedList for StreamRows {
     type Row = ExplainedEntry;
     type Line = ExplainedEntry;
     type Key = EntryKey;
 
-    fn kind(&self) -> &'static Kind<InService<ExplainedEntry>> {
+    fn kind(&self) -> &'static ReportKind<InService<ExplainedEntry>> {
         &KIND
     }
 
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<EntryKey>>,
+        after: Option<&PageStart<EntryKey>>,
         limit: i64,
-        _shown: &Shown,
+        _shown: &ColumnSelection,
     ) -> Result<Vec<ExplainedEntry>> {
         let (streams, messages) = self.selection(tx).await?;
         if streams.is_empty() {
@@ -336,7 +340,7 @@ impl listing::List for StreamRows {
         WhereClause::note_when_nothing_found(&self.conditions)
     }
 
-    fn known(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
+    fn known_cells(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
         let key = &row.entry.key;
         let mut known = vec![
             ("stream_id", key.stream_id.into()),
@@ -358,10 +362,10 @@ impl listing::List for StreamRows {
         }
     }
 
-    fn line(&self, row: ExplainedEntry) -> Decoded<ExplainedEntry> {
-        match &row.entry.what {
-            Some(Decoded::Unreadable(unreadable)) => Decoded::Unreadable(unreadable.clone()),
-            _ => Decoded::Read(row),
+    fn line(&self, row: ExplainedEntry) -> DecodedRow<ExplainedEntry> {
+        match &row.entry.content {
+            Some(DecodedRow::Unreadable(unreadable)) => DecodedRow::Unreadable(unreadable.clone()),
+            _ => DecodedRow::Read(row),
         }
     }
 
@@ -370,89 +374,89 @@ impl listing::List for StreamRows {
     }
 }
 
-pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
+pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
     name: "stream-rows",
     version: 1,
     doc: "One of a stream's messages or dead letters, in order",
     columns: &[
         InService::SERVICE,
         Column::new("stream_id", "stream id")
-            .wide()
-            .shows(|row| row.entry.key.stream_id.into()),
+            .wide_only()
+            .with_cell(|row| row.entry.key.stream_id.into()),
         Column::new(
             "table",
             "outbox, inbox, perspective, or broker (for a dead letter from the broker)",
         )
-        .spare()
-        .shows(|row| row.table().into()),
+        .low_priority()
+        .with_cell(|row| row.table().into()),
         Column::new("perspective_name", "perspective name, for projections")
-            .type_name()
-            .spare()
-            .shows(|row| row.perspective_name().into()),
+            .strip_namespace()
+            .low_priority()
+            .with_cell(|row| row.perspective_name().into()),
         Column::new(
             "position",
             "position among the waiting messages, starting at 1; null if the message isn't waiting",
         )
-        .right()
-        .wide()
-        .shows(|row| row.work().and(row.entry.position).into()),
+        .align_right()
+        .wide_only()
+        .with_cell(|row| row.work().and(row.entry.position).into()),
         Column::new(
             "state",
             "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by \
              its stream), a cause from stream-diagnosis, or dead-letter- followed by its status",
         )
-        .shows(|row| row.state_cell()),
+        .with_cell(|row| row.state_cell()),
         Column::new("blocks", "whether it blocks later messages")
-            .wide()
-            .shows(|row| row.content().map(|_| row.status.blocks).into()),
+            .wide_only()
+            .with_cell(|row| row.content().map(|_| row.status.blocks).into()),
         Column::new(
             "message_id",
             "message id (event_work_id for a perspective event)",
         )
-        .shows(|row| row.message_id().into()),
+        .with_cell(|row| row.message_id().into()),
         Column::new("dead_letter_id", "dead letter id, if it is a dead letter")
-            .spare()
-            .shows(|row| row.dead_letter_id().into()),
+            .low_priority()
+            .with_cell(|row| row.dead_letter_id().into()),
         Column::new("message_type", "message type")
-            .type_name()
-            .spare_last()
-            .shows(|row| row.message_type().into()),
+            .strip_namespace()
+            .medium_priority()
+            .with_cell(|row| row.message_type().into()),
         Column::new("attempts", "number of attempts")
-            .right()
-            .spare()
-            .shows(|row| row.attempts().into()),
+            .align_right()
+            .low_priority()
+            .with_cell(|row| row.attempts().into()),
         Column::new("at", "when the message was stored or dead-lettered")
-            .spare()
-            .shows(|row| row.stored_at().into()),
+            .low_priority()
+            .with_cell(|row| row.stored_at().into()),
         Column::new(
             "next_at",
             "when the next automatic action is due; infinity means never",
         )
-        .ahead()
-        .spare()
-        .shows(|row| row.status.next_at.into()),
+        .future_time()
+        .low_priority()
+        .with_cell(|row| row.status.next_at.into()),
         Column::new("error", "first line of the last error")
-            .below()
-            .shows(|row| row.error().into()),
+            .overflow_below()
+            .with_cell(|row| row.error().into()),
         Column::new("instance_id", "instance that holds the lease")
-            .wide()
-            .shows(|row| row.work().and_then(|work| work.instance_id).into()),
+            .wide_only()
+            .with_cell(|row| row.work().and_then(|work| work.instance_id).into()),
         Column::new("lease_expiry", "when the lease expires")
-            .ahead()
-            .wide()
-            .shows(|row| row.work().and_then(|work| work.lease_expiry).into()),
+            .future_time()
+            .wide_only()
+            .with_cell(|row| row.work().and_then(|work| work.lease_expiry).into()),
         Column::new("scheduled_for", "earliest time it can run")
-            .ahead()
-            .wide()
-            .shows(|row| row.work().and_then(|work| work.scheduled_for).into()),
+            .future_time()
+            .wide_only()
+            .with_cell(|row| row.work().and_then(|work| work.scheduled_for).into()),
         Column::new("event_id", "event id, for projections")
-            .wide()
-            .shows(|row| row.work().and_then(|work| work.event_id).into()),
+            .wide_only()
+            .with_cell(|row| row.work().and_then(|work| work.event_id).into()),
         Column::new("processed_at", "when it finished")
-            .wide()
-            .shows(|row| row.work().and_then(|work| work.processed_at).into()),
+            .wide_only()
+            .with_cell(|row| row.work().and_then(|work| work.processed_at).into()),
     ],
     id: "message_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

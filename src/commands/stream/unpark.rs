@@ -7,44 +7,47 @@ use uuid::Uuid;
 
 use super::park::stream_of;
 use crate::base::ids::parse_uuid;
-use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::engine::bulk::BulkArgs;
 use crate::changes::verbs::guards::rerun::RerunGuard;
-use crate::changes::verbs::work_rows::Guards;
-use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::WorkRowGuardArgs;
+use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
-use crate::changes::verbs::work_rows::unpark::Unparking;
-use crate::changes::{self, Chosen};
+use crate::changes::verbs::work_rows::unpark::UnparkVerb;
+use crate::changes::{self, SelectedItems};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::session::context::Context;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 
 #[derive(Args, Clone, Debug)]
-pub struct Unpark {
+pub struct StreamUnparkArgs {
     /// The stream, or a message in it
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
     #[command(flatten)]
-    cap: CapFlags,
+    cap: AttemptLimitArgs,
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
-    guards: Guards,
+    guards: WorkRowGuardArgs,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
-    bulk: BulkFlags,
+    bulk: BulkArgs,
     #[command(flatten)]
-    change: ChangeFlags,
+    change: ChangeArgs,
 }
 
-impl Unpark {
+impl StreamUnparkArgs {
     /// Messages that were parked individually stay parked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = stream_of(context, self.id).await?;
-        let verb = Unparking::new(self.cap, self.retention, self.guards, self.rerun);
-        let chosen = Chosen::new(Members::Quarantined(stream), json!({"release": stream}));
+        let verb = UnparkVerb::new(self.cap, self.retention, self.guards, self.rerun);
+        let chosen = SelectedItems::new(
+            MemberSelection::Quarantined(stream),
+            json!({"release": stream}),
+        );
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }

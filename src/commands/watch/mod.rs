@@ -5,5 +5,5 @@ mod run;
 mod sample;
 mod triage;
 
-pub use run::Watch;
+pub use run::WatchArgs;
 pub use sample::KIND;

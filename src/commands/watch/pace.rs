@@ -7,7 +7,7 @@ const IDLE_FACTOR: u32 = 5;
 /// Reads that together take less than this never delay the next sample.
 const CHEAP_READ: Duration = Duration::from_millis(250);
 
-pub struct Pace {
+pub struct SamplePace {
     every: Duration,
     /// When the last sample began. `None` makes the next one due at once.
     began: Option<Instant>,
@@ -16,7 +16,7 @@ pub struct Pace {
     busy: Duration,
 }
 
-impl Pace {
+impl SamplePace {
     /// Starts after a first sample that `began` at this time.
     pub fn new(every: Duration, began: Instant) -> Self {
         Self {
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     fn interval(sample: u64, lists: u64) -> u128 {
-        let mut pace = Pace::new(Duration::from_secs(5), Instant::now());
+        let mut pace = SamplePace::new(Duration::from_secs(5), Instant::now());
         pace.sampled(Duration::from_millis(sample));
         pace.spent(Duration::from_millis(lists));
         pace.interval().as_millis()

@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 
-use super::pace::Pace;
-use super::sample::{self, KIND, Sample, WORST};
+use super::pace::SamplePace;
+use super::sample::{self, KIND, MAX_LISTED, Sample};
 use super::triage;
 use crate::base::time_input::parse_duration;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -22,7 +22,7 @@ use crate::session::context::Context;
 const MIN_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Args, Clone, Copy, Debug)]
-pub struct Watch {
+pub struct WatchArgs {
     /// Refresh interval; extended when sampling is slow, to limit database load
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = parse_duration)]
     every: Duration,
@@ -42,7 +42,7 @@ pub struct Watch {
     read_only: bool,
 }
 
-impl Watch {
+impl WatchArgs {
     /// Shows the service on the triage screen, or prints samples in a machine format.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.every < MIN_INTERVAL {
@@ -63,23 +63,23 @@ impl Watch {
         }
     }
 
-    async fn fetch(self, context: &mut Context<'_>) -> Result<(Sample, Pace)> {
+    async fn fetch(self, context: &mut Context<'_>) -> Result<(Sample, SamplePace)> {
         let started = Instant::now();
         let options = self.options(context);
         let sample = Sample::fetch(&mut context.store, &options).await?;
-        Ok((sample, Pace::new(self.every, started)))
+        Ok((sample, SamplePace::new(self.every, started)))
     }
 
     fn options(self, context: &Context<'_>) -> CheckOptions {
         CheckOptions {
-            streams: WORST,
+            streams: MAX_LISTED,
             for_people: true,
-            ..CheckOptions::of(context, self.min_attempts)
+            ..CheckOptions::new(context, self.min_attempts)
         }
     }
 
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().shown(&KIND)?;
+        context.console.layout().select_columns(&KIND)?;
 
         let mut previous: Option<Sample> = None;
         let mut count = 0;
@@ -126,7 +126,7 @@ impl Watch {
     }
 
     async fn report(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().shown(&KIND)?;
+        context.console.layout().select_columns(&KIND)?;
 
         let mut rows = Vec::new();
         let samples = self.samples.unwrap_or(1);
@@ -151,7 +151,7 @@ impl Watch {
             return Err(Error::usage("the triage screen needs a terminal").hint(hint));
         }
 
-        let options = triage::Options {
+        let options = triage::TriageOptions {
             checks: self.options(context),
             every: self.every,
             samples: self.samples,

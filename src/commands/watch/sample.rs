@@ -4,30 +4,30 @@
 use serde_json::json;
 
 use crate::base::instant::Instant;
-use crate::domain::diagnosis::Cause;
+use crate::domain::diagnosis::WaitCause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, Result};
-use crate::health::vitals::{DiagnosedLane, Vitals};
+use crate::health::vitals::{DiagnosedLane, ServiceVitals};
 use crate::health::{CheckOptions, attention};
-use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::store::Store;
 use crate::store::operator::activity::{self, OpenOperation};
-use crate::store::service::health::throughput::{self, Counter};
-use crate::store::service::streams::Blocked;
+use crate::store::service::health::throughput::{self, TableCounter};
+use crate::store::service::streams::BlockedLaneHead;
 use crate::store::service::work_rows::overview::WorkCounts;
 
 /// How many blocked streams and operations are shown.
-pub(super) const WORST: i64 = 10;
+pub(super) const MAX_LISTED: i64 = 10;
 
 /// A service at one moment.
 pub struct Sample {
-    pub vitals: Vitals,
-    counters: Vec<Counter>,
+    pub vitals: ServiceVitals,
+    counters: Vec<TableCounter>,
     /// The time of the previous sample.
     pub since: Option<Instant>,
-    previous_counters: Vec<Counter>,
+    previous_counters: Vec<TableCounter>,
     /// `None` if the role may not read the audit log.
     pub operations: Option<Vec<OpenOperation>>,
 }
@@ -41,14 +41,16 @@ struct TableFlow {
 
 impl Sample {
     pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Self> {
-        let service = Vitals::fetch(store, options).await?.pop();
+        let service = ServiceVitals::fetch(store, options).await?.pop();
         let mut vitals = service.ok_or_else(|| Error::bug("no service was sampled"))?;
         let counters = vitals
-            .ask(store, async |tx| throughput::counters(tx).await)
+            .try_read(store, async |tx| throughput::counters(tx).await)
             .await
             .unwrap_or_default();
         let operations = vitals
-            .ask(store, async |tx| activity::open_operations(tx, WORST).await)
+            .try_read(store, async |tx| {
+                activity::open_operations(tx, MAX_LISTED).await
+            })
             .await
             .flatten();
 
@@ -77,7 +79,7 @@ impl Sample {
     /// A table's flow since the previous sample. `None` for the first sample, or if the counters
     /// were reset in between.
     fn flow(&self, table: &str) -> Option<TableFlow> {
-        let is_table = |counter: &&Counter| counter.table_name == table;
+        let is_table = |counter: &&TableCounter| counter.table_name == table;
         let now = self.counters.iter().find(is_table)?;
         let then = self.previous_counters.iter().find(is_table)?;
         let flow = TableFlow {
@@ -88,7 +90,7 @@ impl Sample {
         (flow.stored >= 0 && flow.taken >= 0).then_some(flow)
     }
 
-    fn tables(&self) -> Option<Rows> {
+    fn tables(&self) -> Option<NestedRows> {
         self.vitals.states.as_ref()?;
 
         let rows = WorkTable::ALL.map(|table| WorkTableSample {
@@ -96,7 +98,7 @@ impl Sample {
             counts: self.vitals.table(table),
             flow: self.flow(table.wh_name()),
         });
-        Some(Rows::of(TABLES, rows))
+        Some(NestedRows::new(TABLES, rows))
     }
 
     fn new_dead_letters(&self) -> Option<i64> {
@@ -109,17 +111,17 @@ impl Sample {
         (self.new_dead_letters()? * 60_000).checked_div(millis)
     }
 
-    fn reasons(&self) -> Option<Rows> {
+    fn reasons(&self) -> Option<NestedRows> {
         let counts = self.vitals.dead_letters.as_ref()?.unrecovered_by_reason();
-        Some(Rows::of(REASONS, counts))
+        Some(NestedRows::new(REASONS, counts))
     }
 
     fn is_partial(&self) -> bool {
         self.vitals.survey().is_none_or(|survey| survey.partial)
     }
 
-    fn operation_rows(&self) -> Option<Rows> {
-        Some(Rows::of(OPERATIONS, self.operations.as_ref()?))
+    fn operation_rows(&self) -> Option<NestedRows> {
+        Some(NestedRows::new(OPERATIONS, self.operations.as_ref()?))
     }
 }
 
@@ -136,9 +138,11 @@ impl WorkTableSample {
 }
 
 /// The short name of the table that a lane is in.
-fn table_of(lane: &Blocked) -> String {
-    WorkTable::from_wh_name(&lane.place.table)
-        .map_or_else(|| lane.place.table.clone(), |table| table.name().to_owned())
+fn table_of(lane: &BlockedLaneHead) -> String {
+    WorkTable::from_wh_name(&lane.position.table).map_or_else(
+        || lane.position.table.clone(),
+        |table| table.name().to_owned(),
+    )
 }
 
 pub(super) fn summary(samples: u64) -> Summary {
@@ -146,175 +150,178 @@ pub(super) fn summary(samples: u64) -> Summary {
 }
 
 const TABLES: &[Field<WorkTableSample>] = &[
-    Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
+    Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
     Column::new(
         "waiting",
         "unprocessed rows that are claimable, based on row state alone",
     )
-    .right()
-    .shows(|row| row.count(WorkState::Waiting).into()),
+    .align_right()
+    .with_cell(|row| row.count(WorkState::Waiting).into()),
     Column::new("leased", "rows leased by an instance")
-        .right()
-        .shows(|row| row.count(WorkState::Leased).into()),
+        .align_right()
+        .with_cell(|row| row.count(WorkState::Leased).into()),
     Column::new("retrying", "failed rows waiting for a retry")
-        .right()
-        .shows(|row| row.count(WorkState::Retrying).into()),
+        .align_right()
+        .with_cell(|row| row.count(WorkState::Retrying).into()),
     Column::new(
         "scheduled",
         "rows scheduled for later that have never failed",
     )
-    .right()
-    .shows(|row| row.count(WorkState::Scheduled).into()),
+    .align_right()
+    .with_cell(|row| row.count(WorkState::Scheduled).into()),
     Column::new("parked", "rows parked indefinitely")
-        .right()
-        .shows(|row| row.count(WorkState::Parked).into()),
+        .align_right()
+        .with_cell(|row| row.count(WorkState::Parked).into()),
     Column::new(
         "poison",
         "rows in any state that have reached --min-attempts",
     )
-    .right()
-    .shows(|row| row.counts.map(|counts| counts.poison).into()),
+    .align_right()
+    .with_cell(|row| row.counts.map(|counts| counts.poison).into()),
     Column::new("oldest_waiting", "when the oldest waiting row was stored")
-        .shows(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
+        .with_cell(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
     Column::new(
         "stored",
         "rows inserted since the previous sample, from the server's statistics; null if unknown",
     )
-    .right()
-    .shows(|row| row.flow.map(|flow| flow.stored).into()),
+    .align_right()
+    .with_cell(|row| row.flow.map(|flow| flow.stored).into()),
     Column::new("taken", "rows deleted since the previous sample")
-        .right()
-        .shows(|row| row.flow.map(|flow| flow.taken).into()),
+        .align_right()
+        .with_cell(|row| row.flow.map(|flow| flow.taken).into()),
 ];
 
 const REASONS: &[Field<(FailureReason, i64)>] = &[
     Column::new("failure_reason", "the failure reason")
-        .shows(|(reason, _)| reason.to_string().into()),
+        .with_cell(|(reason, _)| reason.to_string().into()),
     Column::new(
         "count",
         "dead letters that are neither recovered nor given up",
     )
-    .right()
-    .shows(|&(_, count)| count.into()),
+    .align_right()
+    .with_cell(|&(_, count)| count.into()),
 ];
 
 const STREAMS: &[Field<DiagnosedLane>] = &[
     Column::new("stream_id", "the stream; null if the row has none")
-        .shows(|row| row.lane.stream_id().into()),
+        .with_cell(|row| row.lane.stream_id().into()),
     Column::new("table", "the work table: outbox, inbox or perspective")
-        .shows(|row| table_of(&row.lane).into()),
+        .with_cell(|row| table_of(&row.lane).into()),
     Column::new(
         "cause",
         "why the head is not progressing, as in stream-diagnosis",
     )
-    .shows(|row| row.cause.as_ref().map(Cause::name).into()),
+    .with_cell(|row| row.cause.as_ref().map(WaitCause::name).into()),
     Column::new(
         "stalled",
         "whether the head is stuck until someone intervenes",
     )
-    .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
-    Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
+    .with_cell(|row| row.cause.as_ref().map(WaitCause::stalls).into()),
+    Column::new("since", "when the head was stored")
+        .with_cell(|row| row.lane.position.since.into()),
     Column::new("message_id", "the message at the head of the stream")
-        .shows(|row| row.lane.place.head.into()),
+        .with_cell(|row| row.lane.position.head.into()),
 ];
 
 const OPERATIONS: &[Field<OpenOperation>] = &[
-    Column::new("operation_id", "the operation").shows(|operation| operation.operation_id.into()),
-    Column::new("action", "what it does").shows(|operation| operation.action.clone().into()),
+    Column::new("operation_id", "the operation")
+        .with_cell(|operation| operation.operation_id.into()),
+    Column::new("action", "what it does").with_cell(|operation| operation.action.clone().into()),
     Column::new("state", "awaiting-approval, planned or running")
-        .shows(|operation| operation.state.clone().into()),
-    Column::new("actor", "who planned it").shows(|operation| operation.actor.clone().into()),
-    Column::new("started_at", "when it was planned").shows(|operation| operation.started_at.into()),
+        .with_cell(|operation| operation.state.clone().into()),
+    Column::new("actor", "who planned it").with_cell(|operation| operation.actor.clone().into()),
+    Column::new("started_at", "when it was planned")
+        .with_cell(|operation| operation.started_at.into()),
     Column::new("matched", "number of items")
-        .right()
-        .shows(|operation| operation.matched.into()),
+        .align_right()
+        .with_cell(|operation| operation.matched.into()),
     Column::new("done", "items changed")
-        .right()
-        .shows(|operation| operation.done.into()),
+        .align_right()
+        .with_cell(|operation| operation.done.into()),
     Column::new("skipped", "items skipped because of their state")
-        .right()
-        .shows(|operation| operation.skipped.into()),
+        .align_right()
+        .with_cell(|operation| operation.skipped.into()),
     Column::new("failed", "items that could not be changed")
-        .right()
-        .shows(|operation| operation.failed.into()),
+        .align_right()
+        .with_cell(|operation| operation.failed.into()),
     Column::new("pending", "items not processed yet")
-        .right()
-        .shows(|operation| operation.pending.into()),
+        .align_right()
+        .with_cell(|operation| operation.pending.into()),
 ];
 
-pub static KIND: Kind<Sample> = Kind {
+pub static KIND: ReportKind<Sample> = ReportKind {
     name: "watch-sample",
     version: 1,
     doc: "One service at one moment",
     columns: &[
         Column::new("service", "schema of the service")
-            .shows(|sample| sample.vitals.service.clone().into()),
+            .with_cell(|sample| sample.vitals.service.clone().into()),
         Column::new("at", "when the sample was taken, by the server's clock")
-            .shows(|sample| sample.vitals.now.into()),
+            .with_cell(|sample| sample.vitals.now.into()),
         Column::new(
             "since",
             "when the previous sample was taken; null for the first sample",
         )
-        .shows(|sample| sample.since.into()),
+        .with_cell(|sample| sample.since.into()),
         Column::nested(
             "needs",
             "problems that need attention, most urgent first, followed by checks with no result",
             &attention::COLUMNS,
         )
-        .shows(|sample| attention::rows(&sample.vitals.findings).into()),
+        .with_cell(|sample| attention::rows(&sample.vitals.findings).into()),
         Column::nested(
             "tables",
             "the work tables; null if they could not be read",
             &TABLES,
         )
-        .shows(|sample| sample.tables().into()),
+        .with_cell(|sample| sample.tables().into()),
         Column::new(
             "died",
             "dead letters added since the previous sample, from the server's statistics; null if \
              unknown",
         )
-        .shows(|sample| sample.new_dead_letters().into()),
+        .with_cell(|sample| sample.new_dead_letters().into()),
         Column::nested(
             "reasons",
             "dead letters by reason, most frequent first; null if the service doesn't keep dead \
              letters",
             &REASONS,
         )
-        .shows(|sample| sample.reasons().into()),
+        .with_cell(|sample| sample.reasons().into()),
         Column::new("blocked_streams", "stream heads that block later rows")
-            .shows(|sample| sample.vitals.survey().map(|survey| survey.blocked).into()),
+            .with_cell(|sample| sample.vitals.survey().map(|survey| survey.blocked).into()),
         Column::new(
             "stalled_streams",
             "stream heads that are stuck until someone intervenes",
         )
-        .shows(|sample| sample.vitals.survey().map(|survey| survey.stalled).into()),
+        .with_cell(|sample| sample.vitals.survey().map(|survey| survey.stalled).into()),
         Column::new(
             "partial",
             "whether the stream scan was incomplete, so there may be more",
         )
-        .shows(|sample| sample.is_partial().into()),
+        .with_cell(|sample| sample.is_partial().into()),
         Column::nested(
             "worst_streams",
             "the ten blocked or stalled streams with the oldest heads",
             &STREAMS,
         )
-        .shows(|sample| Rows::of(STREAMS, sample.vitals.diagnosed_lanes()).into()),
+        .with_cell(|sample| NestedRows::new(STREAMS, sample.vitals.diagnosed_lanes()).into()),
         Column::new("instances_live", "live instances")
-            .shows(|sample| sample.vitals.instances().map(|(live, _)| live).into()),
+            .with_cell(|sample| sample.vitals.instances().map(|(live, _)| live).into()),
         Column::new(
             "instances_gone",
             "registered instances that are no longer live",
         )
-        .shows(|sample| sample.vitals.instances().map(|(_, gone)| gone).into()),
+        .with_cell(|sample| sample.vitals.instances().map(|(_, gone)| gone).into()),
         Column::nested(
             "operations",
             "the ten latest planned or running operations; null if the role can't read the audit \
              log",
             &OPERATIONS,
         )
-        .shows(|sample| sample.operation_rows().into()),
+        .with_cell(|sample| sample.operation_rows().into()),
     ],
     id: "service",
-    shape: Shape::Record,
+    shape: ReportShape::Record,
     summary: &[("samples", "number of samples")],
 };

@@ -13,12 +13,12 @@ use nix::unistd::{Gid, Uid, User, chown};
 use crate::error::{Error, ExitStatus, Result};
 
 #[derive(Clone, Copy, Debug)]
-pub struct Account {
+pub struct ServerAccount {
     /// The user to switch to, if the current one is root.
     run_as: Option<(Uid, Gid)>,
 }
 
-impl Account {
+impl ServerAccount {
     /// The current user. For root, this is `postgres` or else `nobody`.
     pub fn for_server() -> Result<Self> {
         if !Uid::effective().is_root() {

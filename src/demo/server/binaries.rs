@@ -20,7 +20,7 @@ pub struct Binaries {
 impl Binaries {
     /// Like [`search`](Self::search), but fails if the programs are missing.
     pub fn find() -> Result<Self> {
-        Self::look()?.ok_or_else(|| {
+        Self::search()?.ok_or_else(|| {
             Error::new(
                 ExitStatus::Unavailable,
                 "no PostgreSQL server binaries (postgres, initdb) found",
@@ -33,7 +33,7 @@ impl Binaries {
 
     /// Searches `PATH` first, and then the usual package folders, newest version first. If
     /// `WHIZBANG_PG_BIN` is set, the programs must be there.
-    pub fn look() -> Result<Option<Self>> {
+    pub fn search() -> Result<Option<Self>> {
         let Some(folder) = env::var_os(BIN_VARIABLE).filter(|value| !value.is_empty()) else {
             let path = env::var_os("PATH").unwrap_or_default();
             return Ok(env::split_paths(&path)

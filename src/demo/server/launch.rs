@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
-use super::account::Account;
+use super::account::ServerAccount;
 use super::binaries::Binaries;
 use super::pid_file::PidFile;
-use super::{Listen, POLL, SUPERUSER, ServerSpec, data_dir, folder_error, log_file};
+use super::{ListenMode, POLL_INTERVAL, SUPERUSER, ServerSpec, data_dir, folder_error, log_file};
 use crate::error::{Error, ExitStatus, Result};
 
 /// The timeout for a start. Recovery after a crash takes some seconds on a busy machine.
@@ -26,7 +26,7 @@ const SOCKET_PORT: u16 = 5432;
 /// cluster.
 pub(super) fn initialise(
     binaries: &Binaries,
-    account: Account,
+    account: ServerAccount,
     folder: &Path,
     durable: bool,
 ) -> Result<()> {
@@ -77,7 +77,7 @@ pub(super) fn initialise(
 /// Starts `postgres` and waits until it accepts connections.
 pub(super) fn launch(
     binaries: &Binaries,
-    account: Account,
+    account: ServerAccount,
     folder: &Path,
     socket_dir: &Path,
     spec: &ServerSpec,
@@ -96,7 +96,7 @@ pub(super) fn launch(
             port_retries -= 1;
         } else if log.contains("shared memory block") && log.contains("still in use") {
             // After a crash the server's other processes take a moment to notice it and to end.
-            thread::sleep(POLL);
+            thread::sleep(POLL_INTERVAL);
         } else {
             return Err(error);
         }
@@ -105,18 +105,18 @@ pub(super) fn launch(
 
 fn try_launch(
     binaries: &Binaries,
-    account: Account,
+    account: ServerAccount,
     folder: &Path,
     socket_dir: &Path,
     spec: &ServerSpec,
 ) -> Result<(Child, PidFile)> {
     let (addresses, port) = match spec.listen {
-        Listen::SocketOnly => ("", SOCKET_PORT),
-        Listen::SocketAndTcp(0) => (
+        ListenMode::SocketOnly => ("", SOCKET_PORT),
+        ListenMode::SocketAndTcp(0) => (
             "127.0.0.1",
             free_port().map_err(|error| cannot_run("postgres", error))?,
         ),
-        Listen::SocketAndTcp(port) => ("127.0.0.1", port),
+        ListenMode::SocketAndTcp(port) => ("127.0.0.1", port),
     };
 
     let log = File::create(log_file(folder)).map_err(|error| folder_error(folder, error))?;
@@ -162,7 +162,7 @@ fn wait_until_ready(mut child: Child, folder: &Path) -> Result<(Child, PidFile)>
         {
             return Ok((child, file));
         }
-        thread::sleep(POLL);
+        thread::sleep(POLL_INTERVAL);
     }
 
     // The server has either ended already or is too slow, so errors do not matter here.
@@ -177,7 +177,7 @@ fn wait_until_ready(mut child: Child, folder: &Path) -> Result<(Child, PidFile)>
 }
 
 /// Builds a command that our `PG*` variables cannot affect.
-fn program(binaries: &Binaries, account: Account, folder: &Path, name: &str) -> Command {
+fn program(binaries: &Binaries, account: ServerAccount, folder: &Path, name: &str) -> Command {
     let mut command = Command::new(binaries.program(name));
     command.env_clear().env("LC_ALL", "C").current_dir(folder);
     for kept in ["PATH", "LD_LIBRARY_PATH", "DYLD_LIBRARY_PATH"] {

@@ -21,7 +21,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use sha2::{Digest, Sha256};
 
-pub use self::account::Account;
+pub use self::account::ServerAccount;
 pub use self::binaries::Binaries;
 use self::pid_file::PidFile;
 use crate::error::{Error, ExitStatus, Result};
@@ -30,10 +30,10 @@ use crate::error::{Error, ExitStatus, Result};
 pub(super) const SUPERUSER: &str = "postgres";
 /// A socket address holds only 104 bytes on macOS.
 const SOCKET_PATH_LIMIT: usize = 100;
-const POLL: Duration = Duration::from_millis(15);
+const POLL_INTERVAL: Duration = Duration::from_millis(15);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Listen {
+pub enum ListenMode {
     /// Only on its Unix socket, which just root and the owner of the folder can reach.
     SocketOnly,
     /// Also on the loopback address, with a password. Port 0 picks a free port.
@@ -45,7 +45,7 @@ pub struct ServerSpec {
     /// The folder for the data, log, socket and password. It is created with mode 0700 if it is
     /// missing.
     pub folder: PathBuf,
-    pub listen: Listen,
+    pub listen: ListenMode,
     /// Server settings, as `-c name=value`.
     pub settings: Vec<(String, String)>,
     /// Whether the data must survive a crash of the machine. If not, nothing is synced to disk.
@@ -53,7 +53,7 @@ pub struct ServerSpec {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
+pub enum ServerStatus {
     /// There is no data in the folder.
     Absent,
     /// There is data, but no server runs.
@@ -64,9 +64,9 @@ pub enum Status {
     Running,
 }
 
-/// A running server. Dropping it leaves the server running; see [`Server::stop_when_dropped`].
+/// A running server. Dropping it leaves the server running; see [`LocalServer::stop_when_dropped`].
 #[derive(Debug)]
-pub struct Server {
+pub struct LocalServer {
     folder: PathBuf,
     binaries: Binaries,
     pid: Pid,
@@ -77,7 +77,7 @@ pub struct Server {
     child: Option<Child>,
 }
 
-impl Server {
+impl LocalServer {
     /// Starts the server in `spec.folder`, and waits up to 60 s until it accepts connections. A new
     /// folder gets `initdb` first. The server has its own process group, so Ctrl-C does not reach
     /// it.
@@ -87,7 +87,7 @@ impl Server {
     /// if the folder cannot be used.
     pub fn start(spec: &ServerSpec) -> Result<Self> {
         let binaries = Binaries::find()?;
-        let account = Account::for_server()?;
+        let account = ServerAccount::for_server()?;
         let folder =
             std::path::absolute(&spec.folder).map_err(|error| folder_error(&spec.folder, error))?;
         if !account.can_reach(&folder) {
@@ -109,7 +109,7 @@ impl Server {
             .map_err(|error| folder_error(&folder, error))?;
 
         let _start_lock = lock(&folder).map_err(|error| folder_error(&folder, error))?;
-        if status(&folder) != Status::Absent
+        if status(&folder) != ServerStatus::Absent
             && PidFile::read_live(&data_dir(&folder)).is_some_and(|file| is_listening(&file))
         {
             return Err(Error::conflict(format!(
@@ -190,7 +190,7 @@ impl Server {
                 if self.has_ended() {
                     return Ok(());
                 }
-                thread::sleep(POLL);
+                thread::sleep(POLL_INTERVAL);
             }
         }
 
@@ -229,7 +229,7 @@ impl Server {
         self.url_as(SUPERUSER, database)
     }
 
-    /// Like [`Server::url`], for another role. The role name is not escaped.
+    /// Like [`LocalServer::url`], for another role. The role name is not escaped.
     pub fn url_as(&self, role: &str, database: &str) -> String {
         let socket = percent_encode(self.socket_dir.as_os_str().as_bytes());
         let database = percent_encode(database.as_bytes());
@@ -275,12 +275,12 @@ impl Server {
 
 /// A server that is stopped when this is dropped.
 #[derive(Debug)]
-pub struct OwnedServer(Server);
+pub struct OwnedServer(LocalServer);
 
 impl Deref for OwnedServer {
-    type Target = Server;
+    type Target = LocalServer;
 
-    fn deref(&self) -> &Server {
+    fn deref(&self) -> &LocalServer {
         &self.0
     }
 }
@@ -292,13 +292,13 @@ impl Drop for OwnedServer {
     }
 }
 
-pub fn status(folder: &Path) -> Status {
+pub fn status(folder: &Path) -> ServerStatus {
     let data = data_dir(folder);
     match PidFile::read_live(&data) {
-        Some(file) if file.ready && is_listening(&file) => Status::Running,
-        Some(file) if is_listening(&file) => Status::Busy,
-        _ if data.is_dir() => Status::Stopped,
-        _ => Status::Absent,
+        Some(file) if file.ready && is_listening(&file) => ServerStatus::Running,
+        Some(file) if is_listening(&file) => ServerStatus::Busy,
+        _ if data.is_dir() => ServerStatus::Stopped,
+        _ => ServerStatus::Absent,
     }
 }
 

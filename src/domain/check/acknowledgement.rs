@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use super::{Measured, State, Unit};
+use super::{CheckState, Measurement, MeasurementUnit};
 use crate::base::instant::Instant;
 
 /// A snapshot of a check at the time it was acknowledged.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Acknowledged {
-    pub state: State,
+pub struct AcknowledgedCheck {
+    pub state: CheckState,
     /// Its known numbers at that time, by label.
     pub numbers: BTreeMap<String, f64>,
     pub at: Instant,
     pub until: Instant,
 }
 
-impl Acknowledged {
+impl AcknowledgedCheck {
     /// Whether the acknowledgement still silences the check.
-    pub fn holds(&self, now: Instant, state: State, measured: &[Measured]) -> bool {
+    pub fn holds(&self, now: Instant, state: CheckState, measured: &[Measurement]) -> bool {
         now < self.until
             && state <= self.state
             && !measured
@@ -28,7 +28,7 @@ impl Acknowledged {
     /// Whether a value is further out of range than when it was acknowledged.
     ///
     /// Ages grow anyway, so an age is only worse if it has grown by more than the elapsed time.
-    fn got_worse(&self, now: Instant, measured: &Measured) -> bool {
+    fn got_worse(&self, now: Instant, measured: &Measurement) -> bool {
         let Some(number) = measured.value.number() else {
             return false;
         };
@@ -37,7 +37,7 @@ impl Acknowledged {
         let baseline = self.numbers.get(&measured.label);
 
         // Ages are whole seconds, so allow one second for rounding.
-        if measured.unit == Unit::Age
+        if measured.unit == MeasurementUnit::Age
             && baseline.is_some_and(|baseline| number <= baseline + elapsed + 1.0)
         {
             return false;
@@ -55,29 +55,29 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::domain::check::{Thresholds, Value, numbers};
+    use crate::domain::check::{MeasuredValue, Thresholds, numbers_by_label};
 
-    fn measured(unit: Unit, number: f64) -> Vec<Measured> {
+    fn measured(unit: MeasurementUnit, number: f64) -> Vec<Measurement> {
         let thresholds = Thresholds {
             warning: "5".parse().ok(),
             critical: "100".parse().ok(),
         };
 
-        vec![Measured {
+        vec![Measurement {
             label: "x".to_owned(),
             unit,
-            value: Value::Known(number),
+            value: MeasuredValue::Known(number),
             thresholds,
         }]
     }
 
-    fn holds(unit: Unit, before: f64, now: f64, elapsed_seconds: u64) -> bool {
+    fn holds(unit: MeasurementUnit, before: f64, now: f64, elapsed_seconds: u64) -> bool {
         let state = |number| measured(unit, number)[0].state();
         let at = Instant::from_unix_micros(0);
         let until = at.saturating_add(Duration::from_secs(3600));
-        let acknowledged = Acknowledged {
+        let acknowledged = AcknowledgedCheck {
             state: state(before),
-            numbers: numbers(&measured(unit, before)),
+            numbers: numbers_by_label(&measured(unit, before)),
             at,
             until,
         };
@@ -88,32 +88,38 @@ mod tests {
 
     #[test]
     fn an_acknowledgement_holds_while_nothing_gets_worse() {
-        assert!(holds(Unit::Count, 10.0, 10.0, 60));
-        assert!(holds(Unit::Count, 10.0, 7.0, 60));
-        assert!(!holds(Unit::Count, 10.0, 11.0, 60));
-        assert!(!holds(Unit::Count, 10.0, 200.0, 60), "another state");
-        assert!(holds(Unit::Count, 200.0, 150.0, 60));
+        assert!(holds(MeasurementUnit::Count, 10.0, 10.0, 60));
+        assert!(holds(MeasurementUnit::Count, 10.0, 7.0, 60));
+        assert!(!holds(MeasurementUnit::Count, 10.0, 11.0, 60));
+        assert!(
+            !holds(MeasurementUnit::Count, 10.0, 200.0, 60),
+            "another state"
+        );
+        assert!(holds(MeasurementUnit::Count, 200.0, 150.0, 60));
     }
 
     #[test]
     fn an_age_that_was_reset_is_not_worse() {
-        assert!(holds(Unit::Age, 0.0, 0.0, 1));
-        assert!(holds(Unit::Age, 10.0, 2.0, 60));
+        assert!(holds(MeasurementUnit::Age, 0.0, 0.0, 1));
+        assert!(holds(MeasurementUnit::Age, 10.0, 2.0, 60));
     }
 
     #[test]
     fn an_acknowledgement_expires() {
-        assert!(holds(Unit::Count, 10.0, 10.0, 3599));
-        assert!(!holds(Unit::Count, 10.0, 10.0, 3600));
+        assert!(holds(MeasurementUnit::Count, 10.0, 10.0, 3599));
+        assert!(!holds(MeasurementUnit::Count, 10.0, 10.0, 3600));
     }
 
     #[test]
     fn an_age_may_grow_as_fast_as_time() {
-        assert!(holds(Unit::Age, 10.0, 70.0, 60));
+        assert!(holds(MeasurementUnit::Age, 10.0, 70.0, 60));
         assert!(
-            !holds(Unit::Age, 10.0, 75.0, 60),
+            !holds(MeasurementUnit::Age, 10.0, 75.0, 60),
             "something older turned up"
         );
-        assert!(!holds(Unit::Age, 10.0, 130.0, 120), "it became critical");
+        assert!(
+            !holds(MeasurementUnit::Age, 10.0, 130.0, 120),
+            "it became critical"
+        );
     }
 }

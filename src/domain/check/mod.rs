@@ -7,9 +7,9 @@ mod range;
 
 use std::collections::BTreeMap;
 
-pub use acknowledgement::Acknowledged;
-pub use perfdata::{perfdata, plain};
-pub use range::Range;
+pub use acknowledgement::AcknowledgedCheck;
+pub use perfdata::{escape_plugin_output, perfdata};
+pub use range::ThresholdRange;
 
 /// The state of a check, in ascending order of severity. The most severe of several wins.
 ///
@@ -17,7 +17,7 @@ pub use range::Range;
 /// it is certain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum State {
+pub enum CheckState {
     #[default]
     Ok,
     Warning,
@@ -25,7 +25,7 @@ pub enum State {
     Critical,
 }
 
-impl State {
+impl CheckState {
     /// Every state, from least to most severe.
     pub const ALL: [Self; 4] = [Self::Ok, Self::Warning, Self::Unknown, Self::Critical];
 
@@ -51,13 +51,13 @@ impl State {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unit {
+pub enum MeasurementUnit {
     Count,
     /// Elapsed seconds, which grow even when nothing changes.
     Age,
 }
 
-impl Unit {
+impl MeasurementUnit {
     /// The unit of measurement in performance data.
     pub const fn uom(self) -> &'static str {
         match self {
@@ -68,14 +68,14 @@ impl Unit {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Value {
+pub enum MeasuredValue {
     Known(f64),
     /// A lower bound, because not everything could be examined.
     AtLeast(f64),
     Unknown,
 }
 
-impl Value {
+impl MeasuredValue {
     #[allow(
         clippy::cast_precision_loss,
         reason = "counts of rows are far below 2^53"
@@ -103,58 +103,58 @@ impl Value {
 /// The ranges that make a check WARNING or CRITICAL.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Thresholds {
-    pub warning: Option<Range>,
-    pub critical: Option<Range>,
+    pub warning: Option<ThresholdRange>,
+    pub critical: Option<ThresholdRange>,
 }
 
 impl Thresholds {
     /// Returns the state of a value. Without ranges it is OK.
     ///
     /// A lower bound is UNKNOWN unless all greater values have the same state.
-    pub fn judge(&self, value: &Value) -> State {
+    pub fn judge(&self, value: &MeasuredValue) -> CheckState {
         let warns = alerts(self.warning.as_ref(), value);
         let alarms = alerts(self.critical.as_ref(), value);
 
         match (alarms, warns) {
-            (Some(true), _) => State::Critical,
-            (Some(false), Some(true)) => State::Warning,
-            (Some(false), Some(false)) => State::Ok,
-            (None, _) | (_, None) => State::Unknown,
+            (Some(true), _) => CheckState::Critical,
+            (Some(false), Some(true)) => CheckState::Warning,
+            (Some(false), Some(false)) => CheckState::Ok,
+            (None, _) | (_, None) => CheckState::Unknown,
         }
     }
 }
 
 /// Whether `value` alerts, or `None` if too little is known about it. A missing range never alerts.
-fn alerts(range: Option<&Range>, value: &Value) -> Option<bool> {
+fn alerts(range: Option<&ThresholdRange>, value: &MeasuredValue) -> Option<bool> {
     let Some(range) = range else {
         return Some(false);
     };
 
     match *value {
-        Value::Known(number) => Some(range.alerts(number)),
-        Value::AtLeast(lower_bound) => range.alerts_from(lower_bound),
-        Value::Unknown => range.alerts_from(f64::NEG_INFINITY),
+        MeasuredValue::Known(number) => Some(range.alerts(number)),
+        MeasuredValue::AtLeast(lower_bound) => range.alerts_from(lower_bound),
+        MeasuredValue::Unknown => range.alerts_from(f64::NEG_INFINITY),
     }
 }
 
 /// A measured value and its thresholds.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Measured {
+pub struct Measurement {
     /// Its label in performance data.
     pub label: String,
-    pub unit: Unit,
-    pub value: Value,
+    pub unit: MeasurementUnit,
+    pub value: MeasuredValue,
     pub thresholds: Thresholds,
 }
 
-impl Measured {
-    pub fn state(&self) -> State {
+impl Measurement {
+    pub fn state(&self) -> CheckState {
         self.thresholds.judge(&self.value)
     }
 }
 
 /// The numbers by label, for the audit log of an acknowledgement.
-pub fn numbers(measured: &[Measured]) -> BTreeMap<String, f64> {
+pub fn numbers_by_label(measured: &[Measurement]) -> BTreeMap<String, f64> {
     measured
         .iter()
         .filter_map(|measurement| Some((measurement.label.clone(), measurement.value.number()?)))
@@ -174,63 +174,84 @@ mod tests {
 
     #[test]
     fn critical_outranks_unknown_which_outranks_warning() {
-        let worst = |states: &[State]| states.iter().copied().max().unwrap();
-        assert_eq!(worst(&[State::Ok, State::Warning]), State::Warning);
-        assert_eq!(worst(&[State::Unknown, State::Warning]), State::Unknown);
-        assert_eq!(worst(&[State::Unknown, State::Critical]), State::Critical);
+        let worst = |states: &[CheckState]| states.iter().copied().max().unwrap();
+        assert_eq!(
+            worst(&[CheckState::Ok, CheckState::Warning]),
+            CheckState::Warning
+        );
+        assert_eq!(
+            worst(&[CheckState::Unknown, CheckState::Warning]),
+            CheckState::Unknown
+        );
+        assert_eq!(
+            worst(&[CheckState::Unknown, CheckState::Critical]),
+            CheckState::Critical
+        );
     }
 
     #[test]
     fn a_value_is_checked_against_both_ranges() {
         let bounds = thresholds("5", "10");
         for (value, state) in [
-            (5.0, State::Ok),
-            (6.0, State::Warning),
-            (10.0, State::Warning),
-            (11.0, State::Critical),
+            (5.0, CheckState::Ok),
+            (6.0, CheckState::Warning),
+            (10.0, CheckState::Warning),
+            (11.0, CheckState::Critical),
         ] {
-            assert_eq!(bounds.judge(&Value::Known(value)), state, "{value}");
+            assert_eq!(bounds.judge(&MeasuredValue::Known(value)), state, "{value}");
         }
     }
 
     #[test]
     fn an_inconclusive_value_is_never_ok() {
         let bounds = thresholds("5", "10");
-        assert_eq!(bounds.judge(&Value::AtLeast(0.0)), State::Unknown);
         assert_eq!(
-            bounds.judge(&Value::AtLeast(6.0)),
-            State::Unknown,
+            bounds.judge(&MeasuredValue::AtLeast(0.0)),
+            CheckState::Unknown
+        );
+        assert_eq!(
+            bounds.judge(&MeasuredValue::AtLeast(6.0)),
+            CheckState::Unknown,
             "it may be critical"
         );
-        assert_eq!(bounds.judge(&Value::AtLeast(11.0)), State::Critical);
+        assert_eq!(
+            bounds.judge(&MeasuredValue::AtLeast(11.0)),
+            CheckState::Critical
+        );
 
         // A greater value may be back in range.
         assert_eq!(
-            thresholds("", "5:").judge(&Value::AtLeast(1.0)),
-            State::Unknown
+            thresholds("", "5:").judge(&MeasuredValue::AtLeast(1.0)),
+            CheckState::Unknown
         );
         assert_eq!(
-            thresholds("", "@1:5").judge(&Value::AtLeast(1.0)),
-            State::Unknown
+            thresholds("", "@1:5").judge(&MeasuredValue::AtLeast(1.0)),
+            CheckState::Unknown
         );
-        assert_eq!(thresholds("5", "").judge(&Value::Unknown), State::Unknown);
+        assert_eq!(
+            thresholds("5", "").judge(&MeasuredValue::Unknown),
+            CheckState::Unknown
+        );
     }
 
     #[test]
     fn a_lower_bound_is_judged_if_greater_values_agree() {
-        assert_eq!(thresholds("", "1:").judge(&Value::AtLeast(1.0)), State::Ok);
         assert_eq!(
-            thresholds("5", "").judge(&Value::AtLeast(6.0)),
-            State::Warning
+            thresholds("", "1:").judge(&MeasuredValue::AtLeast(1.0)),
+            CheckState::Ok
         );
         assert_eq!(
-            Thresholds::default().judge(&Value::Unknown),
-            State::Ok,
+            thresholds("5", "").judge(&MeasuredValue::AtLeast(6.0)),
+            CheckState::Warning
+        );
+        assert_eq!(
+            Thresholds::default().judge(&MeasuredValue::Unknown),
+            CheckState::Ok,
             "there is no range to violate"
         );
         assert_eq!(
-            thresholds("~:", "").judge(&Value::Unknown),
-            State::Ok,
+            thresholds("~:", "").judge(&MeasuredValue::Unknown),
+            CheckState::Ok,
             "every number is in range"
         );
     }

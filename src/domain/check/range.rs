@@ -5,14 +5,14 @@ use std::str::FromStr;
 
 /// An inclusive range. Values outside it alert, or with `@` values inside it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Range {
+pub struct ThresholdRange {
     start: f64,
     end: f64,
     inside: bool,
     text_as_written: String,
 }
 
-impl Range {
+impl ThresholdRange {
     pub fn alerts(&self, value: f64) -> bool {
         self.inside == (value >= self.start && value <= self.end)
     }
@@ -43,7 +43,7 @@ impl Range {
     }
 }
 
-impl FromStr for Range {
+impl FromStr for ThresholdRange {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -92,7 +92,7 @@ fn parse_bound(text: &str, default: f64) -> Result<f64, String> {
 }
 
 /// Prints the original text.
-impl fmt::Display for Range {
+impl fmt::Display for ThresholdRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text_as_written)
     }
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn range(text: &str) -> Range {
+    fn range(text: &str) -> ThresholdRange {
         text.parse().unwrap()
     }
 
@@ -134,7 +134,7 @@ mod tests {
         for text in [
             "", "@", "x", "20:10", "1:2:3", "nan", "inf:", "1e3", "10%", "0x1", "~", "-",
         ] {
-            assert!(text.parse::<Range>().is_err(), "{text}");
+            assert!(text.parse::<ThresholdRange>().is_err(), "{text}");
         }
     }
 
@@ -153,7 +153,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_text_makes_it_panic(text in any::<String>()) {
-            let _ = text.parse::<Range>();
+            let _ = text.parse::<ThresholdRange>();
         }
 
         #[test]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::circumstances::{Circumstances, EventState, PartitionOwner, RowFacts};
+use super::circumstances::{EventState, PartitionOwner, RowFacts, ServiceCircumstances};
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -15,7 +15,7 @@ const USUAL_WAIT: Duration = Duration::from_secs(60);
 const COLLECTIVE: &str = "__collective__";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Cause {
+pub enum WaitCause {
     /// The row waits for a back-off or for a schedule that somebody set.
     RetryScheduled(Instant),
     Parked,
@@ -29,7 +29,7 @@ pub enum Cause {
     },
     DeadLease(DeadLease),
     /// The row is claimable, but nobody claims it.
-    Unclaimed(Unclaimed),
+    Unclaimed(UnclaimedReason),
     /// The stream's owner stopped recently. The service will remove that instance, which frees the
     /// stream.
     InstanceStopped {
@@ -49,7 +49,7 @@ pub enum Cause {
     Coalescing(String),
     /// No claim can take or finish the row. This is permanent, unless the reason is a locked or
     /// rewinding cursor.
-    NeverClaimable(NeverClaimable),
+    NeverClaimable(ClaimObstacle),
     /// The row is finished but still scheduled for later, so it blocks its projection (facts §4).
     FinishedButScheduled(Instant),
     /// Nothing is wrong: it is next.
@@ -71,7 +71,7 @@ pub enum DeadLease {
 
 /// Why a row that is free and due is not taken.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unclaimed {
+pub enum UnclaimedReason {
     /// No instance of the service is alive.
     NoInstance,
     /// Instances are alive, but none may claim work.
@@ -104,7 +104,7 @@ pub enum Unclaimed {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NeverClaimable {
+pub enum ClaimObstacle {
     /// In a split inbox, the row has no stream while another instance owns some stream (facts §4).
     NoStream,
     /// In a split inbox, the row has no matching row in `wh_inbox_state` (facts §1.3).
@@ -130,7 +130,7 @@ pub enum NeverClaimable {
     LeaseWithoutEnd { instance_id: Uuid },
 }
 
-impl Cause {
+impl WaitCause {
     pub fn name(&self) -> &'static str {
         match self {
             Self::RetryScheduled(_) => "retry-scheduled",
@@ -140,30 +140,32 @@ impl Cause {
             Self::DeadLease(DeadLease::InstanceGone { .. }) => "dead-lease-instance-gone",
             Self::DeadLease(DeadLease::NotReclaimed { .. }) => "dead-lease-not-reclaimed",
             Self::DeadLease(DeadLease::InstanceAlive { .. }) => "dead-lease-instance-alive",
-            Self::Unclaimed(Unclaimed::NoInstance) => "unclaimed-no-instance",
-            Self::Unclaimed(Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. }) => {
+            Self::Unclaimed(UnclaimedReason::NoInstance) => "unclaimed-no-instance",
+            Self::Unclaimed(UnclaimedReason::AllIdle | UnclaimedReason::OwnerIdle { .. }) => {
                 "instance-not-claiming"
             }
-            Self::Unclaimed(Unclaimed::NoValidMap) => "partition-map-invalid",
-            Self::Unclaimed(Unclaimed::Owned { .. }) => "unclaimed-owned-by-another",
-            Self::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => "partition-without-owner",
-            Self::Unclaimed(Unclaimed::HandoverOverdue { .. }) => "partition-handover-overdue",
-            Self::Unclaimed(Unclaimed::NotTaken(_)) => "unclaimed",
+            Self::Unclaimed(UnclaimedReason::NoValidMap) => "partition-map-invalid",
+            Self::Unclaimed(UnclaimedReason::Owned { .. }) => "unclaimed-owned-by-another",
+            Self::Unclaimed(UnclaimedReason::NoPartitionOwner { .. }) => "partition-without-owner",
+            Self::Unclaimed(UnclaimedReason::HandoverOverdue { .. }) => {
+                "partition-handover-overdue"
+            }
+            Self::Unclaimed(UnclaimedReason::NotTaken(_)) => "unclaimed",
             Self::AwaitsSequence { .. } => "awaits-commit-sequence",
             Self::AwaitsStreamHead => "awaits-stream-head",
             Self::InstanceStopped { .. } => "instance-stopped",
             Self::Coalescing(_) => "coalescing",
-            Self::NeverClaimable(NeverClaimable::NoStream) => "never-no-stream",
-            Self::NeverClaimable(NeverClaimable::StateMissing) => "never-state-missing",
-            Self::NeverClaimable(NeverClaimable::NoPartition) => "never-no-partition",
-            Self::NeverClaimable(NeverClaimable::EventMissing) => "never-event-missing",
-            Self::NeverClaimable(NeverClaimable::EventBodyMissing) => "never-event-body-missing",
-            Self::NeverClaimable(NeverClaimable::EventUnstamped) => "never-event-unstamped",
-            Self::NeverClaimable(NeverClaimable::CursorLocked { .. }) => "cursor-locked",
-            Self::NeverClaimable(
-                NeverClaimable::CursorRewinding | NeverClaimable::RewindOverdue,
-            ) => "cursor-rewinding",
-            Self::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. }) => {
+            Self::NeverClaimable(ClaimObstacle::NoStream) => "never-no-stream",
+            Self::NeverClaimable(ClaimObstacle::StateMissing) => "never-state-missing",
+            Self::NeverClaimable(ClaimObstacle::NoPartition) => "never-no-partition",
+            Self::NeverClaimable(ClaimObstacle::EventMissing) => "never-event-missing",
+            Self::NeverClaimable(ClaimObstacle::EventBodyMissing) => "never-event-body-missing",
+            Self::NeverClaimable(ClaimObstacle::EventUnstamped) => "never-event-unstamped",
+            Self::NeverClaimable(ClaimObstacle::CursorLocked { .. }) => "cursor-locked",
+            Self::NeverClaimable(ClaimObstacle::CursorRewinding | ClaimObstacle::RewindOverdue) => {
+                "cursor-rewinding"
+            }
+            Self::NeverClaimable(ClaimObstacle::LeaseWithoutEnd { .. }) => {
                 "never-lease-without-end"
             }
             Self::FinishedButScheduled(_) => "finished-but-scheduled",
@@ -179,12 +181,14 @@ impl Cause {
             Self::FinishedButScheduled(at) => *at == Instant::Infinity,
             Self::NeverClaimable(never) => !matches!(
                 never,
-                NeverClaimable::CursorLocked { .. } | NeverClaimable::CursorRewinding
+                ClaimObstacle::CursorLocked { .. } | ClaimObstacle::CursorRewinding
             ),
-            Self::Unclaimed(Unclaimed::Owned { live, .. }) => !live,
-            Self::Unclaimed(Unclaimed::NoPartitionOwner { lately, .. }) => !lately,
+            Self::Unclaimed(UnclaimedReason::Owned { live, .. }) => !live,
+            Self::Unclaimed(UnclaimedReason::NoPartitionOwner { lately, .. }) => !lately,
             Self::Unclaimed(
-                Unclaimed::HandoverOverdue { .. } | Unclaimed::AllIdle | Unclaimed::NoValidMap,
+                UnclaimedReason::HandoverOverdue { .. }
+                | UnclaimedReason::AllIdle
+                | UnclaimedReason::NoValidMap,
             ) => true,
             Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
                 *expires == Instant::Infinity
@@ -197,8 +201,8 @@ impl Cause {
     pub(super) fn is_claimable(&self) -> bool {
         match self {
             Self::NotBlocked | Self::DeadLease(DeadLease::NotReclaimed { .. }) => true,
-            Self::Unclaimed(Unclaimed::Owned { live, .. }) => *live,
-            Self::Unclaimed(Unclaimed::NotTaken(claimers)) => !claimers.is_empty(),
+            Self::Unclaimed(UnclaimedReason::Owned { live, .. }) => *live,
+            Self::Unclaimed(UnclaimedReason::NotTaken(claimers)) => !claimers.is_empty(),
             _ => false,
         }
     }
@@ -212,7 +216,7 @@ impl Cause {
     }
 
     /// Whether claims skip the row, so that later inbox rows overtake it.
-    pub(super) fn passed_over(&self) -> bool {
+    pub(super) fn is_skipped_by_claims(&self) -> bool {
         self.stalls() || matches!(self, Self::RetryScheduled(_))
     }
 
@@ -223,7 +227,7 @@ impl Cause {
             Self::Parked | Self::AtMostOnce(_) => Some(Instant::Infinity),
             Self::LiveLease { expires, .. }
             | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
-            Self::NeverClaimable(NeverClaimable::CursorLocked { until }) => Some(*until),
+            Self::NeverClaimable(ClaimObstacle::CursorLocked { until }) => Some(*until),
             Self::InstanceStopped { freed_by, .. } => Some(*freed_by),
             Self::AwaitsSequence { until } => Some(*until),
             _ => None,
@@ -232,22 +236,22 @@ impl Cause {
 }
 
 /// Why the row does not move, by the rules of its table (facts §4).
-pub fn cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
+pub fn cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let row = &facts.row;
     let future_schedule = row.scheduled_for.filter(|time| *time > circumstances.now());
     if row.state_missing {
-        return Cause::NeverClaimable(NeverClaimable::StateMissing);
+        return WaitCause::NeverClaimable(ClaimObstacle::StateMissing);
     }
 
     if row.processed_at.is_some() {
         return match future_schedule {
-            Some(at) if row.table == WorkTable::Perspective => Cause::FinishedButScheduled(at),
-            _ => lease_cause(row, circumstances).unwrap_or(Cause::NotBlocked),
+            Some(at) if row.table == WorkTable::Perspective => WaitCause::FinishedButScheduled(at),
+            _ => lease_cause(row, circumstances).unwrap_or(WaitCause::NotBlocked),
         };
     }
 
     if let Some(group) = &row.coalesce_group {
-        return Cause::Coalescing(group.clone());
+        return WaitCause::Coalescing(group.clone());
     }
     if let Some(at) = future_schedule {
         return schedule_cause(facts, at);
@@ -259,11 +263,11 @@ pub fn cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
         .filter(|until| *until > circumstances.now())
         && has_waited_too_long(row, circumstances.now())
     {
-        return Cause::AwaitsSequence { until };
+        return WaitCause::AwaitsSequence { until };
     }
 
     if let Some(obstacle) = projection_obstacle(facts, circumstances) {
-        return Cause::NeverClaimable(obstacle);
+        return WaitCause::NeverClaimable(obstacle);
     }
 
     match lease_cause(row, circumstances) {
@@ -274,12 +278,16 @@ pub fn cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
 
 /// Whether a dead lease is only a symptom: no instance is alive to take over, or the stream's
 /// ownership prevents it.
-fn is_only_a_symptom(lease: &Cause, facts: &RowFacts, circumstances: &Circumstances) -> bool {
+fn is_only_a_symptom(
+    lease: &WaitCause,
+    facts: &RowFacts,
+    circumstances: &ServiceCircumstances,
+) -> bool {
     match lease {
-        Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
+        WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
             !circumstances.any_instance_alive() && *expires != Instant::Infinity
         }
-        Cause::DeadLease(DeadLease::NotReclaimed { .. }) => {
+        WaitCause::DeadLease(DeadLease::NotReclaimed { .. }) => {
             let owned = facts.owner.is_some() || facts.partition.is_some();
             circumstances.standstill().is_some()
                 || owned && circumstances.claimers(facts).is_empty()
@@ -288,19 +296,22 @@ fn is_only_a_symptom(lease: &Cause, facts: &RowFacts, circumstances: &Circumstan
     }
 }
 
-fn schedule_cause(facts: &RowFacts, at: Instant) -> Cause {
+fn schedule_cause(facts: &RowFacts, at: Instant) -> WaitCause {
     // The service parks an occurrence when it fails; one that an operator parked may never have
     // run.
     let failed = facts.row.status.is_failed() && facts.parked_by.is_none();
     match (&facts.row.at_most_once, at) {
-        (Some(schedule), Instant::Infinity) if failed => Cause::AtMostOnce(schedule.clone()),
-        (_, Instant::Infinity) => Cause::Parked,
-        (_, at) => Cause::RetryScheduled(at),
+        (Some(schedule), Instant::Infinity) if failed => WaitCause::AtMostOnce(schedule.clone()),
+        (_, Instant::Infinity) => WaitCause::Parked,
+        (_, at) => WaitCause::RetryScheduled(at),
     }
 }
 
 /// What keeps a projection item from being claimed or finished, whoever holds it.
-fn projection_obstacle(facts: &RowFacts, circumstances: &Circumstances) -> Option<NeverClaimable> {
+fn projection_obstacle(
+    facts: &RowFacts,
+    circumstances: &ServiceCircumstances,
+) -> Option<ClaimObstacle> {
     let row = &facts.row;
     if row.table != WorkTable::Perspective {
         return None;
@@ -309,16 +320,16 @@ fn projection_obstacle(facts: &RowFacts, circumstances: &Circumstances) -> Optio
         && row.partition_number.is_none()
         && facts.owner.is_none()
     {
-        return Some(NeverClaimable::NoPartition);
+        return Some(ClaimObstacle::NoPartition);
     }
 
     if row.perspective_name.as_deref() != Some(COLLECTIVE) {
         match facts.event {
-            EventState::Missing => return Some(NeverClaimable::EventMissing),
-            EventState::BodyMissing => return Some(NeverClaimable::EventBodyMissing),
+            EventState::Missing => return Some(ClaimObstacle::EventMissing),
+            EventState::BodyMissing => return Some(ClaimObstacle::EventBodyMissing),
             // The stamp takes a moment after the event is stored (facts §1.8).
             EventState::Unstamped if has_waited_too_long(row, circumstances.now()) => {
-                return Some(NeverClaimable::EventUnstamped);
+                return Some(ClaimObstacle::EventUnstamped);
             }
             EventState::None | EventState::Present | EventState::Unstamped => {}
         }
@@ -329,25 +340,25 @@ fn projection_obstacle(facts: &RowFacts, circumstances: &Circumstances) -> Optio
         && until > circumstances.now()
         && cursor.lock_instance_id.is_some()
     {
-        Some(NeverClaimable::CursorLocked { until })
+        Some(ClaimObstacle::CursorLocked { until })
     } else if !cursor.rewinding {
         None
     } else if cursor.rewind_is_overdue(circumstances.now()) {
-        Some(NeverClaimable::RewindOverdue)
+        Some(ClaimObstacle::RewindOverdue)
     } else {
-        Some(NeverClaimable::CursorRewinding)
+        Some(ClaimObstacle::CursorRewinding)
     }
 }
 
-fn lease_cause(row: &WorkRow, circumstances: &Circumstances) -> Option<Cause> {
+fn lease_cause(row: &WorkRow, circumstances: &ServiceCircumstances) -> Option<WaitCause> {
     let instance_id = row.instance_id?;
     let Some(expiry) = row.lease_expiry else {
-        return Some(Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd {
+        return Some(WaitCause::NeverClaimable(ClaimObstacle::LeaseWithoutEnd {
             instance_id,
         }));
     };
 
-    let is_live = circumstances.live(instance_id);
+    let is_live = circumstances.is_live(instance_id);
     if expiry < circumstances.now() {
         let expired = expiry;
         let lease = if is_live {
@@ -361,19 +372,19 @@ fn lease_cause(row: &WorkRow, circumstances: &Circumstances) -> Option<Cause> {
                 expired,
             }
         };
-        return Some(Cause::DeadLease(lease));
+        return Some(WaitCause::DeadLease(lease));
     }
 
     let expires = expiry;
     if !is_live {
-        Some(Cause::DeadLease(DeadLease::InstanceGone {
+        Some(WaitCause::DeadLease(DeadLease::InstanceGone {
             instance_id,
             expires,
         }))
     } else if row.awaits_stream_head() {
-        Some(Cause::AwaitsStreamHead)
+        Some(WaitCause::AwaitsStreamHead)
     } else {
-        Some(Cause::LiveLease {
+        Some(WaitCause::LiveLease {
             instance_id,
             expires,
         })
@@ -381,15 +392,15 @@ fn lease_cause(row: &WorkRow, circumstances: &Circumstances) -> Option<Cause> {
 }
 
 /// Why a row that is free and due is not taken.
-fn unclaimed_cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
+fn unclaimed_cause(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     if !circumstances.any_instance_alive() {
-        return Cause::Unclaimed(Unclaimed::NoInstance);
+        return WaitCause::Unclaimed(UnclaimedReason::NoInstance);
     }
-    if circumstances.claiming() == 0 {
-        return Cause::Unclaimed(Unclaimed::AllIdle);
+    if circumstances.claimer_count() == 0 {
+        return WaitCause::Unclaimed(UnclaimedReason::AllIdle);
     }
     if circumstances.partition_map_valid == Some(false) {
-        return Cause::Unclaimed(Unclaimed::NoValidMap);
+        return WaitCause::Unclaimed(UnclaimedReason::NoValidMap);
     }
 
     let claimers = circumstances.claimers(facts);
@@ -399,20 +410,20 @@ fn unclaimed_cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
     };
     if let Some(instance_id) = owner
         && claimers.is_empty()
-        && circumstances.live(instance_id)
-        && circumstances.idle(instance_id).is_some()
+        && circumstances.is_live(instance_id)
+        && circumstances.idle_instance(instance_id).is_some()
     {
-        return Cause::Unclaimed(Unclaimed::OwnerIdle { instance_id });
+        return WaitCause::Unclaimed(UnclaimedReason::OwnerIdle { instance_id });
     }
 
     if facts.partition.is_none() && claimers.is_empty() {
         return cause_without_claimers(facts, circumstances);
     }
     if !has_waited_too_long(&facts.row, circumstances.now()) {
-        return Cause::NotBlocked;
+        return WaitCause::NotBlocked;
     }
     if let Some(partition) = facts.partition {
-        return Cause::Unclaimed(unclaimed_by_partition_map(
+        return WaitCause::Unclaimed(unclaimed_by_partition_map(
             partition,
             claimers,
             circumstances,
@@ -420,33 +431,35 @@ fn unclaimed_cause(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
     }
 
     match facts.owner {
-        Some(owner) if claimers == [owner.instance_id] => Cause::Unclaimed(Unclaimed::Owned {
-            instance_id: owner.instance_id,
-            live: true,
-        }),
-        _ => Cause::Unclaimed(Unclaimed::NotTaken(claimers)),
+        Some(owner) if claimers == [owner.instance_id] => {
+            WaitCause::Unclaimed(UnclaimedReason::Owned {
+                instance_id: owner.instance_id,
+                live: true,
+            })
+        }
+        _ => WaitCause::Unclaimed(UnclaimedReason::NotTaken(claimers)),
     }
 }
 
 /// Why no instance may claim a row, in a service without a partition map.
-fn cause_without_claimers(facts: &RowFacts, circumstances: &Circumstances) -> Cause {
+fn cause_without_claimers(facts: &RowFacts, circumstances: &ServiceCircumstances) -> WaitCause {
     let Some(owner) = facts.owner else {
         return if facts.row.table == WorkTable::Inbox && facts.row.stream_id.is_none() {
-            Cause::NeverClaimable(NeverClaimable::NoStream)
+            WaitCause::NeverClaimable(ClaimObstacle::NoStream)
         } else {
-            Cause::Unknown
+            WaitCause::Unknown
         };
     };
 
     let instance_id = owner.instance_id;
     match circumstances.freed_by(instance_id) {
-        Some(freed_by) => Cause::InstanceStopped {
+        Some(freed_by) => WaitCause::InstanceStopped {
             instance_id,
             freed_by,
         },
-        None => Cause::Unclaimed(Unclaimed::Owned {
+        None => WaitCause::Unclaimed(UnclaimedReason::Owned {
             instance_id,
-            live: circumstances.live(instance_id),
+            live: circumstances.is_live(instance_id),
         }),
     }
 }
@@ -455,24 +468,24 @@ fn cause_without_claimers(facts: &RowFacts, circumstances: &Circumstances) -> Ca
 fn unclaimed_by_partition_map(
     partition: PartitionOwner,
     claimers: Vec<Uuid>,
-    circumstances: &Circumstances,
-) -> Unclaimed {
+    circumstances: &ServiceCircumstances,
+) -> UnclaimedReason {
     let instance_id = partition.instance_id;
     if let Some(deadline) = partition.handover_deadline
         && deadline < circumstances.now()
     {
-        Unclaimed::HandoverOverdue {
+        UnclaimedReason::HandoverOverdue {
             instance_id,
             deadline,
         }
     } else if claimers.is_empty() {
         let lately = instance_id.is_some_and(|owner| circumstances.freed_by(owner).is_some());
-        Unclaimed::NoPartitionOwner {
+        UnclaimedReason::NoPartitionOwner {
             instance_id,
             lately,
         }
     } else {
-        Unclaimed::NotTaken(claimers)
+        UnclaimedReason::NotTaken(claimers)
     }
 }
 

@@ -21,7 +21,7 @@ const REWIND_GRACE_PERIOD: Duration = Duration::from_secs(3600);
 
 /// A snapshot of the state that all rows of a service share.
 #[derive(Clone, Debug, Default)]
-pub struct Circumstances {
+pub struct ServiceCircumstances {
     /// The server's clock, which the service uses too.
     pub now: Option<Instant>,
     pub instances: Vec<InstanceFacts>,
@@ -37,12 +37,12 @@ pub struct Circumstances {
     pub starving_rows: Vec<Uuid>,
     /// Outbox messages whose events have no commit sequence yet. Their followers wait too
     /// (facts §4).
-    pub unstamped: HeldBack,
+    pub unstamped: HeldBackMessages,
     /// Outbox messages that should have been grouped and sent by now. The search for blocked
     /// streams fills this in.
-    pub grouped: HeldBack,
+    pub grouped: HeldBackMessages,
     /// The owners of the partitions. Empty if the service has no partition map.
-    pub partitions: Vec<Partitions>,
+    pub partitions: Vec<OwnedPartitions>,
     /// Whether an outbox row that waits to be grouped with others blocks what is behind it
     /// (facts §6.16).
     pub grouped_rows_block: bool,
@@ -50,12 +50,12 @@ pub struct Circumstances {
     pub split_inbox: bool,
     /// Whether projection items have a partition at all (facts §1.4).
     pub perspective_partitions: bool,
-    pub promotion: Promotion,
+    pub promotion: PromotionSupport,
 }
 
 /// Outbox messages that the service has held back for longer than usual.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HeldBack {
+pub struct HeldBackMessages {
     pub count: i64,
     /// The one that has waited longest.
     pub first: Option<Uuid>,
@@ -63,7 +63,7 @@ pub struct HeldBack {
 
 /// The partitions that one instance owns by the service's map of partitions (facts §4).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Partitions {
+pub struct OwnedPartitions {
     /// The instance; `None` for those that nobody owns.
     pub instance_id: Option<Uuid>,
     pub count: i64,
@@ -83,7 +83,7 @@ pub struct PartitionOwner {
 
 /// What a promotion needs besides its reason.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Promotion {
+pub enum PromotionSupport {
     #[default]
     Ready,
     /// The operator has to give the generation, because the schema does not reveal it.
@@ -115,7 +115,7 @@ pub struct IdleInstance {
 
 /// Who owns a stream (facts §1.6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Owner {
+pub struct StreamOwner {
     pub instance_id: Uuid,
     /// Never set before September 2026.
     pub lease_expiry: Option<Instant>,
@@ -141,7 +141,7 @@ pub enum EventState {
 
 /// The cursor of a projection on the stream (facts §1.5).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Cursor {
+pub struct ProjectionCursorState {
     pub lock_instance_id: Option<Uuid>,
     pub lock_expiry: Option<Instant>,
     pub lock_reason: Option<String>,
@@ -151,7 +151,7 @@ pub struct Cursor {
     pub rewind_flagged_at: Option<Instant>,
 }
 
-impl Cursor {
+impl ProjectionCursorState {
     pub(super) fn rewind_is_overdue(&self, now: Instant) -> bool {
         self.rewind_flagged_at
             .and_then(|at| now.since(at))
@@ -161,7 +161,7 @@ impl Cursor {
 
 /// The schedule of an at-most-once occurrence and the run that failed (facts §1.13).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Occurrence {
+pub struct ScheduleOccurrence {
     pub schedule_key: Option<String>,
     pub next_fire_at: Option<Instant>,
     pub fired_at: Option<Instant>,
@@ -188,20 +188,20 @@ pub struct RowFacts {
     pub in_several_tables: bool,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
-    pub owner: Option<Owner>,
+    pub owner: Option<StreamOwner>,
     /// The owner in the partition map, if there is one. It overrides all other ownership.
     pub partition: Option<PartitionOwner>,
     /// The deadline of an outbox message's wait for its event to be stamped.
     pub held_until: Option<Instant>,
     pub event: EventState,
-    pub cursor: Option<Cursor>,
+    pub cursor: Option<ProjectionCursorState>,
     /// Its schedule, for an at-most-once occurrence.
-    pub occurrence: Option<Occurrence>,
+    pub occurrence: Option<ScheduleOccurrence>,
     /// Who parked it, if whizbang did.
     pub parked_by: Option<ParkedBy>,
 }
 
-impl Circumstances {
+impl ServiceCircumstances {
     /// The server's time, or `-infinity` if it is not set.
     pub fn now(&self) -> Instant {
         self.now.unwrap_or(Instant::NegInfinity)
@@ -213,18 +213,18 @@ impl Circumstances {
             .find(|instance| instance.instance_id == id)
     }
 
-    pub fn live(&self, id: Uuid) -> bool {
+    pub fn is_live(&self, id: Uuid) -> bool {
         self.instance(id).is_some_and(|instance| instance.live)
     }
 
-    pub(super) fn idle(&self, id: Uuid) -> Option<&IdleInstance> {
+    pub(super) fn idle_instance(&self, id: Uuid) -> Option<&IdleInstance> {
         self.idle_instances
             .iter()
             .find(|instance| instance.instance_id == id)
     }
 
     fn may_claim(&self, id: Uuid) -> bool {
-        self.live(id) && self.idle(id).is_none()
+        self.is_live(id) && self.idle_instance(id).is_none()
     }
 
     /// Whether any instance is alive. Otherwise nothing is claimed at all.
@@ -237,9 +237,12 @@ impl Circumstances {
     ///
     /// Any live instance does this, usually at its next heartbeat and otherwise during maintenance.
     /// Returns `None` if the instance is alive or unregistered, or if none is alive to remove it.
-    pub fn removal(&self, id: Uuid) -> Option<Instant> {
+    pub fn removal_deadline(&self, id: Uuid) -> Option<Instant> {
         let stopped = self.instance(id).filter(|instance| !instance.live)?;
-        let others_since = self.living().map(|instance| instance.started_at).min()?;
+        let others_since = self
+            .live_instances()
+            .map(|instance| instance.started_at)
+            .min()?;
         let window = u64::try_from(stopped.liveness_window_seconds).unwrap_or_default();
         let silent = MAX_SILENCE.max(Duration::from_secs(window.saturating_mul(2)));
 
@@ -251,9 +254,10 @@ impl Circumstances {
         )
     }
 
-    /// The [`removal`](Self::removal) time, if it is in the future.
+    /// The [`removal_deadline`](Self::removal_deadline) time, if it is in the future.
     pub fn freed_by(&self, id: Uuid) -> Option<Instant> {
-        self.removal(id).filter(|removal| *removal > self.now())
+        self.removal_deadline(id)
+            .filter(|removal| *removal > self.now())
     }
 
     /// The instances that need no operator: live ones, and stopped ones whose work the service will
@@ -301,7 +305,7 @@ impl Circumstances {
     }
 
     /// The number of instances that claim work.
-    pub fn claiming(&self) -> i32 {
+    pub fn claimer_count(&self) -> i32 {
         i32::try_from(self.ranked_claimers().len()).unwrap_or(i32::MAX)
     }
 
@@ -322,14 +326,14 @@ impl Circumstances {
         Some(self.ranked_claimers().binary_search(sole_holder).ok())
     }
 
-    pub(super) fn living(&self) -> impl Iterator<Item = &InstanceFacts> {
+    pub(super) fn live_instances(&self) -> impl Iterator<Item = &InstanceFacts> {
         self.instances.iter().filter(|instance| instance.live)
     }
 
     /// The instances that claim work, by rank.
     fn ranked_claimers(&self) -> Vec<Uuid> {
         let mut claimers: Vec<Uuid> = self
-            .living()
+            .live_instances()
             .map(|instance| instance.instance_id)
             .filter(|id| self.may_claim(*id))
             .collect();
@@ -351,7 +355,7 @@ impl Circumstances {
         match facts.row.table {
             WorkTable::Perspective => owner.connected || self.instance(owner.instance_id).is_some(),
             WorkTable::Outbox | WorkTable::Inbox => {
-                self.live(owner.instance_id)
+                self.is_live(owner.instance_id)
                     && owner.lease_expiry.is_some_and(|expiry| expiry > self.now())
             }
         }

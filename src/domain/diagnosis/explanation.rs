@@ -2,32 +2,36 @@
 
 use uuid::Uuid;
 
-use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
-use super::circumstances::{Circumstances, Cursor, RowFacts};
+use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
+use super::circumstances::{ProjectionCursorState, RowFacts, ServiceCircumstances};
 use super::lane::blocks;
-use super::service::{LATE_GROUPING, late_to_be_grouped};
+use super::service::{LATE_GROUPING, is_overdue_for_grouping};
 use super::wording::{describe_expiry, never_tried};
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 
 /// Explains why the message does not run, and names the culprit.
-pub(super) fn why(facts: &RowFacts, cause: &Cause, circumstances: &Circumstances) -> String {
+pub(super) fn why(
+    facts: &RowFacts,
+    cause: &WaitCause,
+    circumstances: &ServiceCircumstances,
+) -> String {
     let row = &facts.row;
     let now = circumstances.now();
     match cause {
-        Cause::RetryScheduled(at) => {
+        WaitCause::RetryScheduled(at) => {
             let wait =
-                backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+                backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
             let again = if never_tried(facts) { "" } else { " again" };
             let why =
                 describe_parking(facts, now).unwrap_or_else(|| wait.sentence(row.tries(), now));
             format!("it can run{again} {}: {why}", at.relative_exactly(now))
         }
-        Cause::Parked => describe_parking(facts, now)
+        WaitCause::Parked => describe_parking(facts, now)
             .unwrap_or_else(|| "scheduled_for is infinity, but whizbang didn't park it".to_owned()),
-        Cause::AtMostOnce(schedule) => at_most_once_reason(facts, schedule, now),
-        Cause::LiveLease {
+        WaitCause::AtMostOnce(schedule) => at_most_once_reason(facts, schedule, now),
+        WaitCause::LiveLease {
             instance_id,
             expires,
         } => {
@@ -40,23 +44,23 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, circumstances: &Circumstances
                 describe_expiry(*expires, now)
             )
         }
-        Cause::DeadLease(dead) => dead_lease_reason(facts, dead, circumstances),
-        Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, circumstances),
-        Cause::InstanceStopped {
+        WaitCause::DeadLease(dead) => dead_lease_reason(facts, dead, circumstances),
+        WaitCause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, circumstances),
+        WaitCause::InstanceStopped {
             instance_id,
             freed_by,
         } => takeover(*instance_id, *freed_by, circumstances),
-        Cause::AwaitsStreamHead => {
+        WaitCause::AwaitsStreamHead => {
             "the message is fine; the service stores received events in order, and an earlier one \
              isn't stored yet"
                 .to_owned()
         }
-        Cause::AwaitsSequence { .. } => {
+        WaitCause::AwaitsSequence { .. } => {
             "the message is fine, but the commit stamper is late; the service publishes events in \
              stream order, and only once they have a commit sequence"
                 .to_owned()
         }
-        Cause::Coalescing(group) => {
+        WaitCause::Coalescing(group) => {
             let behind = if blocks(row, circumstances) {
                 "in this Whizbang version it blocks later messages in the stream until the group \
                  is sent"
@@ -64,21 +68,21 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, circumstances: &Circumstances
                 "it isn't blocking other messages"
             };
 
-            let late = if late_to_be_grouped(row, now) {
+            let late = if is_overdue_for_grouping(row, now) {
                 format!("; it should have been sent by now, so {LATE_GROUPING}")
             } else {
                 String::new()
             };
             format!("it belongs to coalescing group '{group}', and {behind}{late}")
         }
-        Cause::NeverClaimable(never) => never_reason(facts, never, circumstances),
-        Cause::FinishedButScheduled(_) => {
+        WaitCause::NeverClaimable(never) => never_reason(facts, never, circumstances),
+        WaitCause::FinishedButScheduled(_) => {
             "a projection item that is scheduled for later blocks the items behind it, even if it \
              is finished"
                 .to_owned()
         }
-        Cause::NotBlocked => "an instance will claim it on its next poll".to_owned(),
-        Cause::Unknown => "check the row's columns".to_owned(),
+        WaitCause::NotBlocked => "an instance will claim it on its next poll".to_owned(),
+        WaitCause::Unknown => "check the row's columns".to_owned(),
     }
 }
 
@@ -93,7 +97,7 @@ fn describe_parking(facts: &RowFacts, now: Instant) -> Option<String> {
     ))
 }
 
-fn at_host(circumstances: &Circumstances, instance: Uuid) -> String {
+fn at_host(circumstances: &ServiceCircumstances, instance: Uuid) -> String {
     match circumstances.instance(instance) {
         Some(instance) => format!(" at {}", instance.host_name),
         None => String::new(),
@@ -101,7 +105,7 @@ fn at_host(circumstances: &Circumstances, instance: Uuid) -> String {
 }
 
 /// `instance 0198.. at orders-7d9c has sent no heartbeat for 40s`.
-fn describe_silence(instance: Uuid, circumstances: &Circumstances) -> String {
+fn describe_silence(instance: Uuid, circumstances: &ServiceCircumstances) -> String {
     let silence = circumstances
         .instance(instance)
         .and_then(|registered| circumstances.now().since(registered.last_heartbeat_at));
@@ -117,7 +121,11 @@ fn describe_silence(instance: Uuid, circumstances: &Circumstances) -> String {
 }
 
 /// What becomes of the work of an instance that stopped.
-pub(super) fn takeover(instance: Uuid, freed_by: Instant, circumstances: &Circumstances) -> String {
+pub(super) fn takeover(
+    instance: Uuid,
+    freed_by: Instant,
+    circumstances: &ServiceCircumstances,
+) -> String {
     let latest = freed_by.relative_to(circumstances.now());
     format!(
         "{}; another instance will take over its streams {latest} at the latest",
@@ -163,7 +171,11 @@ fn at_most_once_reason(facts: &RowFacts, schedule: &str, now: Instant) -> String
     text
 }
 
-fn dead_lease_reason(facts: &RowFacts, dead: &DeadLease, circumstances: &Circumstances) -> String {
+fn dead_lease_reason(
+    facts: &RowFacts,
+    dead: &DeadLease,
+    circumstances: &ServiceCircumstances,
+) -> String {
     let now = circumstances.now();
     match dead {
         DeadLease::InstanceGone {
@@ -208,23 +220,25 @@ fn dead_lease_reason(facts: &RowFacts, dead: &DeadLease, circumstances: &Circums
 
 fn unclaimed_reason(
     facts: &RowFacts,
-    unclaimed: &Unclaimed,
-    circumstances: &Circumstances,
+    unclaimed: &UnclaimedReason,
+    circumstances: &ServiceCircumstances,
 ) -> String {
     let partition = facts.row.partition_number.unwrap_or_default();
     match unclaimed {
-        Unclaimed::NoInstance => "only the service can run it, so start an instance".to_owned(),
-        Unclaimed::AllIdle => circumstances
+        UnclaimedReason::NoInstance => {
+            "only the service can run it, so start an instance".to_owned()
+        }
+        UnclaimedReason::AllIdle => circumstances
             .all_instances_idle()
             .map(|problem| problem.detail)
             .unwrap_or_default(),
-        Unclaimed::OwnerIdle { instance_id } => circumstances
+        UnclaimedReason::OwnerIdle { instance_id } => circumstances
             .describe_idle(*instance_id)
             .unwrap_or_default(),
-        Unclaimed::NoValidMap => {
+        UnclaimedReason::NoValidMap => {
             "partition_ownership_mode is 'map', and the map is missing or has expired".to_owned()
         }
-        Unclaimed::Owned {
+        UnclaimedReason::Owned {
             instance_id,
             live: true,
         } => {
@@ -234,10 +248,10 @@ fn unclaimed_reason(
                 at_host(circumstances, *instance_id)
             )
         }
-        Unclaimed::Owned {
+        UnclaimedReason::Owned {
             instance_id,
             live: false,
-        } => match circumstances.removal(*instance_id) {
+        } => match circumstances.removal_deadline(*instance_id) {
             Some(removal) => format!(
                 "{} and still owns the stream; another instance should have removed it {}",
                 describe_silence(*instance_id, circumstances),
@@ -249,7 +263,7 @@ fn unclaimed_reason(
                 describe_silence(*instance_id, circumstances)
             ),
         },
-        Unclaimed::NoPartitionOwner {
+        UnclaimedReason::NoPartitionOwner {
             instance_id: Some(owner),
             ..
         } => {
@@ -258,34 +272,38 @@ fn unclaimed_reason(
                 describe_silence(*owner, circumstances)
             )
         }
-        Unclaimed::NoPartitionOwner {
+        UnclaimedReason::NoPartitionOwner {
             instance_id: None, ..
         } => {
             format!("partition {partition} has no owner")
         }
-        Unclaimed::HandoverOverdue { instance_id, .. } => {
+        UnclaimedReason::HandoverOverdue { instance_id, .. } => {
             let owner = match instance_id {
                 Some(owner) => format!("instance {owner}"),
                 None => "no instance".to_owned(),
             };
             format!("partition {partition} still belongs to {owner}")
         }
-        Unclaimed::NotTaken(claimers) => format!("{} can claim it", join_ids(claimers)),
+        UnclaimedReason::NotTaken(claimers) => format!("{} can claim it", join_ids(claimers)),
     }
 }
 
-fn never_reason(facts: &RowFacts, never: &NeverClaimable, circumstances: &Circumstances) -> String {
+fn never_reason(
+    facts: &RowFacts,
+    never: &ClaimObstacle,
+    circumstances: &ServiceCircumstances,
+) -> String {
     let row = &facts.row;
     match never {
-        NeverClaimable::NoStream => {
+        ClaimObstacle::NoStream => {
             let holders: Vec<Uuid> = circumstances.stream_holders.iter().copied().collect();
             format!("streams are owned by {}", join_ids(&holders))
         }
-        NeverClaimable::StateMissing => "a retry creates the missing row".to_owned(),
-        NeverClaimable::NoPartition => {
+        ClaimObstacle::StateMissing => "a retry creates the missing row".to_owned(),
+        ClaimObstacle::NoPartition => {
             "partition_number is null and the stream has no owner".to_owned()
         }
-        NeverClaimable::EventMissing | NeverClaimable::EventUnstamped => {
+        ClaimObstacle::EventMissing | ClaimObstacle::EventUnstamped => {
             let event = row
                 .event_id
                 .map_or_else(|| "unknown".to_owned(), |id| id.to_string());
@@ -295,20 +313,20 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, circumstances: &Circum
                 row.attempts
             )
         }
-        NeverClaimable::EventBodyMissing => {
+        ClaimObstacle::EventBodyMissing => {
             let event = row.event_id.unwrap_or_default();
             format!(
                 "the body of event {event} is missing (claims so far: {})",
                 row.attempts
             )
         }
-        NeverClaimable::CursorLocked { .. }
-        | NeverClaimable::CursorRewinding
-        | NeverClaimable::RewindOverdue => match &facts.cursor {
+        ClaimObstacle::CursorLocked { .. }
+        | ClaimObstacle::CursorRewinding
+        | ClaimObstacle::RewindOverdue => match &facts.cursor {
             Some(cursor) => describe_cursor(cursor, circumstances.now()),
             None => String::new(),
         },
-        NeverClaimable::LeaseWithoutEnd { instance_id } => {
+        ClaimObstacle::LeaseWithoutEnd { instance_id } => {
             format!(
                 "it is leased to instance {instance_id} and lease_expiry is null, so no other \
                  instance will take over"
@@ -318,7 +336,7 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, circumstances: &Circum
 }
 
 /// Says who has locked a cursor and why, and whether a rewind is pending.
-fn describe_cursor(cursor: &Cursor, now: Instant) -> String {
+fn describe_cursor(cursor: &ProjectionCursorState, now: Instant) -> String {
     let mut clauses = Vec::new();
     match (cursor.lock_instance_id, &cursor.lock_reason) {
         (Some(id), Some(reason)) => clauses.push(format!("{id} holds its lock for {reason}")),

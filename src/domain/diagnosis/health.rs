@@ -5,7 +5,7 @@ use std::fmt;
 
 use uuid::Uuid;
 
-use super::circumstances::{Circumstances, IdleInstance};
+use super::circumstances::{IdleInstance, ServiceCircumstances};
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 
@@ -20,7 +20,7 @@ pub(super) const FINISH_REWIND: &str = "\
 
 /// An aspect of the service's health. Each has its own check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Topic {
+pub enum HealthTopic {
     PartitionMap,
     Roles,
     Schedules,
@@ -31,7 +31,7 @@ pub enum Topic {
 
 /// What the database shows about a topic. The details describe the oldest case.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Symptoms {
+pub struct HealthSymptoms {
     pub count: i64,
     /// Whether only a part of a large table was searched.
     pub partial: bool,
@@ -44,7 +44,7 @@ pub struct Symptoms {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem {
+pub struct HealthProblem {
     /// The number of affected schedules, roles and so on.
     pub count: i64,
     /// A few words for the overview.
@@ -56,19 +56,19 @@ pub struct Problem {
     pub command: String,
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for HealthProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}. {}", self.description(), self.remedy)
     }
 }
 
-impl Problem {
+impl HealthProblem {
     pub fn description(&self) -> String {
         format!("{}: {}", self.summary, self.detail)
     }
 }
 
-impl Topic {
+impl HealthTopic {
     /// Most urgent first.
     pub const ALL: [Self; 6] = [
         Self::PartitionMap,
@@ -104,14 +104,18 @@ impl Topic {
     }
 
     /// The problem that the symptoms show, if any.
-    pub fn diagnose(self, symptoms: &Symptoms, circumstances: &Circumstances) -> Option<Problem> {
+    pub fn diagnose(
+        self,
+        symptoms: &HealthSymptoms,
+        circumstances: &ServiceCircumstances,
+    ) -> Option<HealthProblem> {
         // A stopped service has no map, roles or maintenance. The `instances` check reports that.
         let needs_instance = matches!(self, Self::PartitionMap | Self::Roles | Self::Maintenance);
         if symptoms.count == 0 || needs_instance && !circumstances.any_instance_alive() {
             return None;
         }
 
-        Some(Problem {
+        Some(HealthProblem {
             count: symptoms.count,
             summary: self.summary(symptoms),
             detail: self.detail(symptoms, circumstances.now()),
@@ -120,7 +124,7 @@ impl Topic {
         })
     }
 
-    fn summary(self, symptoms: &Symptoms) -> String {
+    fn summary(self, symptoms: &HealthSymptoms) -> String {
         match self {
             Self::PartitionMap => "there is no valid partition map".to_owned(),
             Self::Roles => symptoms.counted("required role is vacant", "required roles are vacant"),
@@ -134,7 +138,7 @@ impl Topic {
         }
     }
 
-    fn detail(self, symptoms: &Symptoms, now: Instant) -> String {
+    fn detail(self, symptoms: &HealthSymptoms, now: Instant) -> String {
         let name = symptoms.name.as_deref().unwrap_or_default();
         let age = match symptoms.since.and_then(|since| now.since(since)) {
             Some(age) => coarse(age),
@@ -185,7 +189,7 @@ impl Topic {
         }
     }
 
-    fn first_command(self, symptoms: &Symptoms) -> String {
+    fn first_command(self, symptoms: &HealthSymptoms) -> String {
         match (self, symptoms.stream_id) {
             (Self::EventBodies, _) => {
                 let id = symptoms.message_id.unwrap_or_default();
@@ -197,7 +201,7 @@ impl Topic {
     }
 }
 
-impl Symptoms {
+impl HealthSymptoms {
     fn counted(&self, singular: &str, plural: &str) -> String {
         let at_least = if self.partial { "at least " } else { "" };
         let phrase = if self.count == 1 { singular } else { plural };
@@ -219,12 +223,12 @@ fn describe_vacancy(role: &str) -> String {
     format!("without a {role}, {consequence}")
 }
 
-impl Circumstances {
+impl ServiceCircumstances {
     /// Why no message is claimed at all, if that is so.
     pub fn standstill(&self) -> Option<&'static str> {
         if !self.any_instance_alive() {
             Some("no instance is running")
-        } else if self.claiming() == 0 {
+        } else if self.claimer_count() == 0 {
             Some("no instance is allowed to claim work")
         } else if self.partition_map_valid == Some(false) {
             Some("there is no valid partition map")
@@ -234,16 +238,16 @@ impl Circumstances {
     }
 
     /// Reports that instances are alive but none may claim work (facts §1.7).
-    pub fn all_instances_idle(&self) -> Option<Problem> {
+    pub fn all_instances_idle(&self) -> Option<HealthProblem> {
         let idle: Vec<String> = self
-            .living()
+            .live_instances()
             .filter_map(|instance| self.describe_idle(instance.instance_id))
             .collect();
-        if idle.is_empty() || self.claiming() != 0 {
+        if idle.is_empty() || self.claimer_count() != 0 {
             return None;
         }
 
-        Some(Problem {
+        Some(HealthProblem {
             count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
             summary: "no live instance is allowed to claim work".to_owned(),
             detail: idle.join("; "),
@@ -254,7 +258,7 @@ impl Circumstances {
 
     /// Names the phase and stage of an instance that may not claim work.
     pub(super) fn describe_idle(&self, id: Uuid) -> Option<String> {
-        let IdleInstance { phase, stage, .. } = self.idle(id)?;
+        let IdleInstance { phase, stage, .. } = self.idle_instance(id)?;
 
         let mut state = Vec::new();
         if let Some(phase) = phase {

@@ -2,10 +2,10 @@
 
 use uuid::Uuid;
 
-use super::cause::{Cause, cause};
-use super::circumstances::{Circumstances, RowFacts};
+use super::cause::{WaitCause, cause};
+use super::circumstances::{RowFacts, ServiceCircumstances};
 use super::notes::notes;
-use super::remedy::{Remedy, remedies, sort_by_usefulness};
+use super::remedy::{LaneRemedy, remedies, sort_by_usefulness};
 use super::{explanation, wording};
 use crate::base::instant::Instant;
 use crate::domain::judgement::Verdict;
@@ -14,24 +14,24 @@ use crate::domain::work_row::WorkRow;
 
 /// A work table and, for projections, a perspective.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Lane {
+pub struct StreamLane {
     pub table: WorkTable,
     pub perspective: Option<String>,
 }
 
 #[derive(Clone, Debug)]
 pub struct LaneFacts {
-    pub lane: Lane,
+    pub lane: StreamLane,
     /// Its earliest rows and its earliest blocking rows, in any order.
     pub rows: Vec<RowFacts>,
-    pub counts: Counts,
+    pub counts: LaneCounts,
     /// The row that the operator asked about.
-    pub asked: Option<Uuid>,
+    pub requested_id: Option<Uuid>,
 }
 
 /// How many rows a lane has; `None` where not counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
+pub struct LaneCounts {
     /// Unprocessed rows.
     pub waiting: Option<i64>,
     /// Rows that block.
@@ -48,7 +48,7 @@ pub struct Counts {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Standing {
+pub enum LaneStatus {
     /// Its head keeps rows behind it from being claimed.
     Blocked,
     /// Nothing blocks, but its first troubled row never moves by itself.
@@ -61,35 +61,35 @@ pub enum Standing {
     Unknown,
 }
 
-impl Standing {
+impl LaneStatus {
     pub fn name(self) -> &'static str {
         self.into()
     }
 }
 
 #[derive(Clone, Debug)]
-pub struct Diagnosed {
-    pub lane: Lane,
-    pub standing: Standing,
+pub struct LaneDiagnosis {
+    pub lane: StreamLane,
+    pub status: LaneStatus,
     /// The row that explains the lane's state, and its cause: the head, else the first troubled
     /// row, else the first row.
-    pub subject: Option<(RowFacts, Cause)>,
+    pub subject: Option<(RowFacts, WaitCause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub blocks: bool,
     /// The earliest blocking rows behind the head.
-    pub further: Vec<(RowFacts, Cause)>,
-    pub counts: Counts,
+    pub later_blockers: Vec<(RowFacts, WaitCause)>,
+    pub counts: LaneCounts,
     /// A one-sentence summary.
     pub verdict: String,
     /// Why the subject does not move, in one sentence.
     pub why: Option<String>,
     /// The state of the requested row, if it is not the subject.
-    pub asked: Option<String>,
+    pub requested_row_state: Option<String>,
     pub notes: Vec<String>,
-    pub remedies: Vec<Remedy>,
+    pub remedies: Vec<LaneRemedy>,
 }
 
-impl Diagnosed {
+impl LaneDiagnosis {
     /// Rows behind the head: the number, and whether that is exact rather than a lower bound.
     pub fn followers(&self) -> (i64, bool) {
         match self.counts.followers {
@@ -100,7 +100,7 @@ impl Diagnosed {
     }
 
     /// Moves the best remedy for the subject's cause and verdict to the front.
-    pub fn advise(&mut self, verdict: Option<Verdict>) {
+    pub fn rank_remedies(&mut self, verdict: Option<Verdict>) {
         if let Some((_, cause)) = &self.subject {
             sort_by_usefulness(&mut self.remedies, cause, verdict);
         }
@@ -113,7 +113,7 @@ impl Diagnosed {
 /// alone does not block, and in most eras neither does a row that waits to be grouped. A projection
 /// item blocks if it is leased or scheduled for later, even after it was processed. An inbox event
 /// blocks later events if it is not stored yet and can't be claimed.
-pub fn blocks(row: &WorkRow, circumstances: &Circumstances) -> bool {
+pub fn blocks(row: &WorkRow, circumstances: &ServiceCircumstances) -> bool {
     let now = circumstances.now();
     let is_scheduled_later = row.scheduled_for.is_some_and(|time| time > now);
     match row.table {
@@ -137,14 +137,14 @@ pub fn blocks(row: &WorkRow, circumstances: &Circumstances) -> bool {
 /// Explains a lane. Suggested commands name `service` if the read covers several.
 pub fn diagnose(
     facts: LaneFacts,
-    circumstances: &Circumstances,
+    circumstances: &ServiceCircumstances,
     service: Option<&str>,
-) -> Diagnosed {
+) -> LaneDiagnosis {
     let LaneFacts {
         lane,
         rows,
         mut counts,
-        asked,
+        requested_id: asked,
     } = facts;
 
     let mut explained = explain_in_claim_order(rows, circumstances);
@@ -167,11 +167,11 @@ pub fn diagnose(
         .or_else(|| subject_without_head(&explained))
         .map(|index| explained.swap_remove(index));
     let standing = match &subject {
-        Some(_) if head.is_some() => Standing::Blocked,
-        Some((_, cause)) if cause.stalls() => Standing::Stalled,
-        Some((_, cause)) if cause.needs_attention() => Standing::Waiting,
-        None if counts.waiting.is_none() => Standing::Unknown,
-        _ => Standing::Moving,
+        Some(_) if head.is_some() => LaneStatus::Blocked,
+        Some((_, cause)) if cause.stalls() => LaneStatus::Stalled,
+        Some((_, cause)) if cause.needs_attention() => LaneStatus::Waiting,
+        None if counts.waiting.is_none() => LaneStatus::Unknown,
+        _ => LaneStatus::Moving,
     };
     let why = subject
         .as_ref()
@@ -183,30 +183,30 @@ pub fn diagnose(
         _ => None,
     };
 
-    let mut diagnosed = Diagnosed {
+    let mut diagnosed = LaneDiagnosis {
         lane,
-        standing,
+        status: standing,
         subject,
         blocks: head.is_some(),
-        further,
+        later_blockers: further,
         counts,
         verdict: String::new(),
         why,
-        asked,
+        requested_row_state: asked,
         notes,
         remedies: Vec::new(),
     };
     diagnosed.verdict = wording::verdict(&diagnosed, circumstances);
     diagnosed.remedies = remedies(&diagnosed, circumstances, service);
-    diagnosed.advise(None);
+    diagnosed.rank_remedies(None);
     diagnosed
 }
 
 /// Sorts the rows as claims do, drops duplicates, and pairs each row with its cause.
 fn explain_in_claim_order(
     mut rows: Vec<RowFacts>,
-    circumstances: &Circumstances,
-) -> Vec<(RowFacts, Cause)> {
+    circumstances: &ServiceCircumstances,
+) -> Vec<(RowFacts, WaitCause)> {
     rows.sort_by_key(|facts| claim_order(&facts.row));
     rows.dedup_by_key(|facts| facts.row.message_id);
 
@@ -218,12 +218,16 @@ fn explain_in_claim_order(
         .collect()
 }
 
-fn blocks_followers(facts: &RowFacts, cause: &Cause, circumstances: &Circumstances) -> bool {
+fn blocks_followers(
+    facts: &RowFacts,
+    cause: &WaitCause,
+    circumstances: &ServiceCircumstances,
+) -> bool {
     blocks(&facts.row, circumstances) || (facts.row.stream_id.is_some() && holds_back(cause))
 }
 
 /// Makes sure that the counts include the head, which is `explained[head]`.
-fn count_head(counts: &mut Counts, explained: &[(RowFacts, Cause)], head: usize) {
+fn count_head(counts: &mut LaneCounts, explained: &[(RowFacts, WaitCause)], head: usize) {
     let (_, cause) = &explained[head];
     if holds_back(cause) {
         // The counts do not cover this head. It is among the earliest rows, so its index is its
@@ -248,12 +252,12 @@ fn count_head(counts: &mut Counts, explained: &[(RowFacts, Cause)], head: usize)
 /// The row that the operator asked about.
 struct RequestedRow {
     facts: RowFacts,
-    cause: Cause,
+    cause: WaitCause,
     is_behind_head: bool,
 }
 
 impl RequestedRow {
-    fn find(id: Uuid, explained: &[(RowFacts, Cause)], head: Option<usize>) -> Option<Self> {
+    fn find(id: Uuid, explained: &[(RowFacts, WaitCause)], head: Option<usize>) -> Option<Self> {
         let index = explained
             .iter()
             .position(|(facts, _)| facts.row.message_id == id)?;
@@ -291,21 +295,21 @@ impl RequestedRow {
 }
 
 /// Whether this cause keeps followers from being published, even though they can be claimed.
-fn holds_back(cause: &Cause) -> bool {
-    matches!(cause, Cause::AwaitsSequence { .. })
+fn holds_back(cause: &WaitCause) -> bool {
+    matches!(cause, WaitCause::AwaitsSequence { .. })
 }
 
 /// Picks the subject of a lane without a head: the first stalled row, else the first that needs
 /// attention, else the first row.
-fn subject_without_head(explained: &[(RowFacts, Cause)]) -> Option<usize> {
+fn subject_without_head(explained: &[(RowFacts, WaitCause)]) -> Option<usize> {
     if explained.is_empty() {
         return None;
     }
 
     let first_where =
-        |test: fn(&Cause) -> bool| explained.iter().position(|(_, cause)| test(cause));
-    first_where(Cause::stalls)
-        .or_else(|| first_where(Cause::needs_attention))
+        |test: fn(&WaitCause) -> bool| explained.iter().position(|(_, cause)| test(cause));
+    first_where(WaitCause::stalls)
+        .or_else(|| first_where(WaitCause::needs_attention))
         .or(Some(0))
 }
 

@@ -17,12 +17,13 @@ mod survey;
 mod tests;
 mod wording;
 
-pub use cause::{Cause, cause};
+pub use cause::{WaitCause, cause};
 pub use circumstances::{
-    Circumstances, Cursor, EventState, HeldBack, IdleInstance, InstanceFacts, Occurrence, Owner,
-    ParkedBy, PartitionOwner, Partitions, Promotion, RowFacts,
+    EventState, HeldBackMessages, IdleInstance, InstanceFacts, OwnedPartitions, ParkedBy,
+    PartitionOwner, ProjectionCursorState, PromotionSupport, RowFacts, ScheduleOccurrence,
+    ServiceCircumstances, StreamOwner,
 };
-pub use health::{Problem, Symptoms, Topic};
-pub use lane::{Counts, Diagnosed, Lane, LaneFacts, Standing, blocks, diagnose};
-pub use remedy::Remedy;
-pub use survey::{Streams, Survey, SurveyScope};
+pub use health::{HealthProblem, HealthSymptoms, HealthTopic};
+pub use lane::{LaneCounts, LaneDiagnosis, LaneFacts, LaneStatus, StreamLane, blocks, diagnose};
+pub use remedy::LaneRemedy;
+pub use survey::{LaneSurvey, SurveyScope, SurveyedStreams};

@@ -1,8 +1,8 @@
 //! The notes that accompany the diagnosis of a blocked lane.
 
-use super::cause::Cause;
-use super::circumstances::{Circumstances, Promotion, RowFacts};
-use super::lane::Counts;
+use super::cause::WaitCause;
+use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
+use super::lane::LaneCounts;
 use super::wording::{count_messages, id_with_type, phrase};
 use crate::base::duration::exact;
 use crate::base::instant::Instant;
@@ -11,11 +11,11 @@ use crate::domain::work_row::WorkRow;
 
 /// Additional notes on a lane. `explained` holds its messages up to the head.
 pub(super) fn notes(
-    explained: &[(RowFacts, Cause)],
+    explained: &[(RowFacts, WaitCause)],
     head: Option<usize>,
-    further: &[(RowFacts, Cause)],
-    counts: &Counts,
-    circumstances: &Circumstances,
+    further: &[(RowFacts, WaitCause)],
+    counts: &LaneCounts,
+    circumstances: &ServiceCircumstances,
 ) -> Vec<String> {
     let Some(head) = head else {
         return Vec::new();
@@ -38,8 +38,8 @@ pub(super) fn notes(
         ));
     }
 
-    if circumstances.promotion != Promotion::Impossible
-        && matches!(head_cause, Cause::RetryScheduled(_))
+    if circumstances.promotion != PromotionSupport::Impossible
+        && matches!(head_cause, WaitCause::RetryScheduled(_))
     {
         notes.extend(dead_letter_forecast(&head_facts.row, now));
     }
@@ -48,7 +48,7 @@ pub(super) fn notes(
 }
 
 /// Describes the `count` messages before the head, of which `ahead` are the ones that were read.
-fn rows_ahead_note(count: i64, ahead: &[(RowFacts, Cause)], now: Instant) -> String {
+fn rows_ahead_note(count: i64, ahead: &[(RowFacts, WaitCause)], now: Instant) -> String {
     let (verb, which) = if count == 1 {
         ("is", "it")
     } else {
@@ -70,7 +70,7 @@ fn rows_ahead_note(count: i64, ahead: &[(RowFacts, Cause)], now: Instant) -> Str
 /// Says when the service dead-letters a retrying row at the earliest.
 fn dead_letter_forecast(row: &WorkRow, now: Instant) -> Option<String> {
     let cap = backoff::DEFAULT_MAX_ATTEMPTS;
-    let time_left = backoff::dies_in(
+    let time_left = backoff::time_until_dead_lettered(
         row.table,
         row.counter(),
         row.tries(),

@@ -2,20 +2,20 @@
 
 use std::cmp::Reverse;
 
-use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
-use super::circumstances::{Circumstances, Promotion, RowFacts};
+use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
+use super::circumstances::{PromotionSupport, RowFacts, ServiceCircumstances};
 use super::health::{FINISH_REWIND, RESTORE_MAP, RESUME_INSTANCE};
-use super::lane::Diagnosed;
+use super::lane::LaneDiagnosis;
 use super::wording::{count_messages, describe_expiry};
 use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
-use crate::invocation::suggest::Command;
+use crate::invocation::suggest::SuggestedCommand;
 
 /// One thing an operator can do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Remedy {
+pub struct LaneRemedy {
     /// One of `wait`, `retry`, `release`, `park` and `promote`.
     pub name: &'static str,
     /// The effect on the message and its followers.
@@ -28,7 +28,7 @@ pub struct Remedy {
     pub command: Option<String>,
 }
 
-impl Remedy {
+impl LaneRemedy {
     /// Whether its command makes the row itself claimable earlier than waiting does.
     pub fn hastens(&self) -> bool {
         self.command.is_some() && self.claimable.is_none_or(|rows| rows > 0)
@@ -43,10 +43,10 @@ impl Remedy {
 /// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if
 /// nothing is wrong.
 pub(super) fn remedies(
-    lane: &Diagnosed,
-    circumstances: &Circumstances,
+    lane: &LaneDiagnosis,
+    circumstances: &ServiceCircumstances,
     service: Option<&str>,
-) -> Vec<Remedy> {
+) -> Vec<LaneRemedy> {
     let Some((facts, cause)) = &lane.subject else {
         return Vec::new();
     };
@@ -75,9 +75,13 @@ pub(super) fn remedies(
 }
 
 /// Sorts the best remedy first, and those without effect last.
-pub(super) fn sort_by_usefulness(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Verdict>) {
+pub(super) fn sort_by_usefulness(
+    remedies: &mut [LaneRemedy],
+    cause: &WaitCause,
+    verdict: Option<Verdict>,
+) {
     let best = best_remedy(cause, verdict);
-    let rank = |remedy: &Remedy| {
+    let rank = |remedy: &LaneRemedy| {
         let helps = remedy.command.is_some() || remedy.name == "wait";
         // Parking blocks a stream rather than freeing it.
         (
@@ -91,23 +95,24 @@ pub(super) fn sort_by_usefulness(remedies: &mut [Remedy], cause: &Cause, verdict
 }
 
 /// The remedy for the cause if one is known, else the one that the error's verdict calls for.
-fn best_remedy(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
+fn best_remedy(cause: &WaitCause, verdict: Option<Verdict>) -> &'static str {
     match cause {
-        Cause::NeverClaimable(NeverClaimable::StateMissing) => "retry",
-        Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. })
-        | Cause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
-        Cause::NeverClaimable(
-            NeverClaimable::EventMissing
-            | NeverClaimable::EventBodyMissing
-            | NeverClaimable::NoStream,
+        WaitCause::NeverClaimable(ClaimObstacle::StateMissing) => "retry",
+        WaitCause::NeverClaimable(ClaimObstacle::LeaseWithoutEnd { .. })
+        | WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
+        WaitCause::NeverClaimable(
+            ClaimObstacle::EventMissing | ClaimObstacle::EventBodyMissing | ClaimObstacle::NoStream,
         ) => "promote",
-        Cause::Parked | Cause::AtMostOnce(_) | Cause::RetryScheduled(_) | Cause::Unknown => {
+        WaitCause::Parked
+        | WaitCause::AtMostOnce(_)
+        | WaitCause::RetryScheduled(_)
+        | WaitCause::Unknown => {
             match verdict {
                 // The message would fail again, or nobody knows whether it took effect.
                 Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe) => "promote",
                 _ if !cause.stalls() => "wait",
                 Some(Verdict::Page) => "promote",
-                _ if matches!(cause, Cause::AtMostOnce(_)) => "promote",
+                _ if matches!(cause, WaitCause::AtMostOnce(_)) => "promote",
                 _ => "retry",
             }
         }
@@ -117,10 +122,10 @@ fn best_remedy(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
 
 /// What the remedies are worked out from.
 struct RemedyInputs<'a> {
-    lane: &'a Diagnosed,
+    lane: &'a LaneDiagnosis,
     facts: &'a RowFacts,
-    cause: &'a Cause,
-    circumstances: &'a Circumstances,
+    cause: &'a WaitCause,
+    circumstances: &'a ServiceCircumstances,
     service: Option<&'a str>,
 }
 
@@ -132,19 +137,19 @@ impl RemedyInputs<'_> {
         let row = &self.facts.row;
         let instance_at_fault = match self.cause {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
-            Cause::AwaitsSequence { .. } => return !row.status.is_failed(),
-            Cause::AwaitsStreamHead => return true,
-            Cause::InstanceStopped { .. }
-            | Cause::Unclaimed(
-                Unclaimed::NoInstance
-                | Unclaimed::AllIdle
-                | Unclaimed::OwnerIdle { .. }
-                | Unclaimed::NoValidMap
-                | Unclaimed::Owned { live: false, .. }
-                | Unclaimed::NoPartitionOwner { .. }
-                | Unclaimed::HandoverOverdue { .. },
+            WaitCause::AwaitsSequence { .. } => return !row.status.is_failed(),
+            WaitCause::AwaitsStreamHead => return true,
+            WaitCause::InstanceStopped { .. }
+            | WaitCause::Unclaimed(
+                UnclaimedReason::NoInstance
+                | UnclaimedReason::AllIdle
+                | UnclaimedReason::OwnerIdle { .. }
+                | UnclaimedReason::NoValidMap
+                | UnclaimedReason::Owned { live: false, .. }
+                | UnclaimedReason::NoPartitionOwner { .. }
+                | UnclaimedReason::HandoverOverdue { .. },
             ) => true,
-            Cause::DeadLease(DeadLease::InstanceGone { instance_id, .. }) => {
+            WaitCause::DeadLease(DeadLease::InstanceGone { instance_id, .. }) => {
                 self.circumstances.freed_by(*instance_id).is_some()
             }
             _ => false,
@@ -202,21 +207,21 @@ impl RemedyInputs<'_> {
     /// up.
     fn held_up_by_something_else(&self) -> bool {
         match self.cause {
-            Cause::NeverClaimable(never) => !matches!(
+            WaitCause::NeverClaimable(never) => !matches!(
                 never,
-                NeverClaimable::StateMissing | NeverClaimable::LeaseWithoutEnd { .. }
+                ClaimObstacle::StateMissing | ClaimObstacle::LeaseWithoutEnd { .. }
             ),
-            Cause::InstanceStopped { .. }
-            | Cause::AwaitsSequence { .. }
-            | Cause::AwaitsStreamHead
-            | Cause::Coalescing(_)
-            | Cause::Unclaimed(
-                Unclaimed::Owned { live: false, .. }
-                | Unclaimed::AllIdle
-                | Unclaimed::OwnerIdle { .. }
-                | Unclaimed::NoValidMap
-                | Unclaimed::NoPartitionOwner { .. }
-                | Unclaimed::HandoverOverdue { .. },
+            WaitCause::InstanceStopped { .. }
+            | WaitCause::AwaitsSequence { .. }
+            | WaitCause::AwaitsStreamHead
+            | WaitCause::Coalescing(_)
+            | WaitCause::Unclaimed(
+                UnclaimedReason::Owned { live: false, .. }
+                | UnclaimedReason::AllIdle
+                | UnclaimedReason::OwnerIdle { .. }
+                | UnclaimedReason::NoValidMap
+                | UnclaimedReason::NoPartitionOwner { .. }
+                | UnclaimedReason::HandoverOverdue { .. },
             ) => true,
             _ => false,
         }
@@ -225,7 +230,8 @@ impl RemedyInputs<'_> {
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
     fn out_of_attempts(&self) -> bool {
         let row = &self.facts.row;
-        self.circumstances.promotion != Promotion::Impossible && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
+        self.circumstances.promotion != PromotionSupport::Impossible
+            && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
     }
 
     /// What the service does next with a message that has no attempts left.
@@ -241,8 +247,8 @@ impl RemedyInputs<'_> {
     fn claimable_already(&self) -> bool {
         matches!(
             self.cause,
-            Cause::Unclaimed(_)
-                | Cause::DeadLease(
+            WaitCause::Unclaimed(_)
+                | WaitCause::DeadLease(
                     DeadLease::NotReclaimed { .. } | DeadLease::InstanceAlive { .. }
                 )
         )
@@ -251,10 +257,10 @@ impl RemedyInputs<'_> {
     /// Whether a live instance holds the row. Every verb then needs `--steal`, whatever the cause.
     fn is_leased_to_live_instance(&self) -> bool {
         let row = &self.facts.row;
-        row.leased(self.circumstances.now())
+        row.is_leased(self.circumstances.now())
             && row
                 .instance_id
-                .is_some_and(|holder| self.circumstances.live(holder))
+                .is_some_and(|holder| self.circumstances.is_live(holder))
     }
 
     fn command(&self, verb: &str, flags: &[&str]) -> String {
@@ -271,18 +277,20 @@ impl RemedyInputs<'_> {
             command.push_str(self.facts.row.table.name());
         }
 
-        Command::new(command).of(self.service).line()
+        SuggestedCommand::new(command)
+            .for_service(self.service)
+            .line()
     }
 
     /// A remedy that makes no row claimable.
-    fn ineffective(&self, name: &'static str, effect: impl Into<String>) -> Remedy {
+    fn ineffective(&self, name: &'static str, effect: impl Into<String>) -> LaneRemedy {
         let still_blocked_by = if self.lane.blocks {
             self.lane.counts.blockers
         } else {
             0
         };
 
-        Remedy {
+        LaneRemedy {
             name,
             effect: effect.into(),
             claimable: Some(0),
@@ -291,7 +299,7 @@ impl RemedyInputs<'_> {
         }
     }
 
-    fn wait(&self) -> Remedy {
+    fn wait(&self) -> LaneRemedy {
         let Some(effect) = self.effect_of_waiting() else {
             return self.ineffective("wait", self.why_waiting_frees_nothing());
         };
@@ -299,12 +307,12 @@ impl RemedyInputs<'_> {
         // A row that is finished or out of attempts never becomes claimable for another run.
         let runs_again = self.facts.row.processed_at.is_none() && !self.out_of_attempts();
         let claimable = match self.cause {
-            Cause::InstanceStopped { .. } => self.lane.counts.waiting,
+            WaitCause::InstanceStopped { .. } => self.lane.counts.waiting,
             _ if runs_again => self.freed_with_head(),
             _ => self.freed(),
         };
 
-        Remedy {
+        LaneRemedy {
             name: "wait",
             effect,
             claimable,
@@ -319,51 +327,53 @@ impl RemedyInputs<'_> {
         let followers = self.followers();
 
         let effect = match self.cause {
-            Cause::RetryScheduled(at) if self.out_of_attempts() => {
+            WaitCause::RetryScheduled(at) if self.out_of_attempts() => {
                 format!("{} {}", at.relative_to(now), self.describe_last_claim())
             }
-            Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
+            WaitCause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
                 format!("it runs {}; then {followers}", at.relative_to(now))
             }
-            Cause::RetryScheduled(at) => format!(
+            WaitCause::RetryScheduled(at) => format!(
                 "it is retried {}; then {followers}, unless it fails again",
                 at.relative_to(now)
             ),
-            Cause::FinishedButScheduled(Instant::Infinity) => return None,
-            Cause::FinishedButScheduled(at) => format!(
+            WaitCause::FinishedButScheduled(Instant::Infinity) => return None,
+            WaitCause::FinishedButScheduled(at) => format!(
                 "it stops blocking {}, or when the service's maintenance deletes it; then \
                  {followers}",
                 at.relative_to(now)
             ),
-            Cause::LiveLease { expires, .. } => format!(
+            WaitCause::LiveLease { expires, .. } => format!(
                 "the instance finishes it, or its lease {}; then {followers}",
                 describe_expiry(*expires, now)
             ),
-            Cause::DeadLease(DeadLease::InstanceGone {
+            WaitCause::DeadLease(DeadLease::InstanceGone {
                 expires: Instant::Infinity,
                 ..
             }) => return None,
-            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.out_of_attempts() => {
+            WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. })
+                if self.out_of_attempts() =>
+            {
                 format!(
                     "its lease {}; then {}",
                     describe_expiry(*expires, now),
                     self.describe_last_claim()
                 )
             }
-            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => format!(
+            WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => format!(
                 "its lease {}, and another instance can run it; then {followers}",
                 describe_expiry(*expires, now)
             ),
-            Cause::AwaitsStreamHead => "it runs once the earlier event is stored".to_owned(),
-            Cause::AwaitsSequence { until } => format!(
+            WaitCause::AwaitsStreamHead => "it runs once the earlier event is stored".to_owned(),
+            WaitCause::AwaitsSequence { until } => format!(
                 "it is published when its event is stamped, {} at the latest; then {followers}. \
                  Check the service's log to see why the commit stamper is late",
                 until.relative_to(now)
             ),
-            Cause::Coalescing(_) => format!(
+            WaitCause::Coalescing(_) => format!(
                 "the service groups it with other messages and sends them; then {followers}"
             ),
-            Cause::InstanceStopped { freed_by, .. } => format!(
+            WaitCause::InstanceStopped { freed_by, .. } => format!(
                 "another instance takes over the stream {} at the latest",
                 freed_by.relative_to(now)
             ),
@@ -376,42 +386,42 @@ impl RemedyInputs<'_> {
     /// What to expect or do where [`effect_of_waiting`](Self::effect_of_waiting) has no answer.
     fn why_waiting_frees_nothing(&self) -> String {
         let reason = match self.cause {
-            Cause::FinishedButScheduled(_) => {
+            WaitCause::FinishedButScheduled(_) => {
                 "it has finished and can't be changed; service maintenance deletes it within 10 \
                  minutes unless debug_mode is on"
             }
-            Cause::DeadLease(DeadLease::InstanceGone { .. }) => {
+            WaitCause::DeadLease(DeadLease::InstanceGone { .. }) => {
                 "no effect: its lease never expires"
             }
-            Cause::NeverClaimable(NeverClaimable::CursorLocked { until }) => {
+            WaitCause::NeverClaimable(ClaimObstacle::CursorLocked { until }) => {
                 let expiry = describe_expiry(*until, self.circumstances.now());
                 return format!("the lock on the cursor {expiry}");
             }
-            Cause::NeverClaimable(NeverClaimable::CursorRewinding) => {
+            WaitCause::NeverClaimable(ClaimObstacle::CursorRewinding) => {
                 "the projection replays the stream, then continues"
             }
-            Cause::NeverClaimable(NeverClaimable::RewindOverdue) => FINISH_REWIND,
-            Cause::Unclaimed(Unclaimed::AllIdle) => RESUME_INSTANCE,
-            Cause::Unclaimed(Unclaimed::OwnerIdle { .. }) => {
+            WaitCause::NeverClaimable(ClaimObstacle::RewindOverdue) => FINISH_REWIND,
+            WaitCause::Unclaimed(UnclaimedReason::AllIdle) => RESUME_INSTANCE,
+            WaitCause::Unclaimed(UnclaimedReason::OwnerIdle { .. }) => {
                 "if no other instance takes over, resume or stop the owner"
             }
-            Cause::Unclaimed(Unclaimed::NoValidMap) => RESTORE_MAP,
-            Cause::Unclaimed(Unclaimed::NoInstance) => {
+            WaitCause::Unclaimed(UnclaimedReason::NoValidMap) => RESTORE_MAP,
+            WaitCause::Unclaimed(UnclaimedReason::NoInstance) => {
                 "no effect until you start an instance of the service"
             }
-            Cause::Unclaimed(Unclaimed::Owned { live: false, .. }) => {
+            WaitCause::Unclaimed(UnclaimedReason::Owned { live: false, .. }) => {
                 "no effect: stop the owner's process, or check the other instances' logs to see \
                  why they haven't removed it"
             }
-            Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => {
+            WaitCause::Unclaimed(UnclaimedReason::NoPartitionOwner { .. }) => {
                 "another instance must take over the partition; if none does, check the service's \
                  logs and restart an instance"
             }
-            Cause::Unclaimed(Unclaimed::HandoverOverdue { .. }) => {
+            WaitCause::Unclaimed(UnclaimedReason::HandoverOverdue { .. }) => {
                 "the partition must be handed over; check the current owner's log, and restart it \
                  if it is hung"
             }
-            Cause::Unclaimed(_) | Cause::DeadLease(_) => {
+            WaitCause::Unclaimed(_) | WaitCause::DeadLease(_) => {
                 "it is ready to run, and an instance may still claim it"
             }
             _ => "no effect: waiting won't help",
@@ -419,7 +429,7 @@ impl RemedyInputs<'_> {
         reason.to_owned()
     }
 
-    fn retry(&self) -> Remedy {
+    fn retry(&self) -> LaneRemedy {
         if self.held_up_by_something_else() {
             return self.ineffective(
                 "retry",
@@ -440,7 +450,7 @@ impl RemedyInputs<'_> {
         }
 
         let runs = match (self.cause, &row.at_most_once) {
-            (Cause::NeverClaimable(NeverClaimable::StateMissing), _) => {
+            (WaitCause::NeverClaimable(ClaimObstacle::StateMissing), _) => {
                 "its missing row is created and it runs now"
             }
             (_, Some(_)) if row.status.is_failed() => {
@@ -457,7 +467,7 @@ impl RemedyInputs<'_> {
             Some(_) => runs.replace(" now", " once an instance is running"),
         };
 
-        Remedy {
+        LaneRemedy {
             name: "retry",
             effect: format!("{runs}; {}", self.followers()),
             claimable: self.freed_with_head(),
@@ -466,7 +476,7 @@ impl RemedyInputs<'_> {
         }
     }
 
-    fn release(&self) -> Remedy {
+    fn release(&self) -> LaneRemedy {
         let row = &self.facts.row;
         if row.instance_id.is_none() {
             return self.ineffective("release", "no effect: it has no lease");
@@ -501,7 +511,7 @@ impl RemedyInputs<'_> {
             )
         };
 
-        Remedy {
+        LaneRemedy {
             name: "release",
             effect: format!("its lease is cleared and {next}"),
             claimable,
@@ -510,12 +520,12 @@ impl RemedyInputs<'_> {
         }
     }
 
-    fn park(&self) -> Remedy {
+    fn park(&self) -> LaneRemedy {
         let row = &self.facts.row;
-        if matches!(self.cause, Cause::Coalescing(_)) {
+        if matches!(self.cause, WaitCause::Coalescing(_)) {
             return self.ineffective("park", "refused: it is scheduled as part of a group");
         }
-        if row.parked() {
+        if row.is_parked() {
             return self.ineffective("park", "no effect: it is already parked");
         }
 
@@ -538,16 +548,16 @@ impl RemedyInputs<'_> {
             format!("it waits until you unpark it, and blocks {blocked}")
         };
 
-        Remedy {
+        LaneRemedy {
             command: Some(self.command("park", &[])),
             ..self.ineffective("park", effect)
         }
     }
 
-    fn promote(&self) -> Remedy {
+    fn promote(&self) -> LaneRemedy {
         if matches!(
             self.cause,
-            Cause::NeverClaimable(NeverClaimable::StateMissing)
+            WaitCause::NeverClaimable(ClaimObstacle::StateMissing)
         ) {
             return self.ineffective(
                 "promote",
@@ -556,26 +566,26 @@ impl RemedyInputs<'_> {
         }
 
         let mut flags = match self.circumstances.promotion {
-            Promotion::Impossible => {
+            PromotionSupport::Impossible => {
                 return self.ineffective(
                     "promote",
                     "not available: the service doesn't store dead letters",
                 );
             }
-            Promotion::NeedsGeneration => vec!["--generation '..'"],
-            Promotion::Ready => Vec::new(),
+            PromotionSupport::NeedsGeneration => vec!["--generation '..'"],
+            PromotionSupport::Ready => Vec::new(),
         };
 
         let can_never_run = matches!(
             self.cause,
-            Cause::NeverClaimable(NeverClaimable::EventBodyMissing)
+            WaitCause::NeverClaimable(ClaimObstacle::EventBodyMissing)
         );
         if can_never_run {
             flags.push("--give-up");
         }
 
         let fate = if can_never_run { "given up" } else { "held" };
-        Remedy {
+        LaneRemedy {
             name: "promote",
             effect: format!(
                 "it is dead-lettered and marked as {fate}; {}",

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::cause::{Cause, Unclaimed, cause};
-use super::circumstances::{Circumstances, HeldBack, Partitions, RowFacts};
+use super::cause::{UnclaimedReason, WaitCause, cause};
+use super::circumstances::{HeldBackMessages, OwnedPartitions, RowFacts, ServiceCircumstances};
 use super::explanation::{takeover, why};
 use super::wording::phrase;
 use crate::base::instant::Instant;
@@ -23,7 +23,7 @@ const GROUPING_GRACE_PERIOD: Duration = Duration::from_secs(300);
 
 /// Whether the service should have grouped the message by now. An unscheduled message is due once
 /// it is stored.
-pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
+pub(super) fn is_overdue_for_grouping(row: &WorkRow, now: Instant) -> bool {
     let ready = row.scheduled_for.unwrap_or(row.created_at);
     row.coalesce_group.is_some()
         && now
@@ -31,9 +31,9 @@ pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
             .is_some_and(|late| late > GROUPING_GRACE_PERIOD)
 }
 
-impl Circumstances {
+impl ServiceCircumstances {
     /// Describes the stopped instances whose work will be taken over automatically.
-    pub fn stopped(&self) -> Vec<String> {
+    pub fn stopped_instance_notes(&self) -> Vec<String> {
         self.instances
             .iter()
             .filter_map(|instance| {
@@ -45,41 +45,41 @@ impl Circumstances {
 
     /// All notes about the service as a whole.
     pub fn service_notes(&self, service: &str) -> Vec<String> {
-        self.stopped()
+        self.stopped_instance_notes()
             .into_iter()
-            .chain(self.hindrances(Some(service)))
+            .chain(self.service_problems(Some(service)))
             .collect()
     }
 
     /// Problems that need an operator although no stream shows them. Commands name `service` if the
     /// read covers several.
-    pub fn hindrances(&self, service: Option<&str>) -> Vec<String> {
+    pub fn service_problems(&self, service: Option<&str>) -> Vec<String> {
         let problems = [
-            self.starved(service),
-            self.unstamped(),
-            self.without_owner(),
-            self.grouped(),
+            self.starved_inbox_note(service),
+            self.unstamped_events_note(),
+            self.orphaned_partitions_note(),
+            self.late_grouping_note(),
         ];
         problems
             .into_iter()
             .flatten()
-            .chain(self.overdue())
+            .chain(self.overdue_handover_notes())
             .collect()
     }
 
     /// Explains a wait whose cause is not visible in the message's own row.
-    pub fn held_up(&self, facts: &RowFacts) -> Option<String> {
+    pub fn explain_hidden_wait(&self, facts: &RowFacts) -> Option<String> {
         let cause = cause(facts, self);
         let is_hidden = matches!(
             cause,
-            Cause::AwaitsSequence { .. }
-                | Cause::Coalescing(_)
-                | Cause::Unclaimed(
-                    Unclaimed::AllIdle
-                        | Unclaimed::OwnerIdle { .. }
-                        | Unclaimed::NoValidMap
-                        | Unclaimed::NoPartitionOwner { .. }
-                        | Unclaimed::HandoverOverdue { .. }
+            WaitCause::AwaitsSequence { .. }
+                | WaitCause::Coalescing(_)
+                | WaitCause::Unclaimed(
+                    UnclaimedReason::AllIdle
+                        | UnclaimedReason::OwnerIdle { .. }
+                        | UnclaimedReason::NoValidMap
+                        | UnclaimedReason::NoPartitionOwner { .. }
+                        | UnclaimedReason::HandoverOverdue { .. }
                 )
         );
         if !is_hidden {
@@ -95,19 +95,19 @@ impl Circumstances {
     }
 
     /// Reports a message that keeps the inbox from being claimed.
-    pub fn starved(&self, service: Option<&str>) -> Option<String> {
+    pub fn starved_inbox_note(&self, service: Option<&str>) -> Option<String> {
         let starving_row = self.starving_rows.first()?;
         Some(format!(
             "the inbox is stuck: message {starving_row} can't be claimed because it has \
              interactive priority but no stream. It blocks all ordinary messages. Run {} to \
              unblock them",
-            command!("promote {starving_row} --table inbox").of(service)
+            command!("promote {starving_row} --table inbox").for_service(service)
         ))
     }
 
     /// Reports messages that wait for their events' commit sequence.
-    pub fn unstamped(&self) -> Option<String> {
-        let HeldBack { count, first } = self.unstamped;
+    pub fn unstamped_events_note(&self) -> Option<String> {
+        let HeldBackMessages { count, first } = self.unstamped;
         let first = first?;
 
         let messages = match count {
@@ -127,8 +127,8 @@ impl Circumstances {
     }
 
     /// Reports messages that should have been grouped by now.
-    pub fn grouped(&self) -> Option<String> {
-        let HeldBack { count, first } = self.grouped;
+    pub fn late_grouping_note(&self) -> Option<String> {
+        let HeldBackMessages { count, first } = self.grouped;
         let first = first?;
 
         let (messages, they) = match count {
@@ -145,14 +145,14 @@ impl Circumstances {
     }
 
     /// Reports partitions whose messages nobody claims.
-    pub fn without_owner(&self) -> Option<String> {
+    pub fn orphaned_partitions_note(&self) -> Option<String> {
         // If no instance is alive, that is the problem to report.
         if !self.any_instance_alive() {
             return None;
         }
 
-        let is_gone = |owner: Uuid| !self.live(owner) && self.freed_by(owner).is_none();
-        let orphans: Vec<&Partitions> = self
+        let is_gone = |owner: Uuid| !self.is_live(owner) && self.freed_by(owner).is_none();
+        let orphans: Vec<&OwnedPartitions> = self
             .partitions
             .iter()
             .filter(|owned| owned.instance_id.is_none_or(is_gone))
@@ -178,7 +178,7 @@ impl Circumstances {
     }
 
     /// Reports the partitions that should have been handed over by now.
-    pub fn overdue(&self) -> impl Iterator<Item = String> {
+    pub fn overdue_handover_notes(&self) -> impl Iterator<Item = String> {
         self.partitions
             .iter()
             .filter(|owned| owned.overdue > 0)
@@ -186,7 +186,7 @@ impl Circumstances {
     }
 }
 
-fn describe_overdue_handover(owned: &Partitions) -> String {
+fn describe_overdue_handover(owned: &OwnedPartitions) -> String {
     let partitions = if owned.overdue == 1 {
         "1 partition".to_owned()
     } else {

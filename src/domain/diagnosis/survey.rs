@@ -8,13 +8,13 @@ use std::iter::Sum;
 /// How many lanes are blocked or stalled; each has one head. A row without stream is a lane of its
 /// own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Survey {
+pub struct LaneSurvey {
     pub lanes: i64,
     /// Lanes in which a row keeps its followers from being claimed.
     pub blocked: i64,
     /// Lanes that never move by themselves, whether or not they are blocked.
     pub stalled: i64,
-    pub streams: Streams,
+    pub streams: SurveyedStreams,
     /// The search was incomplete, so there may be more.
     pub partial: bool,
 }
@@ -22,7 +22,7 @@ pub struct Survey {
 /// Counts blocked or stalled streams, each once across all tables. A row without a stream counts as
 /// one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Streams {
+pub struct SurveyedStreams {
     pub all: i64,
     /// Streams with at least one lane that needs an operator.
     pub stuck: i64,
@@ -30,10 +30,10 @@ pub struct Streams {
     pub more: bool,
 }
 
-impl Streams {
+impl SurveyedStreams {
     /// Streams that resume without help, when a schedule is due, a lease expires or a cursor is
     /// unlocked.
-    pub fn by_themselves(&self) -> i64 {
+    pub fn resuming(&self) -> i64 {
         self.all - self.stuck
     }
 }
@@ -43,12 +43,12 @@ impl Streams {
 pub enum SurveyScope {
     All,
     /// Only streams that match a filter. Others may be blocked.
-    Some,
+    Filtered,
 }
 
-impl Survey {
+impl LaneSurvey {
     /// Lanes that resume without help.
-    pub fn by_themselves(&self) -> i64 {
+    pub fn resuming(&self) -> i64 {
         self.lanes - self.stalled
     }
 
@@ -57,7 +57,7 @@ impl Survey {
     pub fn sentence(&self, standstill: Option<&str>, scope: SurveyScope) -> String {
         let mut clauses = vec![self.describe_stuck(scope)];
 
-        let resuming = self.streams.by_themselves();
+        let resuming = self.streams.resuming();
         if resuming != 0 {
             clauses.push(match standstill {
                 None => format!("{resuming} will resume automatically"),
@@ -72,7 +72,7 @@ impl Survey {
     }
 
     fn describe_stuck(&self, scope: SurveyScope) -> String {
-        let is_filtered = scope == SurveyScope::Some;
+        let is_filtered = scope == SurveyScope::Filtered;
         let at_least = if self.partial || self.streams.more {
             "at least "
         } else {
@@ -91,13 +91,13 @@ impl Survey {
     }
 }
 
-impl Sum for Survey {
+impl Sum for LaneSurvey {
     fn sum<I: Iterator<Item = Self>>(surveys: I) -> Self {
         surveys.fold(Self::default(), |sum, survey| Self {
             lanes: sum.lanes + survey.lanes,
             blocked: sum.blocked + survey.blocked,
             stalled: sum.stalled + survey.stalled,
-            streams: Streams {
+            streams: SurveyedStreams {
                 all: sum.streams.all + survey.streams.all,
                 stuck: sum.streams.stuck + survey.streams.stuck,
                 more: sum.streams.more || survey.streams.more,
@@ -111,30 +111,30 @@ impl Sum for Survey {
 mod tests {
     use super::*;
 
-    fn sentence(survey: Survey) -> String {
+    fn sentence(survey: LaneSurvey) -> String {
         survey.sentence(None, SurveyScope::All)
     }
 
-    fn partial_survey(all: i64, stuck: i64) -> Survey {
-        Survey {
+    fn partial_survey(all: i64, stuck: i64) -> LaneSurvey {
+        LaneSurvey {
             partial: true,
             ..survey(all, stuck)
         }
     }
 
-    fn survey(all: i64, stuck: i64) -> Survey {
+    fn survey(all: i64, stuck: i64) -> LaneSurvey {
         // Each stream has a lane in two tables.
-        let streams = Streams {
+        let streams = SurveyedStreams {
             all,
             stuck,
             more: false,
         };
 
-        Survey {
+        LaneSurvey {
             lanes: all * 2,
             stalled: stuck * 2,
             streams,
-            ..Survey::default()
+            ..LaneSurvey::default()
         }
     }
 
@@ -157,8 +157,8 @@ mod tests {
 
     #[test]
     fn a_filtered_survey_only_describes_matching_streams() {
-        let sentence = Survey::default().sentence(None, SurveyScope::Some);
-        let moving = survey(1, 0).sentence(None, SurveyScope::Some);
+        let sentence = LaneSurvey::default().sentence(None, SurveyScope::Filtered);
+        let moving = survey(1, 0).sentence(None, SurveyScope::Filtered);
         assert_eq!(
             moving,
             "no matching streams are stuck, 1 will resume automatically"

@@ -2,16 +2,16 @@
 
 use uuid::Uuid;
 
-use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
-use super::circumstances::{Circumstances, RowFacts};
-use super::lane::{Diagnosed, Lane, Standing};
+use super::cause::{ClaimObstacle, DeadLease, UnclaimedReason, WaitCause};
+use super::circumstances::{RowFacts, ServiceCircumstances};
+use super::lane::{LaneDiagnosis, LaneStatus, StreamLane};
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 use crate::domain::backoff;
 use crate::domain::tables::WorkTable;
 
 /// `outbox`, `inbox`, `projection OrderSummary`.
-fn lane_name(lane: &Lane) -> String {
+fn lane_name(lane: &StreamLane) -> String {
     match &lane.perspective {
         Some(perspective) => format!("projection {perspective}"),
         None => lane.table.name().to_owned(),
@@ -50,12 +50,12 @@ pub(super) fn id_with_type(facts: &RowFacts) -> String {
 }
 
 /// Says in one sentence whether an operator is needed, and what happens otherwise.
-pub(super) fn verdict(lane: &Diagnosed, circumstances: &Circumstances) -> String {
+pub(super) fn verdict(lane: &LaneDiagnosis, circumstances: &ServiceCircumstances) -> String {
     let name = lane_name(&lane.lane);
     let now = circumstances.now();
     let Some((facts, cause)) = &lane.subject else {
-        return match lane.standing {
-            Standing::Unknown => {
+        return match lane.status {
+            LaneStatus::Unknown => {
                 format!(
                     "{name}: status unknown; the search timed out, but no message is scheduled for \
                      later"
@@ -68,8 +68,8 @@ pub(super) fn verdict(lane: &Diagnosed, circumstances: &Circumstances) -> String
     let id = id_with_type(facts);
     let state = phrase(facts, cause, now);
 
-    match lane.standing {
-        Standing::Blocked => {
+    match lane.status {
+        LaneStatus::Blocked => {
             let status = match circumstances.standstill() {
                 _ if cause.stalls() => "is stuck (needs attention)".to_owned(),
                 None => "is waiting (no action needed)".to_owned(),
@@ -81,7 +81,7 @@ pub(super) fn verdict(lane: &Diagnosed, circumstances: &Circumstances) -> String
             )
         }
         _ if facts.row.table == WorkTable::Inbox
-            && cause.passed_over()
+            && cause.is_skipped_by_claims()
             && !stops_everything(cause) =>
         {
             let needs = if cause.stalls() {
@@ -91,14 +91,14 @@ pub(super) fn verdict(lane: &Diagnosed, circumstances: &Circumstances) -> String
             };
             format!("{name} is not stuck: other messages bypass {id}, which {state}{needs}")
         }
-        Standing::Stalled => format!("{name} is stuck (needs attention): {id} {state}"),
-        _ if matches!(cause, Cause::Unclaimed(_)) => {
+        LaneStatus::Stalled => format!("{name} is stuck (needs attention): {id} {state}"),
+        _ if matches!(cause, WaitCause::Unclaimed(_)) => {
             format!(
                 "{name} is delayed: {id} {state}; it was stored {}",
                 facts.row.created_at.ago(now)
             )
         }
-        Standing::Moving if cause == &Cause::NotBlocked && !has_no_attempts_left(facts) => {
+        LaneStatus::Moving if cause == &WaitCause::NotBlocked && !has_no_attempts_left(facts) => {
             let first = match lane.counts.waiting {
                 Some(count) if count > 1 => {
                     format!("{id}, the first of {},", count_messages(count))
@@ -111,15 +111,15 @@ pub(super) fn verdict(lane: &Diagnosed, circumstances: &Circumstances) -> String
     }
 }
 
-fn stops_everything(cause: &Cause) -> bool {
+fn stops_everything(cause: &WaitCause) -> bool {
     matches!(
         cause,
-        Cause::Unclaimed(Unclaimed::AllIdle | Unclaimed::NoValidMap)
+        WaitCause::Unclaimed(UnclaimedReason::AllIdle | UnclaimedReason::NoValidMap)
     )
 }
 
 /// `3 messages are waiting behind it, the oldest for 3h`.
-fn describe_followers(lane: &Diagnosed, now: Instant) -> String {
+fn describe_followers(lane: &LaneDiagnosis, now: Instant) -> String {
     let oldest = match lane.counts.oldest_follower_at.and_then(|at| now.since(at)) {
         Some(waited) => format!(", the oldest for {}", coarse(waited)),
         None => String::new(),
@@ -138,7 +138,7 @@ fn describe_followers(lane: &Diagnosed, now: Instant) -> String {
 /// that blocks it.
 pub(super) fn requested_row(
     facts: &RowFacts,
-    cause: &Cause,
+    cause: &WaitCause,
     blocker: Option<Uuid>,
     now: Instant,
 ) -> String {
@@ -148,7 +148,7 @@ pub(super) fn requested_row(
         Some(blocker)
             if matches!(
                 cause,
-                Cause::NotBlocked | Cause::Unclaimed(_) | Cause::AwaitsStreamHead
+                WaitCause::NotBlocked | WaitCause::Unclaimed(_) | WaitCause::AwaitsStreamHead
             ) && !has_no_attempts_left(facts) =>
         {
             format!(
@@ -166,116 +166,120 @@ fn has_no_attempts_left(facts: &RowFacts) -> bool {
 }
 
 /// Describes the message's state, as the rest of a sentence that begins with its id.
-pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
+pub(super) fn phrase(facts: &RowFacts, cause: &WaitCause, now: Instant) -> String {
     match cause {
         cause if cause.is_claimable() && has_no_attempts_left(facts) => {
             "has no attempts left and will be dead-lettered when it is next claimed, unless the \
              service allows more attempts"
                 .to_owned()
         }
-        Cause::RetryScheduled(at) if facts.row.is_waiting_tick() => {
+        WaitCause::RetryScheduled(at) if facts.row.is_waiting_tick() => {
             format!(
                 "is a routine saga watchdog tick that runs {}",
                 at.relative_to(now)
             )
         }
-        Cause::RetryScheduled(at) if never_tried(facts) => {
+        WaitCause::RetryScheduled(at) if never_tried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
         }
-        Cause::RetryScheduled(at) if has_no_attempts_left(facts) => {
+        WaitCause::RetryScheduled(at) if has_no_attempts_left(facts) => {
             let at = at.relative_to(now);
             format!(
                 "has no attempts left and will be dead-lettered {at}, unless the service allows \
                  more attempts"
             )
         }
-        Cause::RetryScheduled(at) => format!("failed and will be retried {}", at.relative_to(now)),
-        Cause::Parked => "is parked and won't run automatically".to_owned(),
-        Cause::AtMostOnce(_) => {
+        WaitCause::RetryScheduled(at) => {
+            format!("failed and will be retried {}", at.relative_to(now))
+        }
+        WaitCause::Parked => "is parked and won't run automatically".to_owned(),
+        WaitCause::AtMostOnce(_) => {
             "failed and won't be retried because it is an at-most-once message".to_owned()
         }
-        Cause::LiveLease { .. } => "is running".to_owned(),
-        Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
+        WaitCause::LiveLease { .. } => "is running".to_owned(),
+        WaitCause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
             format!(
                 "is leased to an instance that is gone; the lease {}",
                 describe_expiry(*expires, now)
             )
         }
-        Cause::DeadLease(DeadLease::NotReclaimed { expired, .. }) => {
+        WaitCause::DeadLease(DeadLease::NotReclaimed { expired, .. }) => {
             format!(
                 "was leased to an instance that is gone; the lease expired {}, and no other \
                  instance has claimed it yet",
                 expired.relative_to(now)
             )
         }
-        Cause::DeadLease(DeadLease::InstanceAlive { expired, .. }) => {
+        WaitCause::DeadLease(DeadLease::InstanceAlive { expired, .. }) => {
             format!(
                 "has run past its lease, which expired {}",
                 expired.relative_to(now)
             )
         }
-        Cause::Unclaimed(unclaimed) => unclaimed_phrase(unclaimed, now),
-        Cause::InstanceStopped { .. } => {
+        WaitCause::Unclaimed(unclaimed) => unclaimed_phrase(unclaimed, now),
+        WaitCause::InstanceStopped { .. } => {
             "is waiting for another instance to take over its stream because the owner stopped"
                 .to_owned()
         }
-        Cause::AwaitsStreamHead => {
+        WaitCause::AwaitsStreamHead => {
             "is waiting for an earlier event of its stream to be stored".to_owned()
         }
-        Cause::AwaitsSequence { until } => {
+        WaitCause::AwaitsSequence { until } => {
             format!(
                 "is waiting for its event to get a commit sequence (the wait ends {} at the \
                  latest)",
                 until.relative_to(now)
             )
         }
-        Cause::Coalescing(_) => {
+        WaitCause::Coalescing(_) => {
             "is waiting for the service to group it with other messages".to_owned()
         }
-        Cause::NeverClaimable(never) => never_phrase(never, now),
-        Cause::FinishedButScheduled(at) if *at == Instant::Infinity => {
+        WaitCause::NeverClaimable(never) => never_phrase(never, now),
+        WaitCause::FinishedButScheduled(at) if *at == Instant::Infinity => {
             "is finished but still queued, with scheduled_for set to infinity".to_owned()
         }
-        Cause::FinishedButScheduled(at) => {
+        WaitCause::FinishedButScheduled(at) => {
             format!(
                 "is finished but still queued, and is scheduled {}",
                 at.relative_to(now)
             )
         }
-        Cause::NotBlocked => "is next to run".to_owned(),
-        Cause::Unknown => "is waiting for an unknown reason".to_owned(),
+        WaitCause::NotBlocked => "is next to run".to_owned(),
+        WaitCause::Unknown => "is waiting for an unknown reason".to_owned(),
     }
 }
 
-fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
+fn unclaimed_phrase(unclaimed: &UnclaimedReason, now: Instant) -> String {
     match unclaimed {
-        Unclaimed::NoInstance => "is waiting because no instance is running".to_owned(),
-        Unclaimed::AllIdle => {
+        UnclaimedReason::NoInstance => "is waiting because no instance is running".to_owned(),
+        UnclaimedReason::AllIdle => {
             "is waiting because no live instance is allowed to claim work".to_owned()
         }
-        Unclaimed::OwnerIdle { .. } => {
+        UnclaimedReason::OwnerIdle { .. } => {
             "is waiting because its owner isn't allowed to claim work".to_owned()
         }
-        Unclaimed::NoValidMap => "is waiting because there is no valid partition map".to_owned(),
-        Unclaimed::Owned { live: true, .. } => {
+        UnclaimedReason::NoValidMap => {
+            "is waiting because there is no valid partition map".to_owned()
+        }
+        UnclaimedReason::Owned { live: true, .. } => {
             "is ready, but the instance that owns its stream hasn't claimed it yet".to_owned()
         }
-        Unclaimed::Owned { live: false, .. } => {
+        UnclaimedReason::Owned { live: false, .. } => {
             "can only run on the instance that owns its stream, which is not live".to_owned()
         }
-        Unclaimed::NoPartitionOwner { .. } => {
+        UnclaimedReason::NoPartitionOwner { .. } => {
             "is waiting because no live instance owns its partition".to_owned()
         }
-        Unclaimed::HandoverOverdue { deadline, .. } => {
+        UnclaimedReason::HandoverOverdue { deadline, .. } => {
             format!(
                 "is waiting for a partition handover that was due {}",
                 deadline.relative_to(now)
             )
         }
-        Unclaimed::NotTaken(claimers) if claimers.is_empty() => {
+        UnclaimedReason::NotTaken(claimers) if claimers.is_empty() => {
             "is ready, but no instance is assigned to it".to_owned()
         }
-        Unclaimed::NotTaken(_) => "is ready, but no instance has claimed it yet".to_owned(),
+        UnclaimedReason::NotTaken(_) => "is ready, but no instance has claimed it yet".to_owned(),
     }
 }
 
@@ -284,38 +288,36 @@ pub(super) fn never_tried(facts: &RowFacts) -> bool {
     facts.row.attempts == 0 && facts.row.tries() == 0 && !facts.row.status.is_failed()
 }
 
-fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
+fn never_phrase(never: &ClaimObstacle, now: Instant) -> String {
     match never {
-        NeverClaimable::NoStream => {
+        ClaimObstacle::NoStream => {
             "has no stream and can't run while another instance owns any stream".to_owned()
         }
-        NeverClaimable::StateMissing => {
+        ClaimObstacle::StateMissing => {
             "has no row in wh_inbox_state, so no instance can see it".to_owned()
         }
-        NeverClaimable::NoPartition => {
+        ClaimObstacle::NoPartition => {
             "has no partition, so only the stream's owner could claim it".to_owned()
         }
-        NeverClaimable::EventMissing => {
+        ClaimObstacle::EventMissing => {
             "refers to an event that is not in the event store".to_owned()
         }
-        NeverClaimable::EventBodyMissing => {
-            "can never run because its event has no body".to_owned()
-        }
-        NeverClaimable::RewindOverdue => {
+        ClaimObstacle::EventBodyMissing => "can never run because its event has no body".to_owned(),
+        ClaimObstacle::RewindOverdue => {
             "is waiting for an overdue rewind of the projection".to_owned()
         }
-        NeverClaimable::EventUnstamped => {
+        ClaimObstacle::EventUnstamped => {
             "refers to an event that has no commit sequence yet".to_owned()
         }
-        NeverClaimable::CursorLocked { until } => {
+        ClaimObstacle::CursorLocked { until } => {
             format!(
                 "is waiting for the projection's cursor lock, which {}",
                 describe_expiry(*until, now)
             )
         }
-        NeverClaimable::CursorRewinding => {
+        ClaimObstacle::CursorRewinding => {
             "is waiting for the projection's cursor to rewind".to_owned()
         }
-        NeverClaimable::LeaseWithoutEnd { .. } => "has a lease that never expires".to_owned(),
+        ClaimObstacle::LeaseWithoutEnd { .. } => "has a lease that never expires".to_owned(),
     }
 }

@@ -2,14 +2,14 @@
 
 use std::rc::Rc;
 
-use super::{Limits, status};
+use super::{JudgementLimits, status};
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::{self, ErrorSignature, signature};
 
 /// The state of a dependency's circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Breaker {
+pub enum CircuitBreaker {
     /// All calls pass.
     Closed,
     /// Single trial calls pass.
@@ -20,7 +20,7 @@ pub enum Breaker {
 
 /// An error with its context. Unknown values are `None`, and decide nothing.
 #[derive(Clone, Debug)]
-pub struct Case<'a> {
+pub struct FailureCase<'a> {
     /// The message type; the perspective of a projection.
     pub message_type: Option<&'a str>,
     pub reason: Option<FailureReason>,
@@ -36,19 +36,19 @@ pub struct Case<'a> {
     pub exceptions: Vec<&'a str>,
     pub signature: Option<ErrorSignature>,
     /// Whether the message is dead-lettered.
-    pub dead: bool,
+    pub is_dead_lettered: bool,
     /// Whether this is an at-most-once message that has already run (facts §3.2).
-    pub once: bool,
+    pub at_most_once: bool,
     /// The attempts of the message's other dead letters that have the same signature.
-    pub before: i64,
+    pub earlier_attempts: i64,
     pub deadline: Option<Instant>,
-    pub breaker: Option<Breaker>,
+    pub breaker: Option<CircuitBreaker>,
     pub now: Instant,
 }
 
-impl<'a> Case<'a> {
+impl<'a> FailureCase<'a> {
     /// A case with only an error text.
-    pub fn of(error: Option<&'a str>, now: Instant) -> Self {
+    pub fn from_error(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
         let chain = error.map(signature::exceptions).unwrap_or_default();
         let messages: Rc<[String]> = chain
@@ -76,9 +76,9 @@ impl<'a> Case<'a> {
             messages,
             exceptions,
             signature: error.and_then(signature),
-            dead: false,
-            once: false,
-            before: 0,
+            is_dead_lettered: false,
+            at_most_once: false,
+            earlier_attempts: 0,
             deadline: None,
             breaker: None,
             now,
@@ -88,7 +88,7 @@ impl<'a> Case<'a> {
     /// This case as if the message had failed `more` more times with the same error.
     pub(super) fn with_more_repeats(&self, more: i64) -> Self {
         Self {
-            before: self.before + more,
+            earlier_attempts: self.earlier_attempts + more,
             ..self.clone()
         }
     }
@@ -97,29 +97,29 @@ impl<'a> Case<'a> {
     /// no signature.
     ///
     /// A row keeps only its last error, so all its attempts count.
-    pub fn seen(&self) -> Option<i64> {
+    pub fn same_error_count(&self) -> Option<i64> {
         self.signature?;
-        Some(i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
+        Some(i64::from(self.attempts.unwrap_or(1).max(1)) + self.earlier_attempts)
     }
 
     /// Whether there is anything to judge: a dead letter, a reported failure, or many claims
     /// without a report.
     ///
     /// Reason 99 is the column's default and does not count.
-    pub(super) fn failed(&self, limits: Limits) -> bool {
+    pub(super) fn has_failed(&self, limits: JudgementLimits) -> bool {
         let reported = self
             .reason
             .is_some_and(|reason| reason != FailureReason::UNKNOWN);
-        self.dead || self.error.is_some() || reported || self.used_up(limits)
+        self.is_dead_lettered || self.error.is_some() || reported || self.attempts_used_up(limits)
     }
 
     /// Whether the attempts allowed for a transient error are used up.
-    pub(super) fn used_up(&self, limits: Limits) -> bool {
+    pub(super) fn attempts_used_up(&self, limits: JudgementLimits) -> bool {
         self.attempts >= Some(limits.attempts)
     }
 
     /// Finds one of the lower-case `phrases` in the exception messages, ignoring case.
-    pub(super) fn says(&self, phrases: &[&'static str]) -> Option<&'static str> {
+    pub(super) fn find_phrase(&self, phrases: &[&'static str]) -> Option<&'static str> {
         phrases
             .iter()
             .copied()
@@ -127,16 +127,16 @@ impl<'a> Case<'a> {
     }
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.
-    pub(super) fn threw(&self, names: &[&str]) -> Option<&'a str> {
+    pub(super) fn find_exception(&self, names: &[&str]) -> Option<&'a str> {
         self.exceptions
             .iter()
             .copied()
-            .find(|kind| names.contains(kind) || names.contains(&simple(kind)))
+            .find(|kind| names.contains(kind) || names.contains(&simple_name(kind)))
     }
 }
 
 /// The last part of a type's name, without generic parameters.
-pub(super) fn simple(kind: &str) -> &str {
+pub(super) fn simple_name(kind: &str) -> &str {
     let last = kind.rsplit(['.', '+']).next().unwrap_or(kind);
     last.split('`').next().unwrap_or(last)
 }

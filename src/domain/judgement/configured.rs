@@ -4,16 +4,16 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::case::simple;
+use super::case::simple_name;
 use super::rules::limit_retry;
-use super::{Case, Judgement, Limits, TriedRule, Verdict};
+use super::{FailureCase, Judgement, JudgementLimits, TriedRule, Verdict};
 use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorSignature;
 
 /// A configured rule. Conditions without values are ignored.
 #[derive(Clone, Debug)]
-pub struct Rule {
+pub struct ConfiguredRule {
     pub name: String,
     pub verdict: Verdict,
     /// The message type, or the perspective of a projection.
@@ -24,7 +24,7 @@ pub struct Rule {
     /// An exception type in the error text.
     pub exceptions: Vec<ExceptionName>,
     pub error_contains: Vec<String>,
-    pub error_matches: Vec<Pattern>,
+    pub error_matches: Vec<ErrorPattern>,
     pub signatures: Vec<ErrorSignature>,
 }
 
@@ -72,7 +72,7 @@ impl FromStr for ExceptionName {
 
 impl ExceptionName {
     fn admits(&self, kind: &str) -> bool {
-        self.0.matches(kind) || self.0.matches(simple(kind))
+        self.0.matches(kind) || self.0.matches(simple_name(kind))
     }
 }
 
@@ -82,9 +82,9 @@ const MAX_COMPILED_BYTES: usize = 256 * 1024;
 
 /// A regular expression that always runs in linear time.
 #[derive(Clone, Debug)]
-pub struct Pattern(regex_lite::Regex);
+pub struct ErrorPattern(regex_lite::Regex);
 
-impl FromStr for Pattern {
+impl FromStr for ErrorPattern {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -102,13 +102,13 @@ impl FromStr for Pattern {
     }
 }
 
-impl fmt::Display for Pattern {
+impl fmt::Display for ErrorPattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.as_str())
     }
 }
 
-impl Rule {
+impl ConfiguredRule {
     pub fn is_empty(&self) -> bool {
         self.message_types.is_empty()
             && self.reasons.is_empty()
@@ -119,7 +119,7 @@ impl Rule {
             && self.signatures.is_empty()
     }
 
-    pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
+    pub(super) fn try_on(&self, case: &FailureCase<'_>, limits: JudgementLimits) -> TriedRule {
         let (judgement, about) = match self.first_mismatch(case) {
             Some(condition) => (None, format!("different {condition}")),
             None => (Some(self.judgement(case, limits)), String::new()),
@@ -134,7 +134,7 @@ impl Rule {
     }
 
     /// The judgement on a case that matches all conditions.
-    fn judgement(&self, case: &Case<'_>, limits: Limits) -> Judgement {
+    fn judgement(&self, case: &FailureCase<'_>, limits: JudgementLimits) -> Judgement {
         let why = "all of its conditions match".to_owned();
         // A configured retry ends at the deadline, like any other.
         let (verdict, why) = match self.verdict {
@@ -146,7 +146,7 @@ impl Rule {
             verdict,
             rule: self.name.clone(),
             why,
-            attempts_used_up: case.used_up(limits),
+            attempts_used_up: case.attempts_used_up(limits),
         }
     }
 
@@ -163,7 +163,7 @@ impl Rule {
     }
 
     /// The key of the first condition that does not match.
-    fn first_mismatch(&self, case: &Case<'_>) -> Option<&'static str> {
+    fn first_mismatch(&self, case: &FailureCase<'_>) -> Option<&'static str> {
         if none_matches(&self.message_types, |glob| {
             case.message_type.is_some_and(|name| glob.matches(name))
         }) {

@@ -18,9 +18,9 @@ use std::str::FromStr;
 use clap::ValueEnum;
 use serde::{Serialize, Serializer};
 
-pub use self::case::{Breaker, Case};
-pub use self::configured::{ExceptionName, Pattern, Rule, StatusCondition};
-pub use self::prospects::Prospects;
+pub use self::case::{CircuitBreaker, FailureCase};
+pub use self::configured::{ConfiguredRule, ErrorPattern, ExceptionName, StatusCondition};
+pub use self::prospects::VerdictProspects;
 pub use self::rules::RULES;
 use crate::base::glob::Glob;
 
@@ -78,7 +78,7 @@ impl FromStr for Verdict {
 
 /// The thresholds of the rules for one message type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
+pub struct JudgementLimits {
     /// The attempts allowed for a transient error.
     pub attempts: i32,
     /// How many repeats of one error make a message poison.
@@ -87,7 +87,7 @@ pub struct Limits {
     pub after_retries: Verdict,
 }
 
-impl Default for Limits {
+impl Default for JudgementLimits {
     /// Starting values. A service should derive its own from its deadlines and error budget.
     fn default() -> Self {
         Self {
@@ -98,9 +98,9 @@ impl Default for Limits {
     }
 }
 
-/// Overrides [`Limits`] for some message types.
+/// Overrides [`JudgementLimits`] for some message types.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Override {
+pub struct LimitsOverride {
     pub message_type: Glob,
     pub attempts: Option<i32>,
     pub same_error: Option<i32>,
@@ -114,7 +114,7 @@ pub struct Judgement {
     pub rule: String,
     /// Why the rule matched, without a full stop.
     pub why: String,
-    /// Whether [`Limits::attempts`] is reached. This says nothing about the error, so it never
+    /// Whether [`JudgementLimits::attempts`] is reached. This says nothing about the error, so it never
     /// changes the verdict.
     pub attempts_used_up: bool,
 }
@@ -134,14 +134,14 @@ pub struct TriedRule {
 #[derive(Clone, Debug, Default)]
 pub struct Judge {
     /// The configured rules, in order.
-    pub rules: Vec<Rule>,
-    pub limits: Limits,
+    pub rules: Vec<ConfiguredRule>,
+    pub limits: JudgementLimits,
     /// Each limit comes from the first matching override that sets it.
-    pub overrides: Vec<Override>,
+    pub overrides: Vec<LimitsOverride>,
 }
 
 impl Judge {
-    pub fn limits_for(&self, message_type: Option<&str>) -> Limits {
+    pub fn limits_for(&self, message_type: Option<&str>) -> JudgementLimits {
         let mut limits = self.limits;
         // In reverse, so that the first matching override wins.
         for entry in self.overrides.iter().rev() {
@@ -154,7 +154,7 @@ impl Judge {
         limits
     }
 
-    /// The lowest [`Limits::same_error`] of any message type.
+    /// The lowest [`JudgementLimits::same_error`] of any message type.
     pub fn least_same_error(&self) -> i32 {
         self.overrides
             .iter()
@@ -163,12 +163,12 @@ impl Judge {
     }
 
     /// Judges a case, or returns `None` if no failure is known.
-    pub fn judge(&self, case: &Case<'_>) -> Option<Judgement> {
+    pub fn judge(&self, case: &FailureCase<'_>) -> Option<Judgement> {
         self.try_rules(case)?.find_map(|tried| tried.judgement)
     }
 
     /// The rules evaluated, up to the deciding one. Empty if there is nothing to judge.
-    pub fn tried(&self, case: &Case<'_>) -> Vec<TriedRule> {
+    pub fn tried_rules(&self, case: &FailureCase<'_>) -> Vec<TriedRule> {
         let Some(rules) = self.try_rules(case) else {
             return Vec::new();
         };
@@ -185,26 +185,30 @@ impl Judge {
     }
 
     /// Evaluates the rules lazily and in order, or returns `None` if there is nothing to judge.
-    fn try_rules<'t>(&'t self, case: &'t Case<'_>) -> Option<impl Iterator<Item = TriedRule> + 't> {
+    fn try_rules<'t>(
+        &'t self,
+        case: &'t FailureCase<'_>,
+    ) -> Option<impl Iterator<Item = TriedRule> + 't> {
         let limits = self.limits_for(case.message_type);
-        if !case.failed(limits) {
+        if !case.has_failed(limits) {
             return None;
         }
 
-        let configured = self.rules.iter().map(move |rule| rule.tried(case, limits));
-        let built_in = RULES.iter().map(move |rule| rule.tried(case, limits));
+        let configured = self.rules.iter().map(move |rule| rule.try_on(case, limits));
+        let built_in = RULES.iter().map(move |rule| rule.try_on(case, limits));
         Some(configured.chain(built_in))
     }
 
     /// How many more repeats of the error would change the verdict. If `None`, callers need not
     /// search for repeats.
-    pub fn turns_at(&self, case: &Case<'_>) -> Option<i64> {
-        let more = i64::from(self.limits_for(case.message_type).same_error) - case.seen()?;
+    pub fn repeats_to_change_verdict(&self, case: &FailureCase<'_>) -> Option<i64> {
+        let more =
+            i64::from(self.limits_for(case.message_type).same_error) - case.same_error_count()?;
         if more <= 0 {
             return None;
         }
 
-        let decision = |case: &Case<'_>| {
+        let decision = |case: &FailureCase<'_>| {
             self.judge(case)
                 .map(|judgement| (judgement.verdict, judgement.rule))
         };
@@ -212,8 +216,9 @@ impl Judge {
     }
 
     /// Whether the error has repeated often enough to count as poison.
-    pub fn repeats(&self, case: &Case<'_>) -> bool {
+    pub fn repeats(&self, case: &FailureCase<'_>) -> bool {
         let threshold = i64::from(self.limits_for(case.message_type).same_error);
-        case.seen().is_some_and(|seen| seen >= threshold)
+        case.same_error_count()
+            .is_some_and(|seen| seen >= threshold)
     }
 }

@@ -1,98 +1,98 @@
 //! The built-in rules. The first match decides.
 
-use super::{Breaker, Case, Judgement, Limits, TriedRule, Verdict, phrases};
+use super::{CircuitBreaker, FailureCase, Judgement, JudgementLimits, TriedRule, Verdict, phrases};
 use crate::domain::failure_reason::FailureReason as Reason;
 
-pub struct BuiltIn {
+pub struct BuiltInRule {
     /// Its name, which scripts may rely on.
     pub name: &'static str,
     /// A one-sentence description without a full stop.
     pub doc: &'static str,
-    evaluate: fn(&Case<'_>, Limits) -> Option<(Verdict, String)>,
+    evaluate: fn(&FailureCase<'_>, JudgementLimits) -> Option<(Verdict, String)>,
 }
 
-pub static RULES: &[BuiltIn] = &[
-    BuiltIn {
+pub static RULES: &[BuiltInRule] = &[
+    BuiltInRule {
         name: "duplicate",
         doc: "a duplicate isn't poison, because the data may already be stored",
         evaluate: duplicate,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "event-body-missing",
         doc: "a projection item can never run once its event body is deleted",
         evaluate: event_body_missing,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "unreadable",
         doc: "an unreadable or invalid message will fail on every retry",
         evaluate: unreadable,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "declined",
         doc: "a decline (status 402 or a decline message) is final, regardless of retries",
         evaluate: declined,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "needs-repair",
         doc: "a missing dependency or permission keeps failing until someone fixes it",
         evaluate: needs_repair,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "at-most-once",
         doc: "an at-most-once message isn't retried, because it may have taken effect",
         evaluate: at_most_once,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "past-deadline",
         doc: "a transient error after the deadline",
         evaluate: past_deadline,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "breaker-open",
         doc: "a transient error while the circuit breaker is half-open or won't allow calls before \
               the deadline",
         evaluate: breaker,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "out-of-attempts",
         doc: "a transient error stays transient when no attempts are left",
         evaluate: out_of_attempts,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "transient",
         doc: "timeouts, 408, 429, 5xx and broker errors are transient",
         evaluate: transient,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "no-outcome",
         doc: "no outcome was reported, so it may have taken effect",
         evaluate: no_outcome,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "repeated",
         doc: "a message that keeps failing with the same error is poison",
         evaluate: repeated,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "rejected",
         doc: "any other 4xx is a business rejection",
         evaluate: rejected,
     },
-    BuiltIn {
+    BuiltInRule {
         name: "unknown",
         doc: "no other rule matches",
         evaluate: unknown,
     },
 ];
 
-impl BuiltIn {
-    pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
+impl BuiltInRule {
+    pub(super) fn try_on(&self, case: &FailureCase<'_>, limits: JudgementLimits) -> TriedRule {
         let rule = self.name.to_owned();
         let judgement = (self.evaluate)(case, limits).map(|(verdict, why)| Judgement {
             verdict,
             rule: rule.clone(),
             why,
-            attempts_used_up: case.used_up(limits),
+            attempts_used_up: case.attempts_used_up(limits),
         });
 
         TriedRule {
@@ -176,9 +176,9 @@ const TRANSIENT_STATES: [&str; 8] = [
 /// A missing login, privilege or table.
 const MISSING_STATES: [&str; 4] = ["28", "3D", "3F", "42"];
 
-fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn duplicate(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = case
-        .threw(&DUPLICATE_EXCEPTIONS)
+        .find_exception(&DUPLICATE_EXCEPTIONS)
         .or_else(|| sqlstate(case, &[UNIQUE_VIOLATION]))?;
     Some((
         Verdict::Probe,
@@ -187,8 +187,10 @@ fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 /// The number of this failure reason is not known (facts §2), so only the error text decides.
-fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    if !case.error?.contains("EventBodyMissing") && case.says(phrases::BODY_MISSING).is_none() {
+fn event_body_missing(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+    if !case.error?.contains("EventBodyMissing")
+        && case.find_phrase(phrases::BODY_MISSING).is_none()
+    {
         return None;
     }
 
@@ -196,13 +198,13 @@ fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     Some((Verdict::Quarantine, why.to_owned()))
 }
 
-fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn unreadable(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match case.reason {
         Some(reason) if UNREADABLE_REASONS.contains(&reason) => reason.to_string(),
         _ => case
-            .threw(&UNREADABLE_EXCEPTIONS)
+            .find_exception(&UNREADABLE_EXCEPTIONS)
             .or_else(|| sqlstate(case, &UNREADABLE_STATES))
-            .or_else(|| case.says(phrases::TOO_LARGE))?
+            .or_else(|| case.find_phrase(phrases::TOO_LARGE))?
             .to_owned(),
     };
 
@@ -212,17 +214,17 @@ fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn declined(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let why = if case.status == Some(402) {
         "status 402".to_owned()
     } else {
-        let phrase = case.says(phrases::DECLINED)?;
+        let phrase = case.find_phrase(phrases::DECLINED)?;
         format!("the error contains `{phrase}`")
     };
     Some((Verdict::Compensate, why))
 }
 
-fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn needs_repair(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     if let Some(reason @ (Reason::RECEPTOR_DENIED | Reason::RECEPTOR_QUARANTINED)) = case.reason {
         let why = "a permission check denied this message, and will deny it again until the \
                    permission or rule changes";
@@ -232,7 +234,7 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let evidence = match case.status {
         Some(status @ (401 | 403 | 407)) => format!("status {status}"),
         _ => case
-            .says(phrases::BROKEN)
+            .find_phrase(phrases::BROKEN)
             .or_else(|| sqlstate(case, &MISSING_STATES))?
             .to_owned(),
     };
@@ -243,8 +245,8 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn at_most_once(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    if !case.once {
+fn at_most_once(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
+    if !case.at_most_once {
         return None;
     }
 
@@ -255,7 +257,7 @@ fn at_most_once(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
+fn past_deadline(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     if !is_past_deadline(case) {
         return None;
     }
@@ -267,15 +269,15 @@ fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
+fn breaker(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     let breaker = case.breaker?;
     let evidence = transient_evidence(case)?;
     match (breaker, case.deadline) {
-        (Breaker::HalfOpen, _) => Some((
+        (CircuitBreaker::HalfOpen, _) => Some((
             Verdict::Probe,
             format!("{evidence}, and the circuit breaker is half-open"),
         )),
-        (Breaker::Open(Some(until)), Some(deadline)) if until >= deadline => Some((
+        (CircuitBreaker::Open(Some(until)), Some(deadline)) if until >= deadline => Some((
             limits.after_retries,
             format!("{evidence}, and the circuit breaker won't allow calls before the deadline"),
         )),
@@ -283,14 +285,14 @@ fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     }
 }
 
-fn out_of_attempts(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    if !case.used_up(limits) {
+fn out_of_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
+    if !case.attempts_used_up(limits) {
         return None;
     }
     transient(case, limits)
 }
 
-fn transient(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
+fn transient(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = transient_evidence(case)?;
     Some((
         Verdict::Retry,
@@ -298,9 +300,9 @@ fn transient(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     ))
 }
 
-fn describe_attempts(case: &Case<'_>, limits: Limits) -> String {
+fn describe_attempts(case: &FailureCase<'_>, limits: JudgementLimits) -> String {
     match case.attempts {
-        Some(attempts) if case.used_up(limits) => {
+        Some(attempts) if case.attempts_used_up(limits) => {
             format!(
                 "; no attempts left ({attempts} of {} used)",
                 limits.attempts
@@ -311,13 +313,13 @@ fn describe_attempts(case: &Case<'_>, limits: Limits) -> String {
     }
 }
 
-fn repeated(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
+fn repeated(case: &FailureCase<'_>, limits: JudgementLimits) -> Option<(Verdict, String)> {
     // These statuses describe the receiver's state, so repeats do not make the message poison.
     if matches!(case.status, Some(404 | 409 | 410)) {
         return None;
     }
 
-    let seen = case.seen()?;
+    let seen = case.same_error_count()?;
     let threshold = limits.same_error;
     if seen < i64::from(threshold) {
         return None;
@@ -327,15 +329,15 @@ fn repeated(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     Some((Verdict::Quarantine, why))
 }
 
-fn rejected(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn rejected(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let status = case.status.filter(|status| (400..500).contains(status))?;
     Some((Verdict::Compensate, format!("status {status}")))
 }
 
-fn no_outcome(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn no_outcome(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let reported_nothing = case.error.is_none()
         && case.reason.is_none_or(|reason| reason == Reason::UNKNOWN)
-        && !case.dead;
+        && !case.is_dead_lettered;
     let why = if case.reason == Some(Reason::LEASE_EXPIRED) {
         "its lease expired before an outcome was reported"
     } else if reported_nothing {
@@ -347,7 +349,7 @@ fn no_outcome(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     Some((Verdict::Probe, why.to_owned()))
 }
 
-fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+fn unknown(case: &FailureCase<'_>, _: JudgementLimits) -> Option<(Verdict, String)> {
     let evidence = match (case.error, case.exceptions.first()) {
         (None, _) => "there is no error text",
         (_, Some(kind)) => kind,
@@ -357,27 +359,31 @@ fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 /// Limits a retry verdict: it ends at the deadline, and never applies to an at-most-once message.
-pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verdict, String) {
-    if case.once {
+pub(super) fn limit_retry(
+    case: &FailureCase<'_>,
+    limits: JudgementLimits,
+    why: String,
+) -> (Verdict, String) {
+    if case.at_most_once {
         let why = format!("{why}, but it is an at-most-once message");
         (Verdict::Probe, why)
     } else if is_past_deadline(case) {
         let why = format!("{why}, and the deadline has passed");
         (limits.after_retries, why)
-    } else if case.used_up(limits) {
+    } else if case.attempts_used_up(limits) {
         (Verdict::Retry, why + &describe_attempts(case, limits))
     } else {
         (Verdict::Retry, why)
     }
 }
 
-fn is_past_deadline(case: &Case<'_>) -> bool {
+fn is_past_deadline(case: &FailureCase<'_>) -> bool {
     case.deadline.is_some_and(|deadline| deadline <= case.now)
 }
 
 /// Finds evidence that the error is transient. The status outranks the exception, and both outrank
 /// the reason.
-fn transient_evidence(case: &Case<'_>) -> Option<String> {
+fn transient_evidence(case: &FailureCase<'_>) -> Option<String> {
     match case.status {
         Some(status @ (408 | 429 | 500..)) => return Some(format!("status {status}")),
         Some(_) => return None,
@@ -385,9 +391,9 @@ fn transient_evidence(case: &Case<'_>) -> Option<String> {
     }
 
     let from_error_text = case
-        .threw(&TRANSIENT_EXCEPTIONS)
+        .find_exception(&TRANSIENT_EXCEPTIONS)
         .or_else(|| sqlstate(case, &TRANSIENT_STATES))
-        .or_else(|| case.says(phrases::TRANSIENT));
+        .or_else(|| case.find_phrase(phrases::TRANSIENT));
     if let Some(evidence) = from_error_text {
         return Some(evidence.to_owned());
     }
@@ -398,8 +404,8 @@ fn transient_evidence(case: &Case<'_>) -> Option<String> {
 }
 
 /// The SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
-fn sqlstate<'c>(case: &Case<'c>, prefixes: &[&str]) -> Option<&'c str> {
-    case.threw(&["PostgresException"])?;
+fn sqlstate<'c>(case: &FailureCase<'c>, prefixes: &[&str]) -> Option<&'c str> {
+    case.find_exception(&["PostgresException"])?;
 
     let error = case.error?;
     let start = error.rfind("PostgresException")?;

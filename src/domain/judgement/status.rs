@@ -1,6 +1,6 @@
 //! The HTTP-like status in an error text.
 
-use super::case::simple;
+use super::case::simple_name;
 
 /// Reason phrases that mark the preceding number as a status.
 const REASON_PHRASES: [&str; 23] = [
@@ -152,7 +152,7 @@ fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) 
         return false;
     }
 
-    match kind.map(simple) {
+    match kind.map(simple_name) {
         Some("WebException") => before.ends_with(['(', '（']) && after.starts_with([')', '）']),
         Some("HttpRequestException") => {
             let ends_there =
@@ -183,7 +183,7 @@ fn grpc_status(lower: &str) -> Option<u16> {
 #[cfg(test)]
 mod tests {
     use crate::base::instant::Instant;
-    use crate::domain::judgement::{Case, Judge, Verdict};
+    use crate::domain::judgement::{FailureCase, Judge, Verdict};
 
     #[test]
     fn a_rejection_is_recognized_in_any_language() {
@@ -202,7 +202,7 @@ mod tests {
              400, Bad Request",
             "net_http_message_not_success_statuscode, 400",
         ] {
-            let case = Case::of(Some(text), Instant::Infinity);
+            let case = FailureCase::from_error(Some(text), Instant::Infinity);
             assert_eq!(case.status, Some(400), "{text}");
             assert_eq!(
                 Judge::default().judge(&case).unwrap().verdict,
@@ -221,7 +221,7 @@ mod tests {
             "System.Net.WebException: x ---> Shop.StockException: Artikel (404) fehlt",
         ] {
             assert_eq!(
-                Case::of(Some(text), Instant::Infinity).status,
+                FailureCase::from_error(Some(text), Instant::Infinity).status,
                 None,
                 "{text}"
             );

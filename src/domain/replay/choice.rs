@@ -5,17 +5,17 @@ use std::rc::Rc;
 
 use uuid::Uuid;
 
-use super::ownership::Owner;
+use super::ownership::DeadLetterOwner;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 
 /// A dead letter, and which service it belongs to.
 #[derive(Clone, Debug)]
-pub struct Candidate {
+pub struct DeadLetterCandidate {
     /// The dead letter, without its error text.
     pub letter: Rc<DeadLetter>,
-    pub owner: Owner,
+    pub owner: DeadLetterOwner,
     /// The evidence for `owner`.
     pub evidence: String,
     /// Schemas that have the same dead letter, unrecovered.
@@ -24,7 +24,7 @@ pub struct Candidate {
     pub superseded: bool,
 }
 
-impl Candidate {
+impl DeadLetterCandidate {
     /// Whether replaying it takes an override.
     fn is_out_of_play(&self) -> bool {
         self.superseded || is_given_up(&self.letter)
@@ -35,20 +35,20 @@ impl Candidate {
     fn is_another_of(&self, letter: &DeadLetter) -> bool {
         self.letter.source_id == letter.source_id
             && self.letter.dead_letter_id != letter.dead_letter_id
-            && self.owner != Owner::Foreign
+            && self.owner != DeadLetterOwner::Foreign
             && replay_table(&self.letter) == replay_table(letter)
     }
 }
 
 /// The dead letter that an id means.
 #[derive(Clone, Debug)]
-pub struct Choice {
-    pub chosen: Candidate,
+pub struct DeadLetterChoice {
+    pub chosen: DeadLetterCandidate,
     /// Unrecovered dead letters from different source tables that the id could equally mean.
     pub ambiguous: Vec<Rc<DeadLetter>>,
     /// Other unrecovered dead letters that the service could put into the same table, now or once
     /// they are released.
-    pub others: Vec<Candidate>,
+    pub others: Vec<DeadLetterCandidate>,
     /// Other unrecovered dead letters that were given up, or replaced by a newer one.
     pub given_up: Vec<Rc<DeadLetter>>,
     /// A newer unrecovered dead letter of the same message, from the table that this one came from
@@ -60,7 +60,7 @@ pub struct Choice {
 }
 
 /// Whether the service or an operator could still bring it back.
-pub fn unrecovered(letter: &DeadLetter) -> bool {
+pub fn is_unrecovered(letter: &DeadLetter) -> bool {
     letter.recovered_at.is_none() && letter.recovery_status != RecoveryStatus::RECOVERED
 }
 
@@ -76,7 +76,7 @@ pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
 
 /// Why another dead letter of the same message conflicts with a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rivalry {
+pub enum DeadLetterConflict {
     /// The message could also run from the other dead letter.
     Unrecovered,
     /// The message was requeued from the other dead letter after this one failed.
@@ -84,21 +84,21 @@ pub enum Rivalry {
 }
 
 /// Checks whether the message can also run from `other`, or has done so since `letter` failed.
-pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
+pub fn conflict(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<DeadLetterConflict> {
     let rival = &other.letter;
     if !other.is_another_of(letter) {
         return None;
     }
 
-    if unrecovered(rival) {
-        return (!other.is_out_of_play()).then_some(Rivalry::Unrecovered);
+    if is_unrecovered(rival) {
+        return (!other.is_out_of_play()).then_some(DeadLetterConflict::Unrecovered);
     }
 
     let is_newer = rival.chronological_key() > letter.chronological_key()
         || rival
             .recovered_at
             .is_some_and(|at| at > letter.dead_lettered_at);
-    is_newer.then_some(Rivalry::RecoveredSince)
+    is_newer.then_some(DeadLetterConflict::RecoveredSince)
 }
 
 /// Whether an operator or the service gave it up. Replaying it then takes an override.
@@ -110,7 +110,11 @@ fn is_given_up(letter: &DeadLetter) -> bool {
 /// Resolves a dead letter id or message id to the newest unrecovered dead letter, else the newest.
 ///
 /// This service's dead letters take precedence over those of other services.
-pub fn choose(id: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) -> Option<Choice> {
+pub fn choose(
+    id: Uuid,
+    table: Option<SourceTable>,
+    candidates: &[DeadLetterCandidate],
+) -> Option<DeadLetterChoice> {
     let in_table = candidates.iter().filter(|candidate| {
         table.is_none_or(|table| candidate.letter.source_table == table.wh_name())
     });
@@ -124,10 +128,10 @@ pub fn choose(id: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) ->
     let of_message = in_table.filter(|candidate| candidate.letter.source_id == id);
     let open = of_message
         .clone()
-        .filter(|candidate| unrecovered(&candidate.letter));
+        .filter(|candidate| is_unrecovered(&candidate.letter));
     let open_here = open
         .clone()
-        .filter(|candidate| candidate.owner != Owner::Foreign);
+        .filter(|candidate| candidate.owner != DeadLetterOwner::Foreign);
     let chosen = newest(open_here.clone())
         .or_else(|| newest(open))
         .or_else(|| newest(of_message))?;
@@ -147,22 +151,24 @@ pub fn choose(id: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) ->
     Some(choice_with_rivals(chosen, candidates, ambiguous))
 }
 
-fn newest<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> Option<&'a Candidate> {
+fn newest<'a>(
+    candidates: impl Iterator<Item = &'a DeadLetterCandidate>,
+) -> Option<&'a DeadLetterCandidate> {
     candidates.max_by_key(|candidate| candidate.letter.chronological_key())
 }
 
 fn choice_with_rivals(
-    chosen: &Candidate,
-    candidates: &[Candidate],
+    chosen: &DeadLetterCandidate,
+    candidates: &[DeadLetterCandidate],
     ambiguous: Vec<Rc<DeadLetter>>,
-) -> Choice {
+) -> DeadLetterChoice {
     let letter = &chosen.letter;
     let is_newer =
-        |other: &Candidate| other.letter.chronological_key() > letter.chronological_key();
-    let (rivals, recovered): (Vec<&Candidate>, Vec<&Candidate>) = candidates
+        |other: &DeadLetterCandidate| other.letter.chronological_key() > letter.chronological_key();
+    let (rivals, recovered): (Vec<&DeadLetterCandidate>, Vec<&DeadLetterCandidate>) = candidates
         .iter()
         .filter(|other| other.is_another_of(letter))
-        .partition(|other| unrecovered(&other.letter));
+        .partition(|other| is_unrecovered(&other.letter));
 
     let recovered_since = newest(recovered.into_iter().filter(|other| is_newer(other)))
         .map(|other| other.letter.dead_letter_id);
@@ -183,7 +189,7 @@ fn choice_with_rivals(
         }
     }
 
-    Choice {
+    DeadLetterChoice {
         chosen: chosen.clone(),
         ambiguous,
         others,

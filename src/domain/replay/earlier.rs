@@ -55,9 +55,9 @@ impl StreamLetter {
     }
 
     /// Whether this message has to run before `later` can be requeued.
-    fn holds_back(&self, later: &Self, requeue: Requeue) -> bool {
+    fn holds_back(&self, later: &Self, requeue: RequeueTime) -> bool {
         let is_on_its_way =
-            self.is_being_recovered && requeue != Requeue::Now && self.failed_before(later);
+            self.is_being_recovered && requeue != RequeueTime::Now && self.failed_before(later);
         self.is_open && self.message_id != later.message_id && !is_on_its_way
     }
 
@@ -70,7 +70,7 @@ impl StreamLetter {
 
 /// When a change makes a message return to its queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Requeue {
+pub enum RequeueTime {
     /// In the change's own transaction.
     Now,
     /// At a later scan of the service, together with the change's other messages.
@@ -80,7 +80,7 @@ pub enum Requeue {
 }
 
 /// The dead letters of a change.
-pub type Batch = BTreeMap<Uuid, Requeue>;
+pub type RequeueBatch = BTreeMap<Uuid, RequeueTime>;
 
 /// The dead letters of some streams, in the order of their messages.
 #[derive(Debug, Default)]
@@ -130,7 +130,7 @@ impl DeadLetterQueues {
     /// The objection lapses if the change also requeues the nearest earlier message, which is
     /// judged in the same way. It names the first one that is missing from `batch`, because the
     /// operator has to decide about that one.
-    pub fn objection(&self, dead_letter: Uuid, batch: &Batch) -> Option<Objection> {
+    pub fn objection(&self, dead_letter: Uuid, batch: &RequeueBatch) -> Option<Objection> {
         let requeue = *batch.get(&dead_letter)?;
         let &(queue, index) = self.locations.get(&dead_letter)?;
         let letter = &self.queues[queue][index];
@@ -140,12 +140,14 @@ impl DeadLetterQueues {
         let nearest = earlier.clone().next_back()?;
 
         let returns_first = match batch.get(&nearest.dead_letter_id) {
-            None | Some(Requeue::Now) => true,
-            Some(Requeue::AtNextScan) => requeue != Requeue::Now && nearest.failed_before(letter),
-            Some(Requeue::AtRandom) => false,
+            None | Some(RequeueTime::Now) => true,
+            Some(RequeueTime::AtNextScan) => {
+                requeue != RequeueTime::Now && nearest.failed_before(letter)
+            }
+            Some(RequeueTime::AtRandom) => false,
         };
         if !returns_first {
-            let is_staggered = requeue == Requeue::AtRandom && nearest.failed_before(letter);
+            let is_staggered = requeue == RequeueTime::AtRandom && nearest.failed_before(letter);
             let remedy = if is_staggered {
                 "pass `--stagger 0s`".to_owned()
             } else {
@@ -254,10 +256,10 @@ mod tests {
     fn waits_for<const N: usize>(
         letters: [StreamLetter; N],
         number: u128,
-        requeue: Requeue,
+        requeue: RequeueTime,
     ) -> Option<Uuid> {
         let queues = DeadLetterQueues::new(letters.to_vec(), true);
-        let batch = Batch::from([(letter_id(number), requeue)]);
+        let batch = RequeueBatch::from([(letter_id(number), requeue)]);
         queues.objection(letter_id(number), &batch)?.lapses_with
     }
 
@@ -269,19 +271,19 @@ mod tests {
         };
         let letters = [letter(4), letter(3), closed, letter(1)];
 
-        assert_eq!(waits_for(letters.clone(), 1, Requeue::Now), None);
+        assert_eq!(waits_for(letters.clone(), 1, RequeueTime::Now), None);
         assert_eq!(
-            waits_for(letters.clone(), 3, Requeue::Now),
+            waits_for(letters.clone(), 3, RequeueTime::Now),
             Some(letter_id(1))
         );
-        assert_eq!(waits_for(letters, 4, Requeue::Now), Some(letter_id(3)));
+        assert_eq!(waits_for(letters, 4, RequeueTime::Now), Some(letter_id(3)));
     }
 
     #[test]
     fn the_objection_names_the_first_dead_letter_that_was_not_selected() {
         let queues = DeadLetterQueues::new((1..=4).map(letter).collect(), true);
         let batch = [1, 3, 4]
-            .map(|number| (letter_id(number), Requeue::Now))
+            .map(|number| (letter_id(number), RequeueTime::Now))
             .into();
 
         let objection = queues.objection(letter_id(4), &batch).unwrap();
@@ -299,12 +301,12 @@ mod tests {
             ..letter(number)
         };
         assert_eq!(
-            waits_for([stored(1, 8), stored(2, 7)], 1, Requeue::Now),
+            waits_for([stored(1, 8), stored(2, 7)], 1, RequeueTime::Now),
             Some(letter_id(2))
         );
 
         assert_eq!(
-            waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, Requeue::Now),
+            waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, RequeueTime::Now),
             Some(letter_id(2))
         );
 
@@ -313,7 +315,7 @@ mod tests {
             ..received(number, true)
         };
         assert_eq!(
-            waits_for([sent(1, 8), sent(2, 7)], 1, Requeue::Now),
+            waits_for([sent(1, 8), sent(2, 7)], 1, RequeueTime::Now),
             Some(letter_id(2))
         );
     }
@@ -324,21 +326,21 @@ mod tests {
             ordering_id: Uuid::from_u128(1),
             ..letter(1)
         };
-        assert_eq!(waits_for([random, letter(2)], 2, Requeue::Now), None);
+        assert_eq!(waits_for([random, letter(2)], 2, RequeueTime::Now), None);
     }
 
     #[test]
     fn received_commands_have_no_order() {
         assert_eq!(
-            waits_for([received(1, false), received(2, true)], 2, Requeue::Now),
+            waits_for([received(1, false), received(2, true)], 2, RequeueTime::Now),
             None
         );
         assert_eq!(
-            waits_for([received(1, true), received(2, false)], 2, Requeue::Now),
+            waits_for([received(1, true), received(2, false)], 2, RequeueTime::Now),
             None
         );
         assert_eq!(
-            waits_for([received(1, true), received(2, true)], 2, Requeue::Now),
+            waits_for([received(1, true), received(2, true)], 2, RequeueTime::Now),
             Some(letter_id(1))
         );
     }
@@ -353,20 +355,23 @@ mod tests {
 
     #[test]
     fn a_message_that_is_left_to_the_service_may_return_too_late() {
-        let may_follow = |first: StreamLetter, requeues: [Requeue; 2]| {
+        let may_follow = |first: StreamLetter, requeues: [RequeueTime; 2]| {
             let batch = [1, 2].map(letter_id).into_iter().zip(requeues).collect();
             let objection =
                 DeadLetterQueues::new(vec![first, letter(2)], true).objection(letter_id(2), &batch);
             objection.unwrap().lapses_with.is_some()
         };
 
-        assert!(may_follow(oldest(), [Requeue::AtNextScan; 2]));
+        assert!(may_follow(oldest(), [RequeueTime::AtNextScan; 2]));
         assert!(
-            !may_follow(letter(1), [Requeue::AtNextScan; 2]),
+            !may_follow(letter(1), [RequeueTime::AtNextScan; 2]),
             "they were dead-lettered at the same time"
         );
-        assert!(!may_follow(oldest(), [Requeue::AtNextScan, Requeue::Now]));
-        assert!(!may_follow(oldest(), [Requeue::AtRandom; 2]));
+        assert!(!may_follow(
+            oldest(),
+            [RequeueTime::AtNextScan, RequeueTime::Now]
+        ));
+        assert!(!may_follow(oldest(), [RequeueTime::AtRandom; 2]));
     }
 
     #[test]
@@ -379,7 +384,7 @@ mod tests {
             letter(2),
         ];
 
-        assert_eq!(waits_for(letters.clone(), 2, Requeue::AtNextScan), None);
-        assert_eq!(waits_for(letters, 2, Requeue::Now), Some(letter_id(1)));
+        assert_eq!(waits_for(letters.clone(), 2, RequeueTime::AtNextScan), None);
+        assert_eq!(waits_for(letters, 2, RequeueTime::Now), Some(letter_id(1)));
     }
 }

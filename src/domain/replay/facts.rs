@@ -2,18 +2,18 @@
 
 use uuid::Uuid;
 
-use super::choice::Choice;
-use super::holder::Holder;
-use super::order::{Cursor, LaterRan};
-use super::placement::{FormerPlace, Place};
+use super::choice::DeadLetterChoice;
+use super::holder::DeadLetterHolder;
+use super::order::{CursorPosition, LaterRan};
+use super::placement::{FormerPlace, StreamPlacement};
 use crate::base::instant::Instant;
-use crate::domain::rerun::Evidence;
+use crate::domain::rerun::RerunEvidence;
 use crate::domain::tables::WorkTable;
 
 #[derive(Clone, Debug)]
-pub struct Facts {
+pub struct ReplayFacts {
     /// The chosen dead letter and the others of its message.
-    pub choice: Choice,
+    pub choice: DeadLetterChoice,
     /// The target table, or `None` if the source table is unknown.
     pub table: Option<WorkTable>,
     /// The service does the replay, because only it can fully restore an inbox message
@@ -21,25 +21,25 @@ pub struct Facts {
     pub handed_over: bool,
     /// The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
-    pub details: Details,
-    pub evidence: Evidence,
+    pub details: ReplayDetails,
+    pub evidence: RerunEvidence,
     /// The fallback when there is no before-image.
-    pub habits: Habits,
+    pub typical_columns: TypicalColumns,
     /// Whether later messages ran, and by what evidence.
-    pub ran: (LaterRan, String),
+    pub later_ran: (LaterRan, String),
     /// Where in its stream it goes.
-    pub place: Place,
+    pub place: StreamPlacement,
     /// Its stored position, if the schema has positions and the row does not go last.
     pub position: Option<i64>,
     /// How often it was dead-lettered with the same signature in the same generation.
-    pub deaths: usize,
+    pub same_error_incarnations: usize,
     /// Another item of this operation that is the same message.
-    pub twice: Option<Uuid>,
+    pub duplicate_item: Option<Uuid>,
 }
 
 /// The stored body of a dead letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Body {
+pub enum DeadLetterBody {
     /// Any JSON value but null.
     Whole,
     /// JSON null, as distinct from a missing body.
@@ -51,16 +51,16 @@ pub enum Body {
 
 /// Facts from the dead letter's row and related tables.
 #[derive(Clone, Debug)]
-pub struct Details {
+pub struct ReplayDetails {
     /// Its body; irrelevant for a projection.
-    pub body: Body,
+    pub body: DeadLetterBody,
     /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
     pub at_most_once: Option<String>,
     /// The name of a column that is too short for its value.
     pub too_long: Option<String>,
     /// The event that a projection item is about.
     pub event_id: Option<Uuid>,
-    pub held: Option<Holder>,
+    pub held: Option<DeadLetterHolder>,
     /// The message is in the work table already.
     pub present: bool,
     /// Its row is present only because the service refused the event and has not deleted the row
@@ -76,18 +76,18 @@ pub struct Details {
     /// The message was waiting to be grouped when it was dead-lettered.
     pub coalescing: bool,
     /// Its event in the event store.
-    pub event: Option<Event>,
+    pub event: Option<EventFacts>,
     /// Set if the dead letter preserves `is_event` and the row's other columns (facts §1.9).
     pub saved_is_event: Option<bool>,
     /// The body includes the message's hops, which give its scope, source and priority
     /// (facts §3.6).
     pub has_hops: bool,
     /// A recovery of this dead letter was started before, whether or not it finished.
-    pub tried: bool,
+    pub recovery_was_tried: bool,
     /// The number of redeliveries, if the schema counts them (facts §1.12).
     pub observations: Option<i32>,
     /// The position of the projection's cursor relative to the event.
-    pub cursor: Cursor,
+    pub cursor: CursorPosition,
     /// A message that waited behind it when it was promoted has run since.
     pub follower_ran: bool,
 }
@@ -118,7 +118,7 @@ impl BeforeImage {
 
 /// The message's event in the event store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Event {
+pub struct EventFacts {
     /// Its version in the stream.
     pub version: i32,
     /// The event has a commit sequence, so projections can see it.
@@ -132,7 +132,7 @@ pub struct Event {
 
 /// What live rows of a type usually carry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Habits {
+pub struct TypicalColumns {
     /// Whether it is an event; `None` where no row of the type is known.
     pub is_event: Option<bool>,
     /// Its flags; `None` where no row of the type is known, or the rows differ.

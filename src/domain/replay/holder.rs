@@ -8,7 +8,7 @@ const IMPORT: &str = ": import: ";
 const RESERVED: &str = ": reserved for operation ";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holder {
+pub struct DeadLetterHolder {
     /// A sentence saying who holds the dead letter, since when and why.
     pub sentence: String,
     /// The message was only promoted out of the way, to be replayed with others once the cause is
@@ -20,7 +20,7 @@ pub struct Holder {
 
 /// Reads the holder from the notes. A reservation by an operation does not count, because it ends
 /// by itself.
-pub fn held(notes: &str) -> Option<Holder> {
+pub fn from_notes(notes: &str) -> Option<DeadLetterHolder> {
     for line in notes.lines().rev() {
         if line.contains(HOLD) || line.contains(PROMOTE) {
             return holder_from_decision(line);
@@ -38,15 +38,15 @@ pub fn held(notes: &str) -> Option<Holder> {
         Some(note) => format!("it is held by an operator: {note}"),
         None => "it is held by an operator".to_owned(),
     };
-    Some(Holder {
+    Some(DeadLetterHolder {
         sentence,
         promoted: false,
         imported: last_note.is_some_and(|note| note.contains(IMPORT)),
     })
 }
 
-fn holder_from_decision(line: &str) -> Option<Holder> {
-    let (time, actor, reason) = decision(line)?;
+fn holder_from_decision(line: &str) -> Option<DeadLetterHolder> {
+    let (time, actor, reason) = parse_decision(line)?;
     let promoted = !line.contains(HOLD);
     let action = if promoted {
         "promoted it at"
@@ -54,7 +54,7 @@ fn holder_from_decision(line: &str) -> Option<Holder> {
         "has held it since"
     };
 
-    Some(Holder {
+    Some(DeadLetterHolder {
         sentence: format!("{actor} {action} {time}: {reason}"),
         promoted,
         imported: false,
@@ -62,7 +62,7 @@ fn holder_from_decision(line: &str) -> Option<Holder> {
 }
 
 /// Splits a line that holds a dead letter into its time, actor and reason.
-pub fn decision(line: &str) -> Option<(&str, &str, &str)> {
+pub fn parse_decision(line: &str) -> Option<(&str, &str, &str)> {
     let (prefix, reason) = line.split_once(HOLD).or_else(|| line.split_once(PROMOTE))?;
     let (time, actor) = prefix.split_once(' ')?;
     Some((time, actor, reason))
@@ -80,27 +80,27 @@ mod tests {
         let sentence =
             "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";
         let holder = |sentence: &str, promoted| {
-            Some(Holder {
+            Some(DeadLetterHolder {
                 sentence: sentence.to_owned(),
                 promoted,
                 imported: false,
             })
         };
-        assert_eq!(held(notes), holder(sentence, false));
+        assert_eq!(from_notes(notes), holder(sentence, false));
         assert_eq!(
-            held(&format!(
+            from_notes(&format!(
                 "{notes}\n2026-12-04T08:00:00Z bob: reserved for operation 1: r"
             )),
             None
         );
         assert_eq!(
-            held("finance looks at it"),
+            from_notes("finance looks at it"),
             holder("it is held by an operator: finance looks at it", false)
         );
 
         let moved = "bob promoted it at 2026-12-03T08:00:00Z: never run this";
         assert_eq!(
-            held("2026-12-03T08:00:00Z bob: promote: never run this"),
+            from_notes("2026-12-03T08:00:00Z bob: promote: never run this"),
             holder(moved, true)
         );
     }

@@ -2,19 +2,19 @@
 
 use uuid::Uuid;
 
-use super::choice::{Candidate, unrecovered};
-use super::facts::{Body, Facts};
+use super::choice::{DeadLetterCandidate, is_unrecovered};
+use super::facts::{DeadLetterBody, ReplayFacts};
 use super::order::LaterEvents;
-use super::ownership::Owner;
-use super::placement::{Place, Tail};
-use super::restore::{EVENT_FLAGS, Restoration};
+use super::ownership::DeadLetterOwner;
+use super::placement::{StreamPlacement, TailReason};
+use super::restore::{ColumnRestoration, EVENT_FLAGS};
 pub use super::warnings::warnings;
 use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::policy;
-use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, Route};
+use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, RerunRoute};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::invocation::suggest::command;
@@ -26,7 +26,7 @@ const OVERRIDE_DISPOSITION: &str = "--override-disposition";
 
 /// What the judgement depends on besides the facts.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct ReplayRules {
     /// The database has several services, so that an unknown owner may be another one.
     pub several_services: bool,
     /// This many dead letters with one signature in one generation make `--again` necessary.
@@ -43,36 +43,44 @@ pub struct Rules {
 }
 
 /// All objections, the most serious first.
-pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
+pub fn objections(
+    facts: &ReplayFacts,
+    restoration: &ColumnRestoration,
+    rules: ReplayRules,
+) -> Vec<Objection> {
     if let Some(purge) = facts.evidence.stream.purge {
         return vec![rerun::purged(purge)];
     }
 
-    let is_open = unrecovered(&facts.choice.chosen.letter);
+    let is_open = is_unrecovered(&facts.choice.chosen.letter);
     let mut objections = identity_objections(facts);
     objections.extend(state_objection(facts, rules));
     if is_open {
-        objections.extend(rerun::objections(&facts.evidence, Route::Replay));
+        objections.extend(rerun::objections(&facts.evidence, RerunRoute::Replay));
     }
     objections.extend(destination_objections(facts, restoration, rules));
     if rules.follows_message && is_open && was_requeued(facts) {
-        objections.push(has_run(facts.table));
+        objections.push(already_ran(facts.table));
     }
     objections.extend(owner_objection(facts, rules));
     objections.extend(guarantee_objections(facts, restoration, rules));
 
-    let (later_ran, evidence) = &facts.ran;
-    objections.extend(rerun::out_of_order(*later_ran, evidence, Route::Replay));
+    let (later_ran, evidence) = &facts.later_ran;
+    objections.extend(rerun::out_of_order(
+        *later_ran,
+        evidence,
+        RerunRoute::Replay,
+    ));
     objections
 }
 
 /// Objections about which dead letter is meant.
-fn identity_objections(facts: &Facts) -> Vec<Objection> {
+fn identity_objections(facts: &ReplayFacts) -> Vec<Objection> {
     let choice = &facts.choice;
     let letter = &choice.chosen.letter;
     let mut objections = Vec::new();
 
-    if let Some(other) = facts.twice {
+    if let Some(other) = facts.duplicate_item {
         objections.push(Objection::new(
             "twice",
             format!("{other} was also selected and is the same message"),
@@ -80,14 +88,14 @@ fn identity_objections(facts: &Facts) -> Vec<Objection> {
     }
 
     if let Some(newer) = choice.newer
-        && unrecovered(letter)
+        && is_unrecovered(letter)
     {
         let message =
             format!("the message failed again later; replay its newer dead letter, {newer}");
         objections.push(Objection::new("newer-incarnation", message));
     }
 
-    if !choice.others.is_empty() && unrecovered(letter) {
+    if !choice.others.is_empty() && is_unrecovered(letter) {
         let others: Vec<String> = choice
             .others
             .iter()
@@ -122,9 +130,9 @@ pub(super) fn describe_letter(letter: &DeadLetter) -> String {
 }
 
 /// The objection from the dead letter's own state.
-fn state_objection(facts: &Facts, rules: Rules) -> Option<Objection> {
+fn state_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
     let letter = &facts.choice.chosen.letter;
-    if !unrecovered(letter) {
+    if !is_unrecovered(letter) {
         return Some(already_recovered(facts));
     }
 
@@ -164,7 +172,7 @@ fn state_objection(facts: &Facts, rules: Rules) -> Option<Objection> {
     }
 }
 
-fn already_recovered(facts: &Facts) -> Objection {
+fn already_recovered(facts: &ReplayFacts) -> Objection {
     let table = facts.table.map_or("work table", WorkTable::name);
     let when = match facts.choice.chosen.letter.recovered_at {
         Some(at) => format!("at {}", at.rfc3339()),
@@ -185,8 +193,9 @@ fn already_recovered(facts: &Facts) -> Objection {
 ///
 /// Before era E, both would be marked as recovered. Giving the older one up later does not change
 /// what happened.
-fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
-    if facts.choice.chosen.superseded || (rules.follows_message && facts.details.tried) {
+fn recovered_instead(facts: &ReplayFacts, rules: ReplayRules) -> Option<Uuid> {
+    if facts.choice.chosen.superseded || (rules.follows_message && facts.details.recovery_was_tried)
+    {
         facts.choice.recovered_since
     } else {
         None
@@ -195,7 +204,7 @@ fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
 
 /// The objection to a message that was replayed before and left its table without a sign of
 /// failure.
-pub fn has_run(table: Option<WorkTable>) -> Objection {
+pub fn already_ran(table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = format!(
         "the message was already requeued and is no longer in the {table}; it has probably run and \
@@ -208,17 +217,17 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
 ///
 /// The status is no guide: a sweep resets it to pending while the message waits, and the service
 /// then holds the dead letter once its tries are used up (facts §7).
-fn was_requeued(facts: &Facts) -> bool {
+fn was_requeued(facts: &ReplayFacts) -> bool {
     let choice = &facts.choice;
     let details = &facts.details;
-    details.tried
+    details.recovery_was_tried
         && may_have_run(facts)
         && choice.newer.is_none()
         && choice.recovered_since.is_none()
 }
 
 /// Whether the message has left its work table, and the service has no evidence that it never ran.
-fn may_have_run(facts: &Facts) -> bool {
+fn may_have_run(facts: &ReplayFacts) -> bool {
     !facts.details.present && facts.evidence.completed != Some(false)
 }
 
@@ -233,9 +242,9 @@ const NEVER_STORED: [FailureReason; 4] = [
 
 /// Objections from the target table.
 fn destination_objections(
-    facts: &Facts,
-    restoration: &Restoration,
-    rules: Rules,
+    facts: &ReplayFacts,
+    restoration: &ColumnRestoration,
+    rules: ReplayRules,
 ) -> Vec<Objection> {
     let letter = &facts.choice.chosen.letter;
     let details = &facts.details;
@@ -248,9 +257,9 @@ fn destination_objections(
     };
 
     let mut objections = Vec::new();
-    if details.refused_row_remains && unrecovered(letter) {
+    if details.refused_row_remains && is_unrecovered(letter) {
         objections.push(rerun::refused_row_remains());
-    } else if details.present && unrecovered(letter) {
+    } else if details.present && is_unrecovered(letter) {
         let message = format!("the message is already in the {table} and would run twice");
         objections.push(Objection::new("already-back", message));
     }
@@ -275,7 +284,7 @@ fn destination_objections(
 
     if table == WorkTable::Perspective {
         objections.extend(projection_objections(facts));
-    } else if details.body == Body::Missing {
+    } else if details.body == DeadLetterBody::Missing {
         let message = "its body (event_data) is missing, and there is no other copy";
         objections.push(Objection::new("body-missing", message));
     }
@@ -304,7 +313,7 @@ fn needs_the_service(reason: FailureReason) -> Objection {
     Objection::new("service-only", message)
 }
 
-fn projection_objections(facts: &Facts) -> Vec<Objection> {
+fn projection_objections(facts: &ReplayFacts) -> Vec<Objection> {
     let details = &facts.details;
     let mut objections = Vec::new();
 
@@ -334,22 +343,25 @@ fn projection_objections(facts: &Facts) -> Vec<Objection> {
 
 /// Objects if the chosen dead letter, or another that the replay would give up, may belong to
 /// another service.
-fn owner_objection(facts: &Facts, rules: Rules) -> Option<Objection> {
+fn owner_objection(facts: &ReplayFacts, rules: ReplayRules) -> Option<Objection> {
     std::iter::once(&facts.choice.chosen)
         .chain(&facts.choice.others)
-        .find_map(|candidate| not_ours(candidate, rules.several_services))
+        .find_map(|candidate| ownership_objection(candidate, rules.several_services))
 }
 
 /// Objects to running or settling a dead letter that belongs to another service, or may if there
 /// are several.
-pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objection> {
+pub fn ownership_objection(
+    candidate: &DeadLetterCandidate,
+    several_services: bool,
+) -> Option<Objection> {
     match candidate.owner {
-        Owner::Own => None,
-        Owner::Foreign => Some(Objection::new(
+        DeadLetterOwner::Own => None,
+        DeadLetterOwner::Foreign => Some(Objection::new(
             "foreign",
             format!("it belongs to another service: {}", candidate.evidence),
         )),
-        Owner::Unknown if several_services => {
+        DeadLetterOwner::Unknown if several_services => {
             let id = candidate.letter.dead_letter_id;
             let message = format!(
                 "dead letter {id} may belong to another service: {}",
@@ -357,12 +369,16 @@ pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objecti
             );
             Some(Objection::unless(ASSUME_OWN, "owner-unknown", message))
         }
-        Owner::Unknown => None,
+        DeadLetterOwner::Unknown => None,
     }
 }
 
 /// Objections about guarantees that another run may break.
-fn guarantee_objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
+fn guarantee_objections(
+    facts: &ReplayFacts,
+    restoration: &ColumnRestoration,
+    rules: ReplayRules,
+) -> Vec<Objection> {
     let mut objections = Vec::new();
     if let Some(schedule) = &facts.details.at_most_once {
         let message =
@@ -376,7 +392,7 @@ fn guarantee_objections(facts: &Facts, restoration: &Restoration, rules: Rules) 
 
     let letter = &facts.choice.chosen.letter;
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
-        && unrecovered(letter)
+        && is_unrecovered(letter)
         && recovered_instead(facts, rules).is_none()
         && may_have_run(facts)
     {
@@ -387,12 +403,12 @@ fn guarantee_objections(facts: &Facts, restoration: &Restoration, rules: Rules) 
         objections.push(Objection::unless(AGAIN, "ran-since", message));
     }
 
-    if facts.deaths >= rules.max_incarnations {
+    if facts.same_error_incarnations >= rules.max_incarnations {
         let generation = &letter.generation;
         let message = format!(
             "it failed {} times with the same error in generation {generation}, and will probably \
              fail again",
-            facts.deaths
+            facts.same_error_incarnations
         );
         objections.push(Objection::unless(AGAIN, "died-again", message));
     }
@@ -426,8 +442,8 @@ fn lost_column(column: &str) -> Objection {
 }
 
 /// Objects if the message can only go behind later messages that are still waiting.
-pub fn overtaken(place: Place) -> Option<Objection> {
-    if !matches!(place, Place::Tail(_, Tail::NoGap)) {
+pub fn overtaken(place: StreamPlacement) -> Option<Objection> {
+    if !matches!(place, StreamPlacement::Tail(_, TailReason::NoGap)) {
         return None;
     }
 

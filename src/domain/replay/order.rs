@@ -42,7 +42,7 @@ pub struct LaterMessages {
     pub version_gone: bool,
     /// A message that waited behind this one when it was promoted neither waits nor is dead.
     pub follower_ran: bool,
-    pub cursor: Cursor,
+    pub cursor: CursorPosition,
     /// Set for a received event that is not stored yet.
     pub events: Option<LaterEvents>,
 }
@@ -64,7 +64,7 @@ pub struct LaterEvents {
 
 /// The position of a projection's cursor relative to the event (facts §1.5).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Cursor {
+pub enum CursorPosition {
     #[default]
     Missing,
     Before,
@@ -73,7 +73,7 @@ pub enum Cursor {
 }
 
 /// Whether later messages ran, and by what evidence.
-pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
+pub fn later_ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
     let (ran, evidence) = match table {
         WorkTable::Inbox => ran_in_inbox(later),
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
@@ -106,12 +106,12 @@ fn ran_in_inbox(later: &LaterMessages) -> (LaterRan, &'static str) {
     }
 }
 
-fn ran_in_projection(cursor: Cursor) -> (LaterRan, &'static str) {
+fn ran_in_projection(cursor: CursorPosition) -> (LaterRan, &'static str) {
     match cursor {
-        Cursor::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
-        Cursor::On => (LaterRan::No, "the projection's cursor is at its event"),
-        Cursor::Before => (LaterRan::No, "the projection's cursor is before its event"),
-        Cursor::Missing => (
+        CursorPosition::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
+        CursorPosition::On => (LaterRan::No, "the projection's cursor is at its event"),
+        CursorPosition::Before => (LaterRan::No, "the projection's cursor is before its event"),
+        CursorPosition::Missing => (
             LaterRan::Unknown,
             "the projection has no cursor on this stream",
         ),
@@ -167,7 +167,7 @@ mod tests {
     fn ran_with(table: WorkTable, change: impl FnOnce(&mut LaterMessages)) -> LaterRan {
         let mut later = LaterMessages::default();
         change(&mut later);
-        let (ran, _) = ran(table, true, &later);
+        let (ran, _) = later_ran(table, true, &later);
         ran
     }
 
@@ -201,9 +201,9 @@ mod tests {
     #[test]
     fn the_cursor_decides_for_a_projection() {
         let at = |cursor| ran_with(WorkTable::Perspective, |later| later.cursor = cursor);
-        assert_eq!(at(Cursor::Past), LaterRan::Yes);
-        assert_eq!(at(Cursor::Before), LaterRan::No);
-        assert_eq!(at(Cursor::Missing), LaterRan::Unknown);
+        assert_eq!(at(CursorPosition::Past), LaterRan::Yes);
+        assert_eq!(at(CursorPosition::Before), LaterRan::No);
+        assert_eq!(at(CursorPosition::Missing), LaterRan::Unknown);
     }
 
     #[test]
@@ -224,9 +224,12 @@ mod tests {
             leased: true,
             ..LaterMessages::default()
         };
-        assert_eq!(ran(WorkTable::Inbox, true, &leased).0, LaterRan::Unordered);
         assert_eq!(
-            ran(WorkTable::Outbox, false, &leased).0,
+            later_ran(WorkTable::Inbox, true, &leased).0,
+            LaterRan::Unordered
+        );
+        assert_eq!(
+            later_ran(WorkTable::Outbox, false, &leased).0,
             LaterRan::Unordered
         );
     }

@@ -5,7 +5,7 @@
 
 /// The evidence of who owns a dead letter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Evidence {
+pub struct OwnershipEvidence {
     /// The service whose operation promoted it.
     pub promoted_in: Option<String>,
     /// The instance that moved it is registered, or was evicted, here.
@@ -22,63 +22,66 @@ pub struct Evidence {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Owner {
+pub enum DeadLetterOwner {
     Own,
     Foreign,
     Unknown,
 }
 
-impl Owner {
+impl DeadLetterOwner {
     /// Its name in records.
     pub fn name(self) -> &'static str {
         self.into()
     }
 }
 
-impl Evidence {
+impl OwnershipEvidence {
     /// Returns the owner relative to `service`, and the reason.
     ///
     /// Whoever dead-lettered the message decides. Traces only count if a single service has them,
     /// because several services may know the same message.
-    pub fn judge(&self, service: &str) -> (Owner, String) {
+    pub fn judge(&self, service: &str) -> (DeadLetterOwner, String) {
         if let Some(promoter) = &self.promoted_in {
             return if promoter == service {
                 (
-                    Owner::Own,
+                    DeadLetterOwner::Own,
                     "promoted in this service by whizbang".to_owned(),
                 )
             } else {
-                (Owner::Foreign, format!("promoted in service '{promoter}'"))
+                (
+                    DeadLetterOwner::Foreign,
+                    format!("promoted in service '{promoter}'"),
+                )
             };
         }
 
         if self.mover_here {
             let reason = "moved by an instance of this service".to_owned();
-            return (Owner::Own, reason);
+            return (DeadLetterOwner::Own, reason);
         }
         if let Some(other) = &self.mover_in {
             let reason = format!("moved by an instance of service '{other}'");
-            return (Owner::Foreign, reason);
+            return (DeadLetterOwner::Foreign, reason);
         }
 
         self.judge_by_traces()
     }
 
-    fn judge_by_traces(&self) -> (Owner, String) {
+    fn judge_by_traces(&self) -> (DeadLetterOwner, String) {
         let here = self.traces_here.join(", ");
         let there = self.traces_in.join(", ");
         match (self.traces_here.as_slice(), self.traces_in.as_slice()) {
             ([], []) => (
-                Owner::Unknown,
+                DeadLetterOwner::Unknown,
                 "no instance, operation or trace identifies its owner".to_owned(),
             ),
-            (_, []) => (Owner::Own, here),
+            (_, []) => (DeadLetterOwner::Own, here),
             ([], _) => (
-                Owner::Foreign,
+                DeadLetterOwner::Foreign,
                 format!("the message is known only to service {there}"),
             ),
             _ => (
-                Owner::Unknown,
+                DeadLetterOwner::Unknown,
                 format!("{here} here, but the message is also known to service {there}"),
             ),
         }
@@ -89,60 +92,63 @@ impl Evidence {
 mod tests {
     use super::*;
 
-    fn owner(evidence: &Evidence) -> Owner {
+    fn owner(evidence: &OwnershipEvidence) -> DeadLetterOwner {
         evidence.judge("orders").0
     }
 
     #[test]
     fn the_service_that_dead_lettered_a_message_owns_it() {
-        let promoted = |service: &str| Evidence {
+        let promoted = |service: &str| OwnershipEvidence {
             promoted_in: Some(service.to_owned()),
-            ..Evidence::default()
+            ..OwnershipEvidence::default()
         };
-        assert_eq!(owner(&promoted("orders")), Owner::Own);
+        assert_eq!(owner(&promoted("orders")), DeadLetterOwner::Own);
         assert_eq!(
-            owner(&Evidence {
+            owner(&OwnershipEvidence {
                 mover_here: true,
                 ..promoted("billing")
             }),
-            Owner::Foreign
+            DeadLetterOwner::Foreign
         );
         assert_eq!(
-            owner(&Evidence {
+            owner(&OwnershipEvidence {
                 mover_here: true,
-                ..Evidence::default()
+                ..OwnershipEvidence::default()
             }),
-            Owner::Own
+            DeadLetterOwner::Own
         );
 
-        let foreign = Evidence {
+        let foreign = OwnershipEvidence {
             mover_in: Some("billing".to_owned()),
             traces_here: vec!["deduplication row"],
-            ..Evidence::default()
+            ..OwnershipEvidence::default()
         };
-        assert_eq!(owner(&foreign), Owner::Foreign);
+        assert_eq!(owner(&foreign), DeadLetterOwner::Foreign);
     }
 
     #[test]
     fn traces_decide_only_where_one_service_has_them() {
-        let here = Evidence {
+        let here = OwnershipEvidence {
             traces_here: vec!["event store"],
-            ..Evidence::default()
+            ..OwnershipEvidence::default()
         };
-        assert_eq!(owner(&here), Owner::Own);
+        assert_eq!(owner(&here), DeadLetterOwner::Own);
         assert_eq!(
-            owner(&Evidence {
+            owner(&OwnershipEvidence {
                 traces_in: vec!["billing".to_owned()],
                 ..here
             }),
-            Owner::Unknown
+            DeadLetterOwner::Unknown
         );
 
-        let there = Evidence {
+        let there = OwnershipEvidence {
             traces_in: vec!["billing".to_owned()],
-            ..Evidence::default()
+            ..OwnershipEvidence::default()
         };
-        assert_eq!(owner(&there), Owner::Foreign);
-        assert_eq!(owner(&Evidence::default()), Owner::Unknown);
+        assert_eq!(owner(&there), DeadLetterOwner::Foreign);
+        assert_eq!(
+            owner(&OwnershipEvidence::default()),
+            DeadLetterOwner::Unknown
+        );
     }
 }

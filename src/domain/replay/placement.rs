@@ -11,7 +11,7 @@ use crate::base::instant::Instant;
 
 /// The waiting rows of the stream, as seen from the message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Neighbours {
+pub struct WaitingNeighbours {
     /// Latest time among rows with a smaller id.
     pub latest_before: Option<Instant>,
     /// Earliest time among rows with a greater id.
@@ -32,13 +32,13 @@ pub struct Neighbours {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unplaced {
+pub struct UnplacedMessage {
     pub message_id: Uuid,
     /// Its place when it was promoted, if recorded.
     pub saved: Option<FormerPlace>,
     /// The best estimate of when it was first stored.
     pub original: Option<Instant>,
-    pub neighbours: Neighbours,
+    pub neighbours: WaitingNeighbours,
 }
 
 /// A row's former place, which is free again. It outranks ids, because rows are not always stored
@@ -53,7 +53,7 @@ pub struct FormerPlace {
 impl FormerPlace {
     /// Whether its position is ahead of a row that is earlier by both id and time. Such a row was
     /// requeued while its stream was empty, and got a new position.
-    pub fn overtakes(self, waiting: &Neighbours) -> bool {
+    pub fn overtakes(self, waiting: &WaitingNeighbours) -> bool {
         self.position.is_some()
             && waiting.position_before > self.position
             && waiting.latest_before <= Some(self.at)
@@ -62,9 +62,9 @@ impl FormerPlace {
 
 /// Why a row goes to the tail of its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tail {
+pub enum TailReason {
     /// `--at-tail`.
-    Asked,
+    Requested,
     /// Its id, or that of a waiting row, is not ordered by time.
     NoOrder,
     /// Its neighbours leave no microsecond between them.
@@ -72,17 +72,17 @@ pub enum Tail {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum StreamPlacement {
     /// Nothing else of its stream waits.
     Alone(Instant),
     Between(Instant),
     /// Among rows with the same time, which the service claims in any order.
     Among(Instant),
     /// Behind all waiting rows.
-    Tail(Instant, Tail),
+    Tail(Instant, TailReason),
 }
 
-impl Place {
+impl StreamPlacement {
     pub const fn at(self) -> Instant {
         match self {
             Self::Alone(at) | Self::Between(at) | Self::Among(at) | Self::Tail(at, _) => at,
@@ -105,11 +105,11 @@ impl Place {
             Self::Among(_) => {
                 "among the rows stored with it, which the service processes in any order"
             }
-            Self::Tail(_, Tail::Asked) => "at the end of its stream, as requested",
-            Self::Tail(_, Tail::NoOrder) => {
+            Self::Tail(_, TailReason::Requested) => "at the end of its stream, as requested",
+            Self::Tail(_, TailReason::NoOrder) => {
                 "at the end of its stream, because the ids there don't indicate an order"
             }
-            Self::Tail(_, Tail::NoGap) => {
+            Self::Tail(_, TailReason::NoGap) => {
                 "at the end of its stream, because there is no gap between its neighbours"
             }
         }
@@ -118,12 +118,12 @@ impl Place {
 
 /// A place and the position to store. The position is `None` if the schema has none or the
 /// service's default is right.
-pub type Placed = (Place, Option<i64>);
+pub type PlacedMessage = (StreamPlacement, Option<i64>);
 
 /// Places the messages of one stream, which must be sorted by id. Each one leaves room for the
 /// later ones, and then counts as their waiting neighbour.
-pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
-    let mut places: Vec<Placed> = Vec::with_capacity(items.len());
+pub fn place(items: &[UnplacedMessage], now: Instant, at_tail: bool) -> Vec<PlacedMessage> {
+    let mut places: Vec<PlacedMessage> = Vec::with_capacity(items.len());
     for (index, item) in items.iter().enumerate() {
         let followers = items[index + 1..]
             .iter()
@@ -138,25 +138,30 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
 /// Places one message after the `earlier` ones of the same change, leaving room for `followers`
 /// more in the same gap.
 fn place_after(
-    item: &Unplaced,
-    earlier: &[Placed],
+    item: &UnplacedMessage,
+    earlier: &[PlacedMessage],
     followers: usize,
     now: Instant,
     at_tail: bool,
-) -> Placed {
+) -> PlacedMessage {
     let waiting = &item.neighbours;
     let latest_placed = earlier.iter().map(|(place, _)| place.at()).max();
     let wanted = item.original.map_or(now, |original| original.min(now));
     let Some(last) = waiting.last.max(latest_placed) else {
-        return (Place::Alone(wanted), None);
+        return (StreamPlacement::Alone(wanted), None);
     };
 
-    let tail = |reason| (Place::Tail(now.max(one_micro_later(last)), reason), None);
+    let tail = |reason| {
+        (
+            StreamPlacement::Tail(now.max(one_micro_later(last)), reason),
+            None,
+        )
+    };
     if at_tail {
-        return tail(Tail::Asked);
+        return tail(TailReason::Requested);
     }
 
-    let gap = Gap {
+    let gap = TimeGap {
         after: waiting.latest_before.max(latest_placed),
         before: waiting.earliest_after,
         followers,
@@ -172,20 +177,23 @@ fn place_after(
     }
 
     if uuid_v7_millis(item.message_id).is_none() || waiting.unordered {
-        return tail(Tail::NoOrder);
+        return tail(TailReason::NoOrder);
     }
 
     let taken = earlier.iter().filter_map(|(_, position)| *position).max();
     match (gap.nearest(wanted), free_position(waiting, taken)) {
         (Some(place), Ok(position)) => (place, position),
-        _ => tail(Tail::NoGap),
+        _ => tail(TailReason::NoGap),
     }
 }
 
 /// Finds a free position before the next waiting row, leaving room for the dead letters in between.
 ///
 /// `taken` is the highest position given to an earlier message.
-fn free_position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tail> {
+fn free_position(
+    waiting: &WaitingNeighbours,
+    taken: Option<i64>,
+) -> Result<Option<i64>, TailReason> {
     let Some(next) = waiting.position_after else {
         return Ok(None);
     };
@@ -199,13 +207,13 @@ fn free_position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>
     if position < next {
         Ok(Some(position))
     } else {
-        Err(Tail::NoGap)
+        Err(TailReason::NoGap)
     }
 }
 
 /// The time between two neighbours.
 #[derive(Clone, Copy, Debug)]
-struct Gap {
+struct TimeGap {
     after: Option<Instant>,
     before: Option<Instant>,
     /// How many more messages have to fit into the gap after this one.
@@ -214,14 +222,14 @@ struct Gap {
     ties_by_id: bool,
 }
 
-impl Gap {
+impl TimeGap {
     /// Puts the message back at its former time.
-    fn at_former_time(self, at: Instant) -> Place {
+    fn at_former_time(self, at: Instant) -> StreamPlacement {
         let shares_a_time = Some(at) == self.after || Some(at) == self.before;
         if shares_a_time && !self.ties_by_id {
-            Place::Among(at)
+            StreamPlacement::Among(at)
         } else {
-            Place::Between(at)
+            StreamPlacement::Between(at)
         }
     }
 
@@ -229,7 +237,7 @@ impl Gap {
     ///
     /// Rows with equal times do not wait for each other (facts §4), so a neighbour's time is only
     /// used if the message had it before or nothing else is left.
-    fn nearest(self, wanted: Instant) -> Option<Place> {
+    fn nearest(self, wanted: Instant) -> Option<StreamPlacement> {
         // Nothing is later than infinity, and nothing earlier than minus infinity.
         if self.after == Some(Instant::Infinity) || self.before == Some(Instant::NegInfinity) {
             return None;
@@ -243,16 +251,17 @@ impl Gap {
         if self.ties_by_id && (shares_a_time || first > last) {
             let after = self.after.unwrap_or(Instant::NegInfinity);
             let before = self.before.unwrap_or(Instant::Infinity);
-            return (after <= before).then(|| Place::Between(wanted.clamp(after, before)));
+            return (after <= before)
+                .then(|| StreamPlacement::Between(wanted.clamp(after, before)));
         }
 
         if first <= last {
-            return Some(Place::Between(wanted.clamp(first, last)));
+            return Some(StreamPlacement::Between(wanted.clamp(first, last)));
         }
 
         // Rows stored by one call share a time, and this message was one of them.
         match (self.after, self.before) {
-            (Some(after), Some(before)) if after == before => Some(Place::Among(after)),
+            (Some(after), Some(before)) if after == before => Some(StreamPlacement::Among(after)),
             _ => None,
         }
     }
@@ -294,7 +303,7 @@ mod tests {
     }
 
     /// Waiting rows as (id, time), seen from `message`.
-    fn neighbours(message: Uuid, waiting: &[(Uuid, Instant)]) -> Neighbours {
+    fn neighbours(message: Uuid, waiting: &[(Uuid, Instant)]) -> WaitingNeighbours {
         let times = |keep: &dyn Fn(Uuid) -> bool| -> Vec<Instant> {
             waiting
                 .iter()
@@ -303,17 +312,21 @@ mod tests {
                 .collect()
         };
 
-        Neighbours {
+        WaitingNeighbours {
             latest_before: times(&|id| id < message).into_iter().max(),
             earliest_after: times(&|id| id > message).into_iter().min(),
             last: times(&|_| true).into_iter().max(),
             unordered: waiting.iter().any(|(id, _)| uuid_v7_millis(*id).is_none()),
-            ..Neighbours::default()
+            ..WaitingNeighbours::default()
         }
     }
 
-    fn unplaced(message: Uuid, original: Option<i64>, waiting: &[(Uuid, Instant)]) -> Unplaced {
-        Unplaced {
+    fn unplaced(
+        message: Uuid,
+        original: Option<i64>,
+        waiting: &[(Uuid, Instant)],
+    ) -> UnplacedMessage {
+        UnplacedMessage {
             message_id: message,
             saved: None,
             original: original.map(at),
@@ -321,7 +334,11 @@ mod tests {
         }
     }
 
-    fn place_one(message: Uuid, original: Option<i64>, waiting: &[(Uuid, Instant)]) -> Place {
+    fn place_one(
+        message: Uuid,
+        original: Option<i64>,
+        waiting: &[(Uuid, Instant)],
+    ) -> StreamPlacement {
         let (place, _) = place(
             &[unplaced(message, original, waiting)],
             at(1_000_000),
@@ -333,8 +350,14 @@ mod tests {
     #[test]
     fn the_original_time_is_kept_where_it_fits() {
         let waiting = [(id(1), at(10)), (id(9), at(90))];
-        assert_eq!(place_one(id(5), Some(50), &waiting), Place::Between(at(50)));
-        assert_eq!(place_one(id(5), Some(50), &[]), Place::Alone(at(50)));
+        assert_eq!(
+            place_one(id(5), Some(50), &waiting),
+            StreamPlacement::Between(at(50))
+        );
+        assert_eq!(
+            place_one(id(5), Some(50), &[]),
+            StreamPlacement::Alone(at(50))
+        );
     }
 
     #[test]
@@ -342,11 +365,11 @@ mod tests {
         // The neighbour was stored after the message, although its id is smaller.
         assert_eq!(
             place_one(id(5), Some(5), &[(id(1), at(10))]),
-            Place::Between(at(11))
+            StreamPlacement::Between(at(11))
         );
         assert_eq!(
             place_one(id(5), Some(95), &[(id(9), at(90))]),
-            Place::Between(at(89))
+            StreamPlacement::Between(at(89))
         );
     }
 
@@ -355,23 +378,23 @@ mod tests {
         let tight = [(id(1), at(10)), (id(9), at(11))];
         assert_eq!(
             place_one(id(5), Some(10), &tight),
-            Place::Tail(at(1_000_000), Tail::NoGap)
+            StreamPlacement::Tail(at(1_000_000), TailReason::NoGap)
         );
 
         let crossed = [(id(1), at(2_000_000)), (id(9), at(11))];
         assert_eq!(
             place_one(id(5), Some(10), &crossed),
-            Place::Tail(at(2_000_001), Tail::NoGap)
+            StreamPlacement::Tail(at(2_000_001), TailReason::NoGap)
         );
 
         let random = Uuid::from_u128(0x1234_5678_1234_4321_8123_1234_5678_9abc);
         assert_eq!(
             place_one(random, Some(5), &[(id(1), at(10))]),
-            Place::Tail(at(1_000_000), Tail::NoOrder)
+            StreamPlacement::Tail(at(1_000_000), TailReason::NoOrder)
         );
         assert_eq!(
             place_one(id(5), Some(5), &[(random, at(10))]),
-            Place::Tail(at(1_000_000), Tail::NoOrder)
+            StreamPlacement::Tail(at(1_000_000), TailReason::NoOrder)
         );
     }
 
@@ -379,42 +402,45 @@ mod tests {
     fn neighbours_with_infinite_times_are_handled() {
         assert!(matches!(
             place_one(id(5), Some(5), &[(id(1), Instant::Infinity)]),
-            Place::Tail(_, Tail::NoGap)
+            StreamPlacement::Tail(_, TailReason::NoGap)
         ));
         assert!(matches!(
             place_one(id(5), Some(5), &[(id(9), Instant::NegInfinity)]),
-            Place::Tail(_, Tail::NoGap)
+            StreamPlacement::Tail(_, TailReason::NoGap)
         ));
         assert_eq!(
             place_one(id(5), Some(5), &[(id(1), Instant::NegInfinity)]),
-            Place::Between(at(5))
+            StreamPlacement::Between(at(5))
         );
     }
 
     #[test]
     fn a_message_joins_neighbours_that_share_a_time() {
         let batch = [(id(1), at(10)), (id(9), at(10))];
-        assert_eq!(place_one(id(5), Some(10), &batch), Place::Among(at(10)));
+        assert_eq!(
+            place_one(id(5), Some(10), &batch),
+            StreamPlacement::Among(at(10))
+        );
 
         let mut item = unplaced(id(5), Some(10), &batch);
         item.neighbours.ties_by_id = true;
         assert_eq!(
             place(&[item], at(1_000_000), false),
-            [(Place::Between(at(10)), None)]
+            [(StreamPlacement::Between(at(10)), None)]
         );
     }
 
     #[test]
     fn a_stored_position_is_free_before_that_of_the_next_row() {
         let placed = |before: Option<i64>, after: Option<i64>, messages: &[u64]| {
-            let items: Vec<Unplaced> = messages
+            let items: Vec<UnplacedMessage> = messages
                 .iter()
                 .zip((0..messages.len() as i64).rev())
-                .map(|(key, dead_after)| Unplaced {
+                .map(|(key, dead_after)| UnplacedMessage {
                     message_id: id(*key),
                     saved: None,
                     original: Some(at(50)),
-                    neighbours: Neighbours {
+                    neighbours: WaitingNeighbours {
                         position_before: before,
                         position_after: after,
                         dead_after,
@@ -427,15 +453,21 @@ mod tests {
             place(&items, at(1_000_000), false)
         };
 
-        let between = (Place::Between(at(50)), Some(6));
+        let between = (StreamPlacement::Between(at(50)), Some(6));
         assert_eq!(placed(Some(3), Some(7), &[5]), [between]);
         assert_eq!(
             placed(Some(3), Some(7), &[4, 5]),
-            [(Place::Between(at(50)), Some(5)), between]
+            [(StreamPlacement::Between(at(50)), Some(5)), between]
         );
-        assert_eq!(placed(None, None, &[5]), [(Place::Between(at(50)), None)]);
+        assert_eq!(
+            placed(None, None, &[5]),
+            [(StreamPlacement::Between(at(50)), None)]
+        );
 
-        let tail = (Place::Tail(at(1_000_000), Tail::NoGap), None);
+        let tail = (
+            StreamPlacement::Tail(at(1_000_000), TailReason::NoGap),
+            None,
+        );
         assert_eq!(
             placed(Some(6), Some(7), &[5]),
             [tail],
@@ -453,7 +485,7 @@ mod tests {
         };
 
         let placed = |saved, neighbours| {
-            let item = Unplaced {
+            let item = UnplacedMessage {
                 message_id: id(5),
                 saved,
                 original: None,
@@ -463,23 +495,29 @@ mod tests {
         };
 
         let waiting = neighbours(id(5), &[(id(1), at(10)), (id(9), at(90))]);
-        assert_eq!(placed(row(5, None), waiting), (Place::Between(at(5)), None));
-        assert_eq!(placed(row(10, None), waiting), (Place::Among(at(10)), None));
+        assert_eq!(
+            placed(row(5, None), waiting),
+            (StreamPlacement::Between(at(5)), None)
+        );
+        assert_eq!(
+            placed(row(10, None), waiting),
+            (StreamPlacement::Among(at(10)), None)
+        );
 
-        let numbered = Neighbours {
+        let numbered = WaitingNeighbours {
             position_before: Some(3),
             position_after: Some(7),
             ..waiting
         };
         assert_eq!(
             placed(row(5, Some(2)), numbered),
-            (Place::Between(at(5)), Some(2))
+            (StreamPlacement::Between(at(5)), Some(2))
         );
 
         // Its predecessor has been requeued with a new position since.
         assert_eq!(
             placed(row(50, Some(2)), numbered),
-            (Place::Between(at(89)), Some(6))
+            (StreamPlacement::Between(at(89)), Some(6))
         );
 
         // Recorded before the schema stored positions.
@@ -505,7 +543,7 @@ mod tests {
                 item.neighbours.ties_by_id = ties_by_id;
                 items.push(item);
             }
-            let places: Vec<Place> = place(&items, at(30), false)
+            let places: Vec<StreamPlacement> = place(&items, at(30), false)
                 .into_iter()
                 .map(|(place, _)| place)
                 .collect();
@@ -515,18 +553,18 @@ mod tests {
             for (index, (item, place)) in items.iter().zip(&places).enumerate() {
                 let own = order(place.at(), item.message_id);
                 for &(other, time) in &rows {
-                    if *place == Place::Among(time) {
+                    if *place == StreamPlacement::Among(time) {
                         continue;
                     }
                     if other < item.message_id {
                         prop_assert!(order(time, other) < own, "{place:?} jumps over {time:?}");
-                    } else if !matches!(place, Place::Tail(..)) {
+                    } else if !matches!(place, StreamPlacement::Tail(..)) {
                         prop_assert!(own < order(time, other), "{place:?} is behind {time:?}");
                     }
                 }
 
                 for (earlier, other) in places[..index].iter().zip(&items) {
-                    let is_among = *place == Place::Among(earlier.at());
+                    let is_among = *place == StreamPlacement::Among(earlier.at());
                     let is_behind = order(earlier.at(), other.message_id) < own;
                     prop_assert!(is_among || is_behind, "{places:?}");
                 }
@@ -545,7 +583,7 @@ mod tests {
                 .collect();
 
             for (place, _) in place(&items, at(1_000), false) {
-                prop_assert!(matches!(place, Place::Between(_)), "{place:?}");
+                prop_assert!(matches!(place, StreamPlacement::Between(_)), "{place:?}");
             }
         }
     }

@@ -1,10 +1,10 @@
 //! Which columns dead-lettering lost (facts §1.9), and where a replay restores them from.
 
-use super::facts::Facts;
+use super::facts::ReplayFacts;
 use crate::domain::tables::WorkTable;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Restoration {
+pub struct ColumnRestoration {
     /// Where the columns come from: `before-image`, `event-store`, `dead-letter`, `service`.
     pub source: &'static str,
     /// Columns taken from live rows of the same type.
@@ -13,14 +13,14 @@ pub struct Restoration {
     pub lost: Vec<&'static str>,
 }
 
-/// The name in [`Restoration::lost`] for flags that decide how a received event is stored, for
+/// The name in [`ColumnRestoration::lost`] for flags that decide how a received event is stored, for
 /// example as an ephemeral one (facts §4).
 pub const EVENT_FLAGS: &str = "event_flags";
 
 /// Columns that get the values of a new message if they cannot be restored.
-pub const NEW: [&str; 4] = ["status", "created_at", "flags", "priority"];
+pub const DEFAULTED_COLUMNS: [&str; 4] = ["status", "created_at", "flags", "priority"];
 
-impl Restoration {
+impl ColumnRestoration {
     /// The service derives every column from the message and its type.
     pub fn by_service() -> Self {
         Self {
@@ -31,18 +31,21 @@ impl Restoration {
 
     /// The columns whose values cannot be recovered, which may change how the message is handled.
     pub fn truly_lost(&self) -> impl Iterator<Item = &'static str> {
-        self.lost.iter().copied().filter(|name| !NEW.contains(name))
+        self.lost
+            .iter()
+            .copied()
+            .filter(|name| !DEFAULTED_COLUMNS.contains(name))
     }
 }
 
 /// Works out which columns can be restored. `has_column` says whether the message's work table has
 /// a column.
-pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restoration {
+pub fn restoration(facts: &ReplayFacts, has_column: impl Fn(&str) -> bool) -> ColumnRestoration {
     let details = &facts.details;
     let mut lost = Vec::new();
     let mut inferred = Vec::new();
     if details.before.is_some() {
-        return Restoration {
+        return ColumnRestoration {
             source: "before-image",
             inferred,
             lost,
@@ -58,7 +61,7 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
 
     if facts.table == Some(WorkTable::Perspective) {
         lost.extend(["status", "created_at"]);
-        return Restoration {
+        return ColumnRestoration {
             source: "dead-letter",
             inferred,
             lost,
@@ -75,12 +78,12 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
     let is_event = if facts.evidence.is_event {
         Some(true)
     } else {
-        facts.habits.is_event
+        facts.typical_columns.is_event
     };
     let will_be_stored =
         is_unstored && is_event == Some(true) && facts.stream_id.is_some() && has_column("flags");
 
-    if will_be_stored && facts.habits.flags.is_some() {
+    if will_be_stored && facts.typical_columns.flags.is_some() {
         inferred.push("flags");
     } else if !saved && !event.is_some_and(|event| event.flags) {
         lost.push("flags");
@@ -106,7 +109,7 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
     } else {
         "dead-letter"
     };
-    Restoration {
+    ColumnRestoration {
         source,
         inferred,
         lost,

@@ -1,10 +1,10 @@
 //! Warnings about a replay, which don't prevent it.
 
-use super::facts::{Body, Details, Facts};
-use super::objections::{Rules, describe_letter};
-use super::order::Cursor;
-use super::placement::Place;
-use super::restore::Restoration;
+use super::facts::{DeadLetterBody, ReplayDetails, ReplayFacts};
+use super::objections::{ReplayRules, describe_letter};
+use super::order::CursorPosition;
+use super::placement::StreamPlacement;
+use super::restore::ColumnRestoration;
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::invocation::suggest::command;
@@ -13,7 +13,11 @@ use crate::invocation::suggest::command;
 const MANY_OBSERVATIONS: i32 = 3;
 
 /// Warnings to show before the replay.
-pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
+pub fn warnings(
+    facts: &ReplayFacts,
+    restoration: &ColumnRestoration,
+    rules: ReplayRules,
+) -> Vec<String> {
     let details = &facts.details;
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     let mut warnings = Vec::new();
@@ -37,7 +41,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         None => {}
     }
 
-    if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
+    if details.body == DeadLetterBody::InEventStore && facts.table != Some(WorkTable::Perspective) {
         let warning = "its dead letter has no body, so the body comes from the event store";
         warnings.push(warning.to_owned());
     }
@@ -52,8 +56,8 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     warnings
 }
 
-fn assumed_kind(facts: &Facts) -> String {
-    let kind = if facts.habits.is_event == Some(true) {
+fn assumed_kind(facts: &ReplayFacts) -> String {
+    let kind = if facts.typical_columns.is_event == Some(true) {
         "an event"
     } else {
         "a command"
@@ -61,7 +65,7 @@ fn assumed_kind(facts: &Facts) -> String {
     format!("assuming that it is {kind}, like other messages of its type")
 }
 
-fn closed_dead_letters(facts: &Facts) -> Option<String> {
+fn closed_dead_letters(facts: &ReplayFacts) -> Option<String> {
     let closed = &facts.choice.given_up;
     if closed.is_empty() {
         return None;
@@ -77,9 +81,11 @@ fn closed_dead_letters(facts: &Facts) -> Option<String> {
     ))
 }
 
-fn changed_position(facts: &Facts) -> Option<String> {
+fn changed_position(facts: &ReplayFacts) -> Option<String> {
     match facts.place {
-        Place::Tail(..) | Place::Among(_) if facts.table == Some(WorkTable::Outbox) => {
+        StreamPlacement::Tail(..) | StreamPlacement::Among(_)
+            if facts.table == Some(WorkTable::Outbox) =>
+        {
             Some(format!("it will be placed {}", facts.place.phrase()))
         }
         _ => None,
@@ -87,7 +93,7 @@ fn changed_position(facts: &Facts) -> Option<String> {
 }
 
 /// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
-fn former_delay(details: &Details, rules: Rules) -> Option<String> {
+fn former_delay(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
     let delay = match details.scheduled_for {
         _ if details.coalescing => "it was waiting to be grouped".to_owned(),
         Some(Instant::Infinity) => "it was parked".to_owned(),
@@ -100,7 +106,7 @@ fn former_delay(details: &Details, rules: Rules) -> Option<String> {
     ))
 }
 
-fn unpublishable_id(facts: &Facts) -> Option<String> {
+fn unpublishable_id(facts: &ReplayFacts) -> Option<String> {
     let letter = &facts.choice.chosen.letter;
     if letter.source_id.get_version_num() == 7 {
         return None;
@@ -112,7 +118,7 @@ fn unpublishable_id(facts: &Facts) -> Option<String> {
     ))
 }
 
-fn missing_stream(facts: &Facts, rules: Rules) -> Option<String> {
+fn missing_stream(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
     let may_starve = facts.stream_id.is_none()
         && rules.split_inbox
         && (facts.handed_over || !rules.follows_message);
@@ -125,14 +131,14 @@ fn missing_stream(facts: &Facts, rules: Rules) -> Option<String> {
     Some(warning.to_owned())
 }
 
-fn projection_warnings(details: &Details) -> Vec<String> {
+fn projection_warnings(details: &ReplayDetails) -> Vec<String> {
     let mut warnings = Vec::new();
     match details.cursor {
-        Cursor::Past => {
+        CursorPosition::Past => {
             warnings.push("its projection is already past this event and will rewind to it");
         }
-        Cursor::On => warnings.push("its projection's cursor is already at this event"),
-        Cursor::Before | Cursor::Missing => {}
+        CursorPosition::On => warnings.push("its projection's cursor is already at this event"),
+        CursorPosition::Before | CursorPosition::Missing => {}
     }
     if details.event.is_some_and(|event| !event.stamped) {
         warnings.push("the projection can't apply its event until the event is stamped");
@@ -141,7 +147,7 @@ fn projection_warnings(details: &Details) -> Vec<String> {
     warnings.into_iter().map(str::to_owned).collect()
 }
 
-fn many_observations(details: &Details, rules: Rules) -> Option<String> {
+fn many_observations(details: &ReplayDetails, rules: ReplayRules) -> Option<String> {
     let count = details.observations?;
     if count < MANY_OBSERVATIONS || rules.reset_observations {
         return None;
@@ -153,7 +159,7 @@ fn many_observations(details: &Details, rules: Rules) -> Option<String> {
     ))
 }
 
-fn unrecovered_copies(facts: &Facts) -> Option<String> {
+fn unrecovered_copies(facts: &ReplayFacts) -> Option<String> {
     let schemas = &facts.choice.chosen.copies;
     if schemas.is_empty() {
         return None;
@@ -166,7 +172,7 @@ fn unrecovered_copies(facts: &Facts) -> Option<String> {
     ))
 }
 
-fn appended_event(facts: &Facts, rules: Rules) -> Option<String> {
+fn appended_event(facts: &ReplayFacts, rules: ReplayRules) -> Option<String> {
     let will_be_appended = rules.follows_message
         && facts.details.saved_is_event == Some(true)
         && facts.details.event.is_none()

@@ -16,13 +16,13 @@ pub const VERSION: &str = "{version}";
 
 /// A statement or a command, with its timeout.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Call {
-    pub what: Callee,
+pub struct SagaCall {
+    pub callee: SagaCallee,
     pub timeout: Duration,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Callee {
+pub enum SagaCallee {
     /// One statement; `$1` is the saga's id as text, `$2` the key of a repair, `$3` the saga's
     /// version.
     Sql(String),
@@ -32,15 +32,15 @@ pub enum Callee {
 
 /// A question to a participant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Probe {
+pub struct SagaProbe {
     /// Its name, unique in the saga.
     pub name: String,
-    pub call: Call,
+    pub call: SagaCall,
 }
 
 /// Why a saga's id cannot be passed to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidArgument {
+pub enum InvalidSagaId {
     #[error("the saga id starts with a dash, so a command could mistake it for an option")]
     Option,
     #[error("the saga id contains a NUL character")]
@@ -55,12 +55,12 @@ pub fn arguments(
     command: &[String],
     saga_id: &str,
     more: &[(&str, &str)],
-) -> Result<Vec<String>, InvalidArgument> {
+) -> Result<Vec<String>, InvalidSagaId> {
     if saga_id.contains('\0') {
-        return Err(InvalidArgument::Nul);
+        return Err(InvalidSagaId::Nul);
     }
     if saga_id.starts_with('-') && command.iter().any(|argument| argument.starts_with(SAGA_ID)) {
-        return Err(InvalidArgument::Option);
+        return Err(InvalidSagaId::Option);
     }
 
     let placeholders = [&[(SAGA_ID, saga_id)], more].concat();
@@ -86,7 +86,7 @@ fn fill(argument: &str, placeholders: &[(&str, &str)]) -> String {
 
 /// What a participant says about a saga's effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum ProbeAnswer {
     /// The effect exists, with no sign of a duplicate.
     Durable {
         /// The participant confirms that it exists exactly once.
@@ -99,7 +99,7 @@ pub enum Answer {
     Unknown(String),
 }
 
-impl Answer {
+impl ProbeAnswer {
     /// The name in machine formats.
     pub const fn name(&self) -> &'static str {
         match self {
@@ -118,7 +118,7 @@ impl Answer {
     }
 
     /// Builds an answer from its `durable` and `unique` fields.
-    pub fn of(durable: Option<bool>, unique: Option<bool>) -> Self {
+    pub fn from_flags(durable: Option<bool>, unique: Option<bool>) -> Self {
         match (durable, unique) {
             (Some(true), Some(false)) => Self::Repeated,
             (Some(true), unique) => Self::Durable {
@@ -131,7 +131,7 @@ impl Answer {
 
     /// Parses a command's output: a JSON object whose `durable` is true, false or null. Also
     /// returns the whole object if it is valid.
-    pub fn of_json(text: &str) -> (Self, Option<Value>) {
+    pub fn from_json(text: &str) -> (Self, Option<Value>) {
         let unknown = |why: &str| (Self::Unknown(why.to_owned()), None);
         let Ok(value) = serde_json::from_str::<Value>(text) else {
             return unknown("its output is not JSON");
@@ -148,13 +148,13 @@ impl Answer {
             Some(_) => None,
         };
         match (flag("durable"), flag("unique")) {
-            (Some(durable), Some(unique)) => (Self::of(durable, unique), Some(value)),
+            (Some(durable), Some(unique)) => (Self::from_flags(durable, unique), Some(value)),
             _ => unknown("`durable` and `unique` must be true, false or null"),
         }
     }
 }
 
-impl fmt::Display for Answer {
+impl fmt::Display for ProbeAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unknown(why) => write!(f, "unknown: {why}"),
@@ -186,7 +186,7 @@ mod tests {
             ("", "unknown"),
             (r#"{"durable": true} trailing"#, "unknown"),
         ] {
-            assert_eq!(Answer::of_json(text).0.name(), expected, "{text}");
+            assert_eq!(ProbeAnswer::from_json(text).0.name(), expected, "{text}");
         }
     }
 
@@ -198,8 +198,8 @@ mod tests {
             with("a b; $(c)").unwrap(),
             ["probe", "--saga=a b; $(c)", "a b; $(c)"]
         );
-        assert_eq!(with("--delete"), Err(InvalidArgument::Option));
-        assert_eq!(with("a\0b"), Err(InvalidArgument::Nul));
+        assert_eq!(with("--delete"), Err(InvalidSagaId::Option));
+        assert_eq!(with("a\0b"), Err(InvalidSagaId::Nul));
         assert_eq!(
             arguments(&command[..2], "--delete", &[]).unwrap(),
             ["probe", "--saga=--delete"]

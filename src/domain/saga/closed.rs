@@ -1,8 +1,8 @@
 //! Guards against replaying messages of sagas that have ended or are compensating: nobody expects
 //! their effects any more.
 
-use super::Standing;
-use crate::domain::change::{Objection, Planned};
+use super::SagaStatus;
+use crate::domain::change::{Objection, PlannedItem};
 
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
@@ -13,7 +13,7 @@ pub struct MessageSaga {
     pub saga: String,
     pub saga_id: String,
     /// Its status, or why that could not be read.
-    pub standing: Result<Standing, String>,
+    pub status: Result<SagaStatus, String>,
 }
 
 /// The sagas of one message.
@@ -25,7 +25,7 @@ pub struct MessageSagas {
 }
 
 impl MessageSagas {
-    pub fn add_to<F>(&self, item: &mut Planned<F>) {
+    pub fn add_to<F>(&self, item: &mut PlannedItem<F>) {
         item.objections
             .extend(self.configured.iter().filter_map(MessageSaga::objection));
         item.warnings.extend(self.warnings.iter().cloned());
@@ -45,14 +45,14 @@ impl MessageSaga {
             Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-unknown", message)
         };
 
-        let objection = match &self.standing {
-            Ok(Standing::Running) => return None,
-            Ok(Standing::Compensating) => closed("is being compensated"),
-            Ok(Standing::CompensationFailed) => closed("has a failed compensation"),
-            Ok(standing @ (Standing::Succeeded | Standing::Failed | Standing::Ended)) => {
+        let objection = match &self.status {
+            Ok(SagaStatus::Running) => return None,
+            Ok(SagaStatus::Compensating) => closed("is being compensated"),
+            Ok(SagaStatus::CompensationFailed) => closed("has a failed compensation"),
+            Ok(standing @ (SagaStatus::Succeeded | SagaStatus::Failed | SagaStatus::Ended)) => {
                 closed(&format!("has ended ({standing})"))
             }
-            Ok(Standing::Unknown) => {
+            Ok(SagaStatus::Unknown) => {
                 unknown("neither `state` nor `terminal` says whether it has ended")
             }
             Err(why) => unknown(why),
@@ -71,7 +71,7 @@ mod tests {
             let saga = MessageSaga {
                 saga: "checkout".to_owned(),
                 saga_id: "7".to_owned(),
-                standing,
+                status: standing,
             };
             let objection = saga.objection();
             assert!(
@@ -83,10 +83,10 @@ mod tests {
             objection.map(|objection| objection.code)
         };
 
-        for standing in Standing::ALL {
+        for standing in SagaStatus::ALL {
             let expected = match standing {
-                Standing::Running => None,
-                Standing::Unknown => Some("saga-unknown"),
+                SagaStatus::Running => None,
+                SagaStatus::Unknown => Some("saga-unknown"),
                 _ => Some("saga-closed"),
             };
             assert_eq!(code(Ok(standing)), expected, "{standing}");

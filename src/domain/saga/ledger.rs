@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Definition, Saga, Standing};
+use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::amount::Amount;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
@@ -23,7 +23,7 @@ pub struct ReportEntry {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Difference {
+pub enum LedgerDifference {
     /// The saga succeeded, but is not in the report.
     Missing,
     /// The entry belongs to no saga.
@@ -36,7 +36,7 @@ pub enum Difference {
     NotYetReported,
 }
 
-impl Difference {
+impl LedgerDifference {
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -44,7 +44,7 @@ impl Difference {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SagaDifference {
-    pub difference: Difference,
+    pub difference: LedgerDifference,
     /// What the saga log says.
     pub expected: String,
     /// What the report says.
@@ -53,7 +53,7 @@ pub struct SagaDifference {
 
 /// A provider's report.
 #[derive(Clone, Debug)]
-pub struct Ledger {
+pub struct ProviderLedger {
     booked: BTreeMap<String, ReportEntry>,
     /// The keys that matched a saga.
     matched_keys: BTreeSet<String>,
@@ -70,17 +70,17 @@ pub struct Ledger {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnusableReport {
     #[error("line {line} is a total, not a payment (no saga has the id '{key}'); remove the line")]
-    Sum {
+    TotalLine {
         line: u64,
         /// The text in the saga id column.
         key: String,
     },
     /// The report may be about another kind of saga.
     #[error("none of its payments belong to a saga of this kind")]
-    Strange,
+    NoMatchingSagas,
 }
 
-impl Ledger {
+impl ProviderLedger {
     /// An empty report dated `as_of`.
     pub fn new(name: &str, as_of: Instant) -> Self {
         Self {
@@ -97,7 +97,7 @@ impl Ledger {
     /// Adds one line of the report.
     pub fn add(&mut self, line: u64, key: &str, amount: Amount, currency: Option<&str>) {
         let is_total =
-            self.entries > 1 && self.total.is_some_and(|total| total.is_as_much_as(amount));
+            self.entries > 1 && self.total.is_some_and(|total| total.eq_by_value(amount));
         let is_word = !key.contains(|c: char| c.is_ascii_digit());
         self.entries += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
@@ -118,7 +118,7 @@ impl Ledger {
     }
 
     /// Compares a saga with its entry, and removes that entry from the report.
-    pub fn compare(&mut self, definition: &Definition, saga: &Saga) -> Option<SagaDifference> {
+    pub fn compare(&mut self, definition: &SagaDefinition, saga: &Saga) -> Option<SagaDifference> {
         let key = normalized_key(&saga.saga_id);
         if self.matched_keys.contains(&key) {
             self.uncompared += 1;
@@ -134,11 +134,11 @@ impl Ledger {
         };
         let is_unreported = entry.sums.is_empty();
 
-        let standing = definition.standing(saga);
+        let standing = definition.status(saga);
         let expected = match (standing, saga.amount) {
-            (Standing::Failed, _) => Amount::ZERO,
+            (SagaStatus::Failed, _) => Amount::ZERO,
             (_, Some(amount)) => amount,
-            (_, None) if is_unreported && standing != Standing::Succeeded => return None,
+            (_, None) if is_unreported && standing != SagaStatus::Succeeded => return None,
             (_, None) => {
                 self.uncompared += 1;
                 return None;
@@ -147,7 +147,7 @@ impl Ledger {
 
         // A saga that is still running, or whose outcome is unknown, may or may not have captured
         // the money.
-        let may_be_unpaid = standing != Standing::Succeeded;
+        let may_be_unpaid = standing != SagaStatus::Succeeded;
         if entry.amounts_to(expected, saga)
             || (may_be_unpaid && entry.amounts_to(Amount::ZERO, saga))
         {
@@ -160,10 +160,10 @@ impl Ledger {
                 self.uncompared += 1;
                 return None;
             }
-            Some(changed_at) if changed_at > self.as_of => Difference::NotYetReported,
-            _ if is_unreported => Difference::Missing,
-            _ if entry.captures > 1 && entry.exceeds(saga) => Difference::Double,
-            _ => Difference::AmountDiffers,
+            Some(changed_at) if changed_at > self.as_of => LedgerDifference::NotYetReported,
+            _ if is_unreported => LedgerDifference::Missing,
+            _ if entry.captures > 1 && entry.exceeds(saga) => LedgerDifference::Double,
+            _ => LedgerDifference::AmountDiffers,
         };
 
         Some(SagaDifference {
@@ -179,16 +179,16 @@ impl Ledger {
         for (key, entry) in &self.booked {
             if let Some(line) = entry.total_line {
                 let key = key.clone();
-                return Err(UnusableReport::Sum { line, key });
+                return Err(UnusableReport::TotalLine { line, key });
             }
         }
         if self.matched_keys.is_empty() {
-            return Err(UnusableReport::Strange);
+            return Err(UnusableReport::NoMatchingSagas);
         }
 
         Ok(self.booked.into_iter().map(|(key, entry)| {
             let difference = SagaDifference {
-                difference: Difference::Orphan,
+                difference: LedgerDifference::Orphan,
                 expected: "no saga".to_owned(),
                 reported: entry.sentence(),
             };
@@ -206,14 +206,14 @@ impl ReportEntry {
             } else {
                 expected
             };
-            sum.is_some_and(|sum| sum.is_as_much_as(wanted))
+            sum.is_some_and(|sum| sum.eq_by_value(wanted))
         });
         let has_saga_currency = self
             .sums
             .keys()
             .any(|currency| !currency_differs(currency, saga));
 
-        sums_agree && (has_saga_currency || expected.is_as_much_as(Amount::ZERO))
+        sums_agree && (has_saga_currency || expected.eq_by_value(Amount::ZERO))
     }
 
     /// Whether more than the saga's amount was taken. Money in another currency counts only on top
@@ -230,7 +230,7 @@ impl ReportEntry {
             }
         }
 
-        own.is_none_or(|own| own.exceeds(amount) || (has_other && own.is_as_much_as(amount)))
+        own.is_none_or(|own| own.exceeds(amount) || (has_other && own.eq_by_value(amount)))
     }
 
     fn sentence(&self) -> String {
@@ -289,12 +289,12 @@ mod tests {
             amount: amount.parse().ok(),
             currency: Some("EUR".to_owned()),
             updated_at: Some(AS_OF.saturating_sub(Duration::from_secs(60))),
-            ..Saga::named("7")
+            ..Saga::from_id("7")
         }
     }
 
-    fn difference(saga: &Saga, booked: &[(&str, &str)]) -> Option<Difference> {
-        let mut ledger = Ledger::new("captures.csv", AS_OF);
+    fn difference(saga: &Saga, booked: &[(&str, &str)]) -> Option<LedgerDifference> {
+        let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         for (line, (amount, currency)) in (2..).zip(booked) {
             ledger.add(
                 line,
@@ -313,7 +313,7 @@ mod tests {
 
     #[test]
     fn each_difference_has_its_name() {
-        use Difference::{AmountDiffers, Double, Missing};
+        use LedgerDifference::{AmountDiffers, Double, Missing};
 
         let done = saga("COMPLETED", "12.50");
         for (booked, expected) in [
@@ -351,7 +351,7 @@ mod tests {
         );
         assert_eq!(
             difference(&failed, &[("12.50", "EUR")]),
-            Some(Difference::AmountDiffers)
+            Some(LedgerDifference::AmountDiffers)
         );
     }
 
@@ -362,7 +362,7 @@ mod tests {
         assert_eq!(difference(&running, &[("12.50", "EUR")]), None);
         assert_eq!(
             difference(&running, &[("12.50", "EUR"), ("12.50", "EUR")]),
-            Some(Difference::Double)
+            Some(LedgerDifference::Double)
         );
     }
 
@@ -372,7 +372,10 @@ mod tests {
             updated_at: Some(AS_OF.saturating_add(Duration::from_secs(1))),
             ..saga("COMPLETED", "5")
         };
-        assert_eq!(difference(&young, &[]), Some(Difference::NotYetReported));
+        assert_eq!(
+            difference(&young, &[]),
+            Some(LedgerDifference::NotYetReported)
+        );
         assert_eq!(difference(&young, &[("5", "EUR")]), None);
 
         let untimed = Saga {
@@ -388,7 +391,7 @@ mod tests {
 
     #[test]
     fn a_second_saga_with_the_same_id_is_not_reported_missing() {
-        let mut ledger = Ledger::new("captures.csv", AS_OF);
+        let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         ledger.add(2, "7", "5".parse().unwrap(), None);
         let found = [(); 2].map(|()| ledger.compare(&checkout(), &saga("COMPLETED", "5")));
         assert_eq!((found, ledger.uncompared), ([None, None], 1));
@@ -396,7 +399,7 @@ mod tests {
 
     /// Compares saga 7 with a report that also has `others`.
     fn orphans(others: &[(&str, &str)]) -> Result<Vec<(String, SagaDifference)>, UnusableReport> {
-        let mut ledger = Ledger::new("captures.csv", AS_OF);
+        let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         for (line, (key, amount)) in (2..).zip([&[("7", "5"), ("7", "2.50")], others].concat()) {
             ledger.add(line, key, amount.parse().unwrap(), Some("EUR"));
         }
@@ -411,7 +414,7 @@ mod tests {
         assert_eq!(orphans[0].0, "0198c9a4-0000-7000-8000-000000000001");
         assert_eq!(
             (orphans[0].1.difference, orphans[0].1.reported.as_str()),
-            (Difference::Orphan, "7.50 EUR")
+            (LedgerDifference::Orphan, "7.50 EUR")
         );
         assert_eq!(orphans[1].0, "8");
     }
@@ -425,19 +428,19 @@ mod tests {
         ] {
             assert_eq!(
                 orphans(&[(key, amount)]),
-                Err(UnusableReport::Sum {
+                Err(UnusableReport::TotalLine {
                     line: 4,
                     key: key.to_owned()
                 })
             );
         }
 
-        let mut ledger = Ledger::new("captures.csv", AS_OF);
+        let mut ledger = ProviderLedger::new("captures.csv", AS_OF);
         ledger.add(2, "8", "5".parse().unwrap(), None);
         ledger.compare(&checkout(), &saga("COMPLETED", "5"));
         assert_eq!(
             ledger.orphans().map(Iterator::count),
-            Err(UnusableReport::Strange)
+            Err(UnusableReport::NoMatchingSagas)
         );
     }
 }

@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use super::row::{Row, parse_flag};
-use super::stuck::{Judgement, Reason, Test, for_so_long};
-use super::{Definition, Messages, Saga};
+use super::row::{SagaQueryRow, parse_flag};
+use super::stuck::{SagaJudgement, StuckReason, StuckTest, elapsed_suffix};
+use super::{Saga, SagaDefinition, SagaMessageMatch};
 use crate::base::instant::Instant;
 
 pub const ABANDONED: &str = "Abandoned";
@@ -21,29 +21,29 @@ const NO_PROGRESS: Duration = Duration::from_secs(45 * 60);
 /// this long too.
 const TICK_GRACE_PERIOD: Duration = Duration::from_secs(5 * 60);
 
-impl Definition {
+impl SagaDefinition {
     /// The mapping for the library's sagas of one name. The store supplies the query.
-    pub fn of_library(name: String) -> Self {
+    pub fn for_library(name: String) -> Self {
         let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
         Self {
             name,
             terminal: states(&["Completed", "CompletedWithFailures", "Failed"]),
             succeeded: states(&["Completed"]),
             no_progress: Some(NO_PROGRESS),
-            messages: Some(Messages::Items),
+            messages: Some(SagaMessageMatch::Items),
             ..Self::default()
         }
     }
 
-    pub fn is_of_library(&self) -> bool {
-        self.messages == Some(Messages::Items)
+    pub fn is_library_saga(&self) -> bool {
+        self.messages == Some(SagaMessageMatch::Items)
     }
 }
 
 /// Adds the tests that only the library's sagas have.
-pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
+pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
     // The library has no deadlines, so nothing is missing without one.
-    judgement.unknown.retain(|test| *test != Test::Age);
+    judgement.unknown.retain(|test| *test != StuckTest::Age);
 
     let unwatched_since = saga
         .updated_at
@@ -56,8 +56,8 @@ pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
         return;
     };
 
-    let reason = Reason {
-        test: Test::State,
+    let reason = StuckReason {
+        test: StuckTest::State,
         why: why.to_owned(),
         since,
     };
@@ -66,7 +66,7 @@ pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
 
 /// A saga counts as watched unless its row clearly says otherwise.
 fn is_watched(saga: &Saga) -> bool {
-    match saga.more.get("watched") {
+    match saga.other_columns.get("watched") {
         Some(Some(text)) => parse_flag(text).unwrap_or(true),
         _ => true,
     }
@@ -89,7 +89,7 @@ pub fn next_step(saga: &Saga) -> &'static str {
 /// The number of a saga's items in each state. An item that hasn't started has no row, and is only
 /// in the total.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Progress {
+pub struct SagaItemCounts {
     pub total: i64,
     pub done: i64,
     pub failed: i64,
@@ -99,9 +99,9 @@ pub struct Progress {
     pub running_since: Option<Instant>,
 }
 
-impl Progress {
+impl SagaItemCounts {
     /// Reads the columns of library/sagas.sql.
-    pub fn of(row: &Row) -> Self {
+    pub fn from_row(row: &SagaQueryRow) -> Self {
         let count = |name: &str| match row.get(name) {
             Some(Some(text)) => text.parse().unwrap_or_default(),
             _ => 0,
@@ -129,7 +129,7 @@ impl Progress {
         } = *self;
 
         let duration = match (now, self.running_since) {
-            (Some(now), Some(since)) => for_so_long(now, since),
+            (Some(now), Some(since)) => elapsed_suffix(now, since),
             _ => String::new(),
         };
         let not_started = total.saturating_sub(done + failed + skipped + running);

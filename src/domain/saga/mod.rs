@@ -18,15 +18,15 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use self::call::{Call, Probe};
+use self::call::{SagaCall, SagaProbe};
 use super::invariant::RepairPolicy;
 use crate::base::json_path::WhereClause;
 
-pub use self::row::{Row, Saga};
+pub use self::row::{Saga, SagaQueryRow};
 
 /// A kind of saga, as `[saga.NAME]` of the configuration defines it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Definition {
+pub struct SagaDefinition {
     pub name: String,
     /// The query that returns one row per saga. For the library's sagas, it is empty until their
     /// tables are found.
@@ -48,27 +48,27 @@ pub struct Definition {
     /// How long a saga may go without progress.
     pub no_progress: Option<Duration>,
     /// How to find a saga's messages, if that is possible.
-    pub messages: Option<Messages>,
+    pub messages: Option<SagaMessageMatch>,
     /// A query (`$1`: the saga's id) that yields its steps.
     pub steps: Option<String>,
     /// The steps of a saga that goes well, in order.
     pub expected_steps: Vec<String>,
     /// The probes that ask each participant whether its effect exists.
-    pub probes: Vec<Probe>,
+    pub probes: Vec<SagaProbe>,
     /// How to repair an overdue saga. `None` uses the policy of the invariants that it violates.
     pub repair: Option<RepairPolicy>,
     /// How long a saga is left alone after its deadline, and how long a repair may take to show its
     /// effect.
     pub settle: Duration,
     /// The call that undoes a saga.
-    pub compensate: Option<Call>,
+    pub compensate: Option<SagaCall>,
     /// The call that finishes a saga successfully.
-    pub complete: Option<Call>,
+    pub complete: Option<SagaCall>,
 }
 
 /// Which messages belong to a saga.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Messages {
+pub enum SagaMessageMatch {
     /// Messages whose stream id is the saga's id.
     Stream,
     /// Messages with the saga's id at this metadata path, which is never empty.
@@ -77,7 +77,7 @@ pub enum Messages {
     Items,
 }
 
-impl FromStr for Messages {
+impl FromStr for SagaMessageMatch {
     type Err = String;
 
     /// `stream`, or a path that begins with `metadata`, written as for `--where`.
@@ -101,7 +101,7 @@ impl FromStr for Messages {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Standing {
+pub enum SagaStatus {
     Running,
     Compensating,
     /// The compensation failed, and work remains.
@@ -114,7 +114,7 @@ pub enum Standing {
     Unknown,
 }
 
-impl Standing {
+impl SagaStatus {
     pub const ALL: [Self; 7] = [
         Self::Running,
         Self::Compensating,
@@ -140,24 +140,24 @@ impl Standing {
     }
 }
 
-impl fmt::Display for Standing {
+impl fmt::Display for SagaStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
 }
 
-impl Definition {
+impl SagaDefinition {
     /// Classifies a saga.
     ///
     /// The row's `terminal` column overrides the list of terminal states, but a failed compensation
     /// is never terminal.
-    pub fn standing(&self, saga: &Saga) -> Standing {
+    pub fn status(&self, saga: &Saga) -> SagaStatus {
         let state = saga.state.as_deref();
         let is_in = |states: &[String]| {
             state.is_some_and(|state| states.iter().any(|listed| listed == state))
         };
         if is_in(&self.compensation_failed) {
-            return Standing::CompensationFailed;
+            return SagaStatus::CompensationFailed;
         }
 
         let is_listed_as_terminal = if state.is_none() || self.terminal.is_empty() {
@@ -166,20 +166,20 @@ impl Definition {
             Some(is_in(&self.terminal))
         };
         match saga.terminal.or(is_listed_as_terminal) {
-            Some(true) if is_in(&self.succeeded) => Standing::Succeeded,
-            Some(true) if self.succeeded.is_empty() || state.is_none() => Standing::Ended,
-            Some(true) => Standing::Failed,
-            _ if is_in(&self.compensating) => Standing::Compensating,
-            Some(false) => Standing::Running,
-            None => Standing::Unknown,
+            Some(true) if is_in(&self.succeeded) => SagaStatus::Succeeded,
+            Some(true) if self.succeeded.is_empty() || state.is_none() => SagaStatus::Ended,
+            Some(true) => SagaStatus::Failed,
+            _ if is_in(&self.compensating) => SagaStatus::Compensating,
+            Some(false) => SagaStatus::Running,
+            None => SagaStatus::Unknown,
         }
     }
 }
 
 #[cfg(test)]
-pub(super) fn checkout() -> Definition {
+pub(super) fn checkout() -> SagaDefinition {
     let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
-    Definition {
+    SagaDefinition {
         name: "checkout".to_owned(),
         query: String::new(),
         timeout: None,
@@ -209,7 +209,7 @@ mod tests {
         Saga {
             state: state.map(str::to_owned),
             terminal,
-            ..Saga::named("1")
+            ..Saga::from_id("1")
         }
     }
 
@@ -217,28 +217,28 @@ mod tests {
     fn the_status_follows_from_the_state_and_the_terminal_column() {
         let checkout = checkout();
         for (state, terminal, expected) in [
-            (Some("PAID"), None, Standing::Running),
-            (Some("COMPLETED"), None, Standing::Succeeded),
-            (Some("FAILED"), None, Standing::Failed),
-            (Some("COMPENSATING"), None, Standing::Compensating),
+            (Some("PAID"), None, SagaStatus::Running),
+            (Some("COMPLETED"), None, SagaStatus::Succeeded),
+            (Some("FAILED"), None, SagaStatus::Failed),
+            (Some("COMPENSATING"), None, SagaStatus::Compensating),
             (
                 Some("COMPENSATION_FAILED"),
                 None,
-                Standing::CompensationFailed,
+                SagaStatus::CompensationFailed,
             ),
             (
                 Some("COMPENSATION_FAILED"),
                 Some(true),
-                Standing::CompensationFailed,
+                SagaStatus::CompensationFailed,
             ),
-            (Some("CANCELLED"), Some(true), Standing::Failed),
-            (Some("FAILED"), Some(false), Standing::Running),
-            (None, Some(true), Standing::Ended),
-            (None, Some(false), Standing::Running),
-            (None, None, Standing::Unknown),
+            (Some("CANCELLED"), Some(true), SagaStatus::Failed),
+            (Some("FAILED"), Some(false), SagaStatus::Running),
+            (None, Some(true), SagaStatus::Ended),
+            (None, Some(false), SagaStatus::Running),
+            (None, None, SagaStatus::Unknown),
         ] {
             assert_eq!(
-                checkout.standing(&saga(state, terminal)),
+                checkout.status(&saga(state, terminal)),
                 expected,
                 "{state:?} {terminal:?}"
             );
@@ -247,31 +247,32 @@ mod tests {
 
     #[test]
     fn without_terminal_states_an_end_is_not_guessed() {
-        let bare = Definition {
+        let bare = SagaDefinition {
             terminal: Vec::new(),
             succeeded: Vec::new(),
             ..checkout()
         };
         assert_eq!(
-            bare.standing(&saga(Some("COMPLETED"), None)),
-            Standing::Unknown
+            bare.status(&saga(Some("COMPLETED"), None)),
+            SagaStatus::Unknown
         );
         assert_eq!(
-            bare.standing(&saga(Some("COMPENSATING"), None)),
-            Standing::Compensating
+            bare.status(&saga(Some("COMPENSATING"), None)),
+            SagaStatus::Compensating
         );
         assert_eq!(
-            bare.standing(&saga(Some("COMPLETED"), Some(true))),
-            Standing::Ended
+            bare.status(&saga(Some("COMPLETED"), Some(true))),
+            SagaStatus::Ended
         );
     }
 
     #[test]
     fn messages_are_matched_by_stream_or_metadata_path() {
-        assert_eq!("stream".parse(), Ok(Messages::Stream));
+        assert_eq!("stream".parse(), Ok(SagaMessageMatch::Stream));
 
-        let path =
-            |keys: &[&str]| Messages::Metadata(keys.iter().map(|&key| key.to_owned()).collect());
+        let path = |keys: &[&str]| {
+            SagaMessageMatch::Metadata(keys.iter().map(|&key| key.to_owned()).collect())
+        };
         assert_eq!("metadata.saga.id".parse(), Ok(path(&["saga", "id"])));
         assert_eq!("metadata.\"saga.id\"".parse(), Ok(path(&["saga.id"])));
 
@@ -283,7 +284,7 @@ mod tests {
             "metadata.a=b",
             "Stream",
         ] {
-            assert!(wrong.parse::<Messages>().is_err(), "{wrong}");
+            assert!(wrong.parse::<SagaMessageMatch>().is_err(), "{wrong}");
         }
     }
 }

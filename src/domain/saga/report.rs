@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::stuck::Test;
-use super::{Definition, Saga, Standing};
+use super::stuck::StuckTest;
+use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::amount::Amount;
 use crate::base::instant::Instant;
 
 /// Counts sagas by status, and collects their durations.
 #[derive(Clone, Debug, Default)]
-pub struct Tally {
-    counts: BTreeMap<Standing, i64>,
+pub struct SagaStatistics {
+    counts: BTreeMap<SagaStatus, i64>,
     /// The durations of finished sagas, in microseconds.
     durations: Vec<u64>,
     /// Sagas that are stuck past their deadline or SLA.
@@ -21,12 +21,12 @@ pub struct Tally {
     /// Finished sagas with an unknown duration.
     pub untimed: i64,
     /// The money in unfinished sagas, by currency. The key is `None` for rows without a currency.
-    pub at_risk: BTreeMap<Option<String>, Money>,
+    pub at_risk: BTreeMap<Option<String>, MoneyAtRisk>,
 }
 
 /// Money in one currency.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Money {
+pub struct MoneyAtRisk {
     /// The sum, or `None` on overflow.
     pub amount: Option<Amount>,
     /// Sagas included in the sum.
@@ -35,7 +35,7 @@ pub struct Money {
     pub unknown: i64,
 }
 
-impl Default for Money {
+impl Default for MoneyAtRisk {
     fn default() -> Self {
         Self {
             amount: Some(Amount::ZERO),
@@ -45,9 +45,9 @@ impl Default for Money {
     }
 }
 
-impl Tally {
-    pub fn add(&mut self, definition: &Definition, saga: &Saga, now: Instant) {
-        let standing = definition.standing(saga);
+impl SagaStatistics {
+    pub fn add(&mut self, definition: &SagaDefinition, saga: &Saga, now: Instant) {
+        let standing = definition.status(saga);
         *self.counts.entry(standing).or_default() += 1;
 
         match standing.terminal() {
@@ -68,7 +68,7 @@ impl Tally {
         }
     }
 
-    fn add_unfinished(&mut self, definition: &Definition, saga: &Saga, now: Instant) {
+    fn add_unfinished(&mut self, definition: &SagaDefinition, saga: &Saga, now: Instant) {
         let money = self.at_risk.entry(saga.currency.clone()).or_default();
         match saga.amount {
             Some(amount) => {
@@ -79,16 +79,16 @@ impl Tally {
         }
 
         if let Some(judgement) = definition.judge(saga, now) {
-            if judgement.late() {
+            if judgement.is_late() {
                 self.late += 1;
             }
-            if judgement.unknown.contains(&Test::Age) {
+            if judgement.unknown.contains(&StuckTest::Age) {
                 self.late_unknown += 1;
             }
         }
     }
 
-    pub fn count(&self, standing: Standing) -> i64 {
+    pub fn count(&self, standing: SagaStatus) -> i64 {
         self.counts.get(&standing).copied().unwrap_or(0)
     }
 
@@ -98,9 +98,9 @@ impl Tally {
 
     /// Returns `(succeeded, ended)`, or `None` if no saga has ended or some outcomes are unknown.
     pub fn success(&self) -> Option<(i64, i64)> {
-        let succeeded = self.count(Standing::Succeeded);
-        let ended = succeeded + self.count(Standing::Failed);
-        if ended == 0 || self.count(Standing::Ended) > 0 {
+        let succeeded = self.count(SagaStatus::Succeeded);
+        let ended = succeeded + self.count(SagaStatus::Failed);
+        if ended == 0 || self.count(SagaStatus::Ended) > 0 {
             return None;
         }
         Some((succeeded, ended))
@@ -118,7 +118,7 @@ impl Tally {
 
 /// The period by which a report is grouped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Period {
+pub enum ReportPeriod {
     Hour,
     /// A day, in UTC.
     Day,
@@ -126,9 +126,9 @@ pub enum Period {
     Week,
 }
 
-impl Period {
+impl ReportPeriod {
     /// The start of the period that contains `time`, or `None` for an infinity.
-    pub fn of(self, time: Instant) -> Option<Instant> {
+    pub fn start_of(self, time: Instant) -> Option<Instant> {
         const HOUR: i64 = 3_600_000_000;
 
         // 1970-01-01 was a Thursday.
@@ -158,12 +158,12 @@ mod tests {
             state: Some(state.to_owned()),
             started_at,
             updated_at: Some(NOW),
-            ..Saga::named("1")
+            ..Saga::from_id("1")
         }
     }
 
-    fn tally(sagas: &[Saga]) -> Tally {
-        let mut tally = Tally::default();
+    fn tally(sagas: &[Saga]) -> SagaStatistics {
+        let mut tally = SagaStatistics::default();
         for saga in sagas {
             tally.add(&checkout(), saga, NOW);
         }
@@ -185,7 +185,7 @@ mod tests {
             (single.percentile(50), single.percentile(95)),
             (minutes(1), minutes(1))
         );
-        assert_eq!(Tally::default().percentile(50), None);
+        assert_eq!(SagaStatistics::default().percentile(50), None);
     }
 
     #[test]
@@ -238,9 +238,18 @@ mod tests {
         // 2026-11-30 was a Monday.
         let time = |text: &str| crate::domain::saga::row::parse_time(text).unwrap();
         let late = time("2026-12-06T23:59:59Z");
-        assert_eq!(Period::Hour.of(late), Some(time("2026-12-06T23:00:00Z")));
-        assert_eq!(Period::Day.of(late), Some(time("2026-12-06T00:00:00Z")));
-        assert_eq!(Period::Week.of(late), Some(time("2026-11-30T00:00:00Z")));
-        assert_eq!(Period::Week.of(Instant::Infinity), None);
+        assert_eq!(
+            ReportPeriod::Hour.start_of(late),
+            Some(time("2026-12-06T23:00:00Z"))
+        );
+        assert_eq!(
+            ReportPeriod::Day.start_of(late),
+            Some(time("2026-12-06T00:00:00Z"))
+        );
+        assert_eq!(
+            ReportPeriod::Week.start_of(late),
+            Some(time("2026-11-30T00:00:00Z"))
+        );
+        assert_eq!(ReportPeriod::Week.start_of(Instant::Infinity), None);
     }
 }

@@ -8,7 +8,7 @@ use crate::base::amount::Amount;
 use crate::base::instant::Instant;
 
 /// A row: its columns by name, each value as text.
-pub type Row = BTreeMap<String, Option<String>>;
+pub type SagaQueryRow = BTreeMap<String, Option<String>>;
 
 /// A saga. Missing and unreadable values are `None`, and `odd` reports the unreadable ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,9 +28,9 @@ pub struct Saga {
     pub amount: Option<Amount>,
     pub currency: Option<String>,
     /// The row's other columns.
-    pub more: Row,
+    pub other_columns: SagaQueryRow,
     /// One sentence for each unreadable value.
-    pub odd: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 impl Saga {
@@ -40,7 +40,7 @@ impl Saga {
     }
 
     /// A saga of which only the id is known.
-    pub fn named(saga_id: impl Into<String>) -> Self {
+    pub fn from_id(saga_id: impl Into<String>) -> Self {
         Self {
             saga_id: saga_id.into(),
             ..Self::default()
@@ -49,10 +49,10 @@ impl Saga {
 
     /// Reads a row, or returns `None` if it has no `saga_id` column. A null id is only reported as
     /// a problem of this row.
-    pub fn read(mut row: Row) -> Option<Self> {
-        let mut saga = Self::named(row.remove("saga_id")?.unwrap_or_default());
+    pub fn from_row(mut row: SagaQueryRow) -> Option<Self> {
+        let mut saga = Self::from_id(row.remove("saga_id")?.unwrap_or_default());
         if saga.saga_id.is_empty() {
-            saga.odd.push("saga_id is missing".to_owned());
+            saga.problems.push("saga_id is missing".to_owned());
         }
 
         saga.state = take_text(&mut row, "state");
@@ -66,21 +66,21 @@ impl Saga {
         saga.terminal = saga.take_parsed(&mut row, "terminal", parse_flag);
         saga.amount = saga.take_parsed(&mut row, "amount", parse_amount);
 
-        saga.more = row;
+        saga.other_columns = row;
         Some(saga)
     }
 
     /// Removes a column from the row and parses it, recording the problem if that fails.
     fn take_parsed<T>(
         &mut self,
-        row: &mut Row,
+        row: &mut SagaQueryRow,
         column: &str,
         parse: fn(&str) -> Result<T, String>,
     ) -> Option<T> {
         match parse(&take_text(row, column)?) {
             Ok(value) => Some(value),
             Err(problem) => {
-                self.odd.push(format!("{column} {problem}"));
+                self.problems.push(format!("{column} {problem}"));
                 None
             }
         }
@@ -96,7 +96,7 @@ impl Saga {
 }
 
 /// Removes a column from the row. A blank value counts as missing.
-fn take_text(row: &mut Row, column: &str) -> Option<String> {
+fn take_text(row: &mut SagaQueryRow, column: &str) -> Option<String> {
     row.remove(column)
         .flatten()
         .filter(|text| !text.trim().is_empty())
@@ -136,7 +136,7 @@ pub fn parse_flag(text: &str) -> Result<bool, String> {
 mod tests {
     use super::*;
 
-    fn row(columns: &[(&str, &str)]) -> Row {
+    fn row(columns: &[(&str, &str)]) -> SagaQueryRow {
         columns
             .iter()
             .map(|(name, value)| ((*name).to_owned(), Some((*value).to_owned())))
@@ -145,15 +145,21 @@ mod tests {
 
     #[test]
     fn any_column_but_the_id_may_be_missing() {
-        assert_eq!(Saga::read(row(&[("saga_id", "7")])), Some(Saga::named("7")));
-        assert_eq!(Saga::read(row(&[("state", "PAID")])), None);
-        let nameless = Saga::read(Row::from([("saga_id".to_owned(), None)])).unwrap();
-        assert_eq!((nameless.saga_id.as_str(), nameless.odd.len()), ("", 1));
+        assert_eq!(
+            Saga::from_row(row(&[("saga_id", "7")])),
+            Some(Saga::from_id("7"))
+        );
+        assert_eq!(Saga::from_row(row(&[("state", "PAID")])), None);
+        let nameless = Saga::from_row(SagaQueryRow::from([("saga_id".to_owned(), None)])).unwrap();
+        assert_eq!(
+            (nameless.saga_id.as_str(), nameless.problems.len()),
+            ("", 1)
+        );
     }
 
     #[test]
     fn unreadable_values_are_reported_not_guessed() {
-        let saga = Saga::read(row(&[
+        let saga = Saga::from_row(row(&[
             ("saga_id", "7"),
             ("started_at", "2026-11-30T12:00:00"),
             ("updated_at", "yesterday"),
@@ -168,9 +174,9 @@ mod tests {
             (saga.deadline, saga.terminal, saga.amount),
             (Some(Instant::Infinity), None, None)
         );
-        assert_eq!(saga.more, row(&[("tenant", "acme")]));
+        assert_eq!(saga.other_columns, row(&[("tenant", "acme")]));
 
-        let problems = saga.odd.join("; ");
+        let problems = saga.problems.join("; ");
         for part in [
             "started_at '2026-11-30T12:00:00' has no UTC offset",
             "updated_at 'yesterday' is not a time",
@@ -188,7 +194,7 @@ mod tests {
     #[test]
     fn progress_falls_back_to_the_update_time() {
         let saga = |progress: &str| {
-            Saga::read(row(&[
+            Saga::from_row(row(&[
                 ("saga_id", "7"),
                 ("updated_at", "2026-11-30T12:00:00Z"),
                 ("progress", progress),

@@ -1,11 +1,11 @@
 //! The steps of a saga. Partial completion is reported as a state of its own.
 
-use super::row::{Row, parse_flag, parse_time};
+use super::row::{SagaQueryRow, parse_flag, parse_time};
 use crate::base::instant::Instant;
 
 /// One report on a step. A later report supersedes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct SagaStep {
     pub name: String,
     /// Whether the step is done, or `None` if that is unknown.
     pub done: Option<bool>,
@@ -14,22 +14,22 @@ pub struct Step {
     /// When the step reached this state.
     pub at: Option<Instant>,
     /// One sentence for each unreadable value.
-    pub odd: Vec<String>,
+    pub problems: Vec<String>,
 }
 
-impl Step {
+impl SagaStep {
     /// Reads the columns `step`, `done`, `state` and `at`, or returns `None` if the row names no
     /// step.
     ///
     /// Without a `done` column the step counts as done.
-    pub fn read(mut row: Row) -> Option<Self> {
+    pub fn from_row(mut row: SagaQueryRow) -> Option<Self> {
         let name = row.remove("step")??;
         let mut step = Self {
             name,
             done: Some(true),
             state: row.remove("state").flatten(),
             at: None,
-            odd: Vec::new(),
+            problems: Vec::new(),
         };
 
         if let Some(value) = row.remove("done") {
@@ -47,7 +47,7 @@ impl Step {
         match parsed {
             Ok(value) => Some(value),
             Err(problem) => {
-                self.odd
+                self.problems
                     .push(format!("{column} of {} {problem}", self.name));
                 None
             }
@@ -57,7 +57,7 @@ impl Step {
 
 /// How far a saga has come.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Completion {
+pub struct SagaCompletion {
     pub done: Vec<String>,
     /// Unfinished steps, including expected ones that were never reported.
     pub open: Vec<String>,
@@ -65,9 +65,9 @@ pub struct Completion {
     pub unknown: Vec<String>,
 }
 
-impl Completion {
+impl SagaCompletion {
     /// Sorts the steps by their last report. Expected steps come first, in their configured order.
-    pub fn of(expected: &[String], steps: &[Step]) -> Self {
+    pub fn from_steps(expected: &[String], steps: &[SagaStep]) -> Self {
         let mut names: Vec<&String> = expected.iter().collect();
         for step in steps {
             if !names.contains(&&step.name) {
@@ -111,20 +111,20 @@ impl Completion {
 mod tests {
     use super::*;
 
-    fn row(columns: &[(&str, Option<&str>)]) -> Row {
+    fn row(columns: &[(&str, Option<&str>)]) -> SagaQueryRow {
         columns
             .iter()
             .map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned)))
             .collect()
     }
 
-    fn step(name: &str, done: Option<&str>) -> Step {
-        Step::read(row(&[("step", Some(name)), ("done", done)])).unwrap()
+    fn step(name: &str, done: Option<&str>) -> SagaStep {
+        SagaStep::from_row(row(&[("step", Some(name)), ("done", done)])).unwrap()
     }
 
-    fn sentence(expected: &[&str], steps: &[Step]) -> Option<String> {
+    fn sentence(expected: &[&str], steps: &[SagaStep]) -> Option<String> {
         let expected: Vec<String> = expected.iter().map(|&name| name.to_owned()).collect();
-        Completion::of(&expected, steps).sentence()
+        SagaCompletion::from_steps(&expected, steps).sentence()
     }
 
     #[test]
@@ -159,10 +159,11 @@ mod tests {
 
     #[test]
     fn a_step_without_a_done_column_is_done() {
-        let read = Step::read(row(&[("step", Some("PAID")), ("at", Some("noon"))])).unwrap();
+        let read =
+            SagaStep::from_row(row(&[("step", Some("PAID")), ("at", Some("noon"))])).unwrap();
         assert_eq!((read.done, read.at), (Some(true), None));
-        assert_eq!(read.odd, ["at of PAID 'noon' is not a time"]);
+        assert_eq!(read.problems, ["at of PAID 'noon' is not a time"]);
         assert_eq!(step("PAID", Some("perhaps")).done, None);
-        assert_eq!(Step::read(row(&[("name", Some("PAID"))])), None);
+        assert_eq!(SagaStep::from_row(row(&[("name", Some("PAID"))])), None);
     }
 }

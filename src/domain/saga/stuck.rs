@@ -3,13 +3,13 @@
 //! A lost event leaves no error behind, so the tests look for missing progress. A slow saga that
 //! moves is not stuck.
 
-use super::{Definition, Saga, Standing};
+use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Test {
+pub enum StuckTest {
     /// The saga is past its deadline. Without a deadline, it is past its SLA and is not known to
     /// make progress.
     Age,
@@ -19,7 +19,7 @@ pub enum Test {
     State,
 }
 
-impl Test {
+impl StuckTest {
     pub const ALL: [Self; 3] = [Self::Age, Self::Progress, Self::State];
 
     /// The name in machine formats and flags.
@@ -30,8 +30,8 @@ impl Test {
 
 /// A test that says that a saga is stuck.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reason {
-    pub test: Test,
+pub struct StuckReason {
+    pub test: StuckTest,
     /// What the test found, as a sentence without a full stop.
     pub why: String,
     pub since: Option<Instant>,
@@ -39,19 +39,21 @@ pub struct Reason {
 
 /// The test results for an unfinished saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Judgement {
+pub struct SagaJudgement {
     /// Empty if no test finds the saga stuck.
-    pub reasons: Vec<Reason>,
+    pub reasons: Vec<StuckReason>,
     /// Past its SLA, but it still moves.
     pub slow: bool,
     /// The tests for which the row lacks data.
-    pub unknown: Vec<Test>,
+    pub unknown: Vec<StuckTest>,
 }
 
-impl Judgement {
+impl SagaJudgement {
     /// Whether it is stuck past its deadline or its SLA.
-    pub fn late(&self) -> bool {
-        self.reasons.iter().any(|reason| reason.test == Test::Age)
+    pub fn is_late(&self) -> bool {
+        self.reasons
+            .iter()
+            .any(|reason| reason.test == StuckTest::Age)
     }
 
     /// The earliest time from which any test considers the saga stuck.
@@ -60,31 +62,31 @@ impl Judgement {
     }
 }
 
-impl Definition {
+impl SagaDefinition {
     /// Runs the tests. Returns `None` unless the saga is known to be unfinished.
-    pub fn judge(&self, saga: &Saga, now: Instant) -> Option<Judgement> {
-        let standing = self.standing(saga);
+    pub fn judge(&self, saga: &Saga, now: Instant) -> Option<SagaJudgement> {
+        let standing = self.status(saga);
         if standing.terminal() != Some(false) {
             return None;
         }
 
-        let mut judgement = Judgement::default();
+        let mut judgement = SagaJudgement::default();
         self.judge_age(saga, now, &mut judgement);
         self.judge_progress(saga, now, &mut judgement);
         self.judge_state(saga, standing, &mut judgement);
-        if self.is_of_library() {
+        if self.is_library_saga() {
             super::library::judge(saga, now, &mut judgement);
         }
 
         Some(judgement)
     }
 
-    fn judge_age(&self, saga: &Saga, now: Instant, judgement: &mut Judgement) {
+    fn judge_age(&self, saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
         if let Some(deadline) = saga.deadline {
             if deadline < now {
-                judgement.reasons.push(Reason {
-                    test: Test::Age,
-                    why: format!("past its deadline{}", for_so_long(now, deadline)),
+                judgement.reasons.push(StuckReason {
+                    test: StuckTest::Age,
+                    why: format!("past its deadline{}", elapsed_suffix(now, deadline)),
                     since: Some(deadline),
                 });
             }
@@ -92,7 +94,7 @@ impl Definition {
         }
 
         let (Some(sla), Some(started_at)) = (self.sla, saga.started_at) else {
-            judgement.unknown.push(Test::Age);
+            judgement.unknown.push(StuckTest::Age);
             return;
         };
         let end = started_at.saturating_add(sla);
@@ -105,17 +107,21 @@ impl Definition {
         {
             judgement.slow = true;
         } else {
-            judgement.reasons.push(Reason {
-                test: Test::Age,
-                why: format!("past the SLA of {}{}", coarse(sla), for_so_long(now, end)),
+            judgement.reasons.push(StuckReason {
+                test: StuckTest::Age,
+                why: format!(
+                    "past the SLA of {}{}",
+                    coarse(sla),
+                    elapsed_suffix(now, end)
+                ),
                 since: Some(end),
             });
         }
     }
 
-    fn judge_progress(&self, saga: &Saga, now: Instant, judgement: &mut Judgement) {
+    fn judge_progress(&self, saga: &Saga, now: Instant, judgement: &mut SagaJudgement) {
         let (Some(limit), Some(moved_at)) = (self.no_progress, saga.moved_at()) else {
-            judgement.unknown.push(Test::Progress);
+            judgement.unknown.push(StuckTest::Progress);
             return;
         };
         let end = moved_at.saturating_add(limit);
@@ -127,20 +133,20 @@ impl Definition {
             Some(idle) => format!("no progress for {}", coarse(idle)),
             None => "no progress recorded".to_owned(),
         };
-        judgement.reasons.push(Reason {
-            test: Test::Progress,
+        judgement.reasons.push(StuckReason {
+            test: StuckTest::Progress,
             why,
             since: Some(end),
         });
     }
 
-    fn judge_state(&self, saga: &Saga, standing: Standing, judgement: &mut Judgement) {
+    fn judge_state(&self, saga: &Saga, standing: SagaStatus, judgement: &mut SagaJudgement) {
         let Some(state) = &saga.state else {
-            judgement.unknown.push(Test::State);
+            judgement.unknown.push(StuckTest::State);
             return;
         };
 
-        let why = if standing == Standing::CompensationFailed {
+        let why = if standing == SagaStatus::CompensationFailed {
             format!("its compensation failed ({state}) and must be finished manually")
         } else if self.dead_end.contains(state) {
             format!("it won't leave {state} automatically")
@@ -148,8 +154,8 @@ impl Definition {
             return;
         };
 
-        judgement.reasons.push(Reason {
-            test: Test::State,
+        judgement.reasons.push(StuckReason {
+            test: StuckTest::State,
             why,
             since: saga.updated_at,
         });
@@ -157,7 +163,7 @@ impl Definition {
 }
 
 /// ` for 2h`, or an empty string for an infinite time.
-pub fn for_so_long(now: Instant, since: Instant) -> String {
+pub fn elapsed_suffix(now: Instant, since: Instant) -> String {
     match now.since(since) {
         Some(elapsed) => format!(" for {}", coarse(elapsed)),
         None => String::new(),
@@ -182,7 +188,7 @@ mod tests {
             state: Some(state.to_owned()),
             started_at,
             updated_at,
-            ..Saga::named("1")
+            ..Saga::from_id("1")
         }
     }
 
@@ -220,7 +226,7 @@ mod tests {
         let slow = saga("PAID", ago(300), ago(1));
         let judgement = checkout().judge(&slow, NOW).unwrap();
         assert_eq!(
-            (judgement.reasons.len(), judgement.slow, judgement.late()),
+            (judgement.reasons.len(), judgement.slow, judgement.is_late()),
             (0, true, false)
         );
 
@@ -253,17 +259,20 @@ mod tests {
         let unknown = |saga: &Saga| checkout().judge(saga, NOW).unwrap().unknown;
         assert_eq!(
             unknown(&saga("PAID", None, None)),
-            [Test::Age, Test::Progress]
+            [StuckTest::Age, StuckTest::Progress]
         );
 
         let bare = Saga {
             terminal: Some(false),
-            ..Saga::named("1")
+            ..Saga::from_id("1")
         };
-        assert_eq!(unknown(&bare), [Test::Age, Test::Progress, Test::State]);
-        assert_eq!(checkout().judge(&Saga::named("1"), NOW), None);
+        assert_eq!(
+            unknown(&bare),
+            [StuckTest::Age, StuckTest::Progress, StuckTest::State]
+        );
+        assert_eq!(checkout().judge(&Saga::from_id("1"), NOW), None);
 
-        let without_limits = Definition {
+        let without_limits = SagaDefinition {
             sla: None,
             no_progress: None,
             ..checkout()
@@ -273,7 +282,7 @@ mod tests {
             .unwrap();
         assert_eq!(
             (judgement.reasons.len(), judgement.unknown),
-            (0, vec![Test::Age, Test::Progress])
+            (0, vec![StuckTest::Age, StuckTest::Progress])
         );
     }
 

@@ -17,7 +17,7 @@ const FRAMEWORK_PREFIXES: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whiz
 
 /// The innermost exception of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Exception<'a> {
+pub(super) struct DotNetException<'a> {
     /// The full name of its type.
     pub(super) kind: Option<&'a str>,
     /// Its message, possibly of several lines.
@@ -26,7 +26,7 @@ pub(super) struct Exception<'a> {
     trace: &'a str,
 }
 
-impl<'a> Exception<'a> {
+impl<'a> DotNetException<'a> {
     pub(super) fn parse(text: &'a str) -> Self {
         let start = innermost_start(text).unwrap_or_default();
         let text = without_number(&text[start..]).trim_start();
@@ -100,16 +100,16 @@ fn after_arrow(text: &str, at: usize) -> usize {
 }
 
 /// All exceptions of a text, the innermost first, then outwards from the end of the text.
-pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
-    let innermost = Exception::parse(text);
+pub(super) fn chain(text: &str) -> Vec<DotNetException<'_>> {
+    let innermost = DotNetException::parse(text);
     let inner_starts = text
         .match_indices(ARROW)
         .map(|(at, _)| after_arrow(text, at));
 
-    let mut chain: Vec<Exception<'_>> = std::iter::once(0)
+    let mut chain: Vec<DotNetException<'_>> = std::iter::once(0)
         .chain(inner_starts)
         .take(MAX_EXCEPTIONS)
-        .map(|at| Exception::parse_outermost(&text[at..]))
+        .map(|at| DotNetException::parse_outermost(&text[at..]))
         .filter(|other| *other != innermost)
         .collect();
     chain.push(innermost);
@@ -264,7 +264,7 @@ mod tests {
                     DETAIL: hidden\n   at Npgsql.Reader.Read()\n   --- End of inner exception \
                     stack trace ---\n   at Shop.Repo.Save(Order o) in /src/Repo.cs:line 5\n   --- \
                     End of inner exception stack trace ---\n   at Shop.Handler.Handle()";
-        let exception = Exception::parse(text);
+        let exception = DotNetException::parse(text);
         assert_eq!(exception.kind, Some("Npgsql.PostgresException"));
         assert_eq!(exception.message, "23505: duplicate\n\nDETAIL: hidden");
         assert_eq!(
@@ -282,27 +282,27 @@ mod tests {
             "orders.created: refused",
             "Note: none",
         ] {
-            let exception = Exception::parse(text);
+            let exception = DotNetException::parse(text);
             assert_eq!((exception.kind, exception.message), (None, text));
             assert!(exception.frames(3).is_empty());
         }
 
-        assert_eq!(Exception::parse("").message, "");
+        assert_eq!(DotNetException::parse("").message, "");
     }
 
     #[test]
     fn a_type_may_stand_alone_or_carry_a_code() {
         assert_eq!(
-            Exception::parse("System.OutOfMemoryException").kind,
+            DotNetException::parse("System.OutOfMemoryException").kind,
             Some("System.OutOfMemoryException")
         );
         assert_eq!(
-            Exception::parse("TimeoutException\r\n   at A.B()").kind,
+            DotNetException::parse("TimeoutException\r\n   at A.B()").kind,
             Some("TimeoutException")
         );
 
         let exception =
-            Exception::parse("System.Net.Sockets.SocketException (111): Connection refused");
+            DotNetException::parse("System.Net.Sockets.SocketException (111): Connection refused");
         assert_eq!(
             (exception.kind, exception.message),
             (
@@ -318,12 +318,12 @@ mod tests {
                          Exception #0) Shop.StockException: none left\n   at \
                          Shop.Stock.Take()<---\n";
         assert_eq!(
-            Exception::parse(aggregate).kind,
+            DotNetException::parse(aggregate).kind,
             Some("Shop.StockException")
         );
 
         let one_line = "Shop.OuterException: outer ---> Shop.InnerException: inner";
-        assert_eq!(Exception::parse(one_line).message, "inner");
+        assert_eq!(DotNetException::parse(one_line).message, "inner");
     }
 
     #[test]
@@ -331,7 +331,7 @@ mod tests {
         let text = "System.Exception: x\n   at System.IO.File.Open(String path)\n   at \
                     Whizbang.Core.Worker.Run()";
         assert_eq!(
-            Exception::parse(text).frames(3),
+            DotNetException::parse(text).frames(3),
             ["System.IO.File.Open", "Whizbang.Core.Worker.Run"]
         );
     }
@@ -355,7 +355,7 @@ mod tests {
             text in "((\n| |   at |---> |--- End of inner exception stack trace ---\
                      |\\(Inner Exception #|\\) |[A-Z][a-z.é(<>]{0,6}|: ){0,20})",
         ) {
-            let _ = Exception::parse(&text).frames(3);
+            let _ = DotNetException::parse(&text).frames(3);
         }
     }
 }

@@ -17,7 +17,7 @@ use std::str::FromStr;
 use serde::{Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
-use exception::Exception;
+use exception::DotNetException;
 pub use shape::ShapeCache;
 
 /// The version of the rules, part of what is hashed.
@@ -41,7 +41,7 @@ pub struct ErrorSignature(u64);
 /// and its dead letter agree.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
     let window = window(last_error(text));
-    let exception = Exception::parse(&window);
+    let exception = DotNetException::parse(&window);
     let headline = headline(&exception);
     let frames = exception.frames(HASHED_FRAMES);
     if headline.is_empty() && frames.is_empty() {
@@ -64,7 +64,7 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
 /// The readable part of the signature: the type and up to 400 characters of the scrubbed message,
 /// on one line. It is empty for blank text, and is not escaped for a terminal.
 pub fn normalized(text: &str) -> String {
-    headline(&Exception::parse(&window(last_error(text))))
+    headline(&DotNetException::parse(&window(last_error(text))))
 }
 
 /// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be
@@ -75,7 +75,7 @@ pub fn masked(sentence: &str) -> String {
 
 /// The type of the innermost exception, which is the same for all texts with one signature.
 pub fn exception_type(text: &str) -> Option<String> {
-    Exception::parse(&window(last_error(text)))
+    DotNetException::parse(&window(last_error(text)))
         .kind
         .map(str::to_owned)
 }
@@ -89,7 +89,7 @@ pub fn exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
         .collect()
 }
 
-fn headline(exception: &Exception<'_>) -> String {
+fn headline(exception: &DotNetException<'_>) -> String {
     let message = scrub::scrub(exception.message);
     match exception.kind {
         Some(kind) if message.is_empty() => kind.to_owned(),

@@ -102,7 +102,7 @@ fn push_blanked(word: &str, shape: &mut String) {
 mod tests {
     use super::*;
     use crate::base::instant::Instant;
-    use crate::domain::judgement::{Case, Judge};
+    use crate::domain::judgement::{FailureCase, Judge};
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
@@ -187,14 +187,14 @@ mod tests {
             at_most_once: bool,
         ) {
             let judged = |text: &str| {
-                let mut case = Case::of(Some(text), Instant::Infinity);
+                let mut case = FailureCase::from_error(Some(text), Instant::Infinity);
                 case.attempts = Some(attempts);
-                case.once = at_most_once;
+                case.at_most_once = at_most_once;
 
                 let judge = Judge::default();
                 let decision = judge.judge(&case).map(|found| (found.verdict, found.rule));
                 let exceptions = case.exceptions.join(" ");
-                (case.signature, case.status, exceptions, decision, judge.turns_at(&case))
+                (case.signature, case.status, exceptions, decision, judge.repeats_to_change_verdict(&case))
             };
             prop_assert_eq!(judged(&text), judged(&shape(&text)));
         }

@@ -4,15 +4,15 @@ use uuid::Uuid;
 
 use super::MessageTrace;
 use crate::base::instant::Instant;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain};
-use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain_wait};
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::work_row::WorkRow;
-use crate::invocation::suggest::{Command, command};
+use crate::invocation::suggest::{SuggestedCommand, command};
 
 impl MessageTrace {
     /// Describes each place where the message is now.
-    pub fn places(&self) -> Vec<String> {
+    pub fn locations(&self) -> Vec<String> {
         let mut places: Vec<String> = self.work.iter().map(describe_work_row).collect();
 
         let unrecovered = self.unrecovered_dead_letters().count();
@@ -34,7 +34,7 @@ impl MessageTrace {
     }
 
     /// Describes what happens next in `service`, for each place where the message can still move.
-    pub fn next(&self, now: Instant, service: &str) -> Vec<String> {
+    pub fn outlooks(&self, now: Instant, service: &str) -> Vec<String> {
         let mut next = Vec::new();
         for row in &self.work {
             let outlook = self.work_row_outlook(row, now, service);
@@ -74,13 +74,13 @@ impl MessageTrace {
             )
         };
 
-        Some(format!("next: {} {effect}", command.of(service)))
+        Some(format!("next: {} {effect}", command.for_service(service)))
     }
 
     /// The newest dead letter from which the message could be requeued.
     pub fn open_dead_letter(&self) -> Option<Uuid> {
         let letter = self.unrecovered_dead_letters().next()?;
-        (letter.next(self.recovery) != Next::InQueue).then_some(letter.dead_letter_id)
+        (letter.next(self.recovery) != NextRecovery::InQueue).then_some(letter.dead_letter_id)
     }
 
     fn unrecovered_dead_letters(&self) -> impl Iterator<Item = &DeadLetter> {
@@ -102,17 +102,17 @@ impl MessageTrace {
             format!(
                 "nothing; no instance can see it because its wh_inbox_state row is missing (run {} \
                  to add it)",
-                self.command("retry", row, "").of(service)
+                self.command("retry", row, "").for_service(service)
             )
-        } else if row.parked() {
+        } else if row.is_parked() {
             self.parked_outlook(row, service)
         } else if row.coalesce_group.is_some() {
             "the service will group it with other messages".to_owned()
         } else if row.awaits_stream_head() {
-            let diagnose = command!("stream blocked {}", row.message_id).of(service);
+            let diagnose = command!("stream blocked {}", row.message_id).for_service(service);
             format!("it runs after an earlier event of its stream (see {diagnose})")
         } else if let Some(holder) = row.instance_id
-            && row.leased(now)
+            && row.is_leased(now)
         {
             self.leased_outlook(row, holder, now, service)
         } else {
@@ -129,7 +129,7 @@ impl MessageTrace {
             return format!(
                 "nothing; it is a failed at-most-once message from schedule {schedule} (run {} to \
                  dead-letter it)",
-                self.command("promote", row, "").of(service)
+                self.command("promote", row, "").for_service(service)
             );
         }
 
@@ -138,12 +138,12 @@ impl MessageTrace {
         } else {
             ""
         };
-        let unpark = self.command("unpark", row, flags).of(service);
+        let unpark = self.command("unpark", row, flags).for_service(service);
         format!("nothing; it is parked until someone runs {unpark}")
     }
 
     fn leased_outlook(&self, row: &WorkRow, holder: Uuid, now: Instant, service: &str) -> String {
-        let is_live = self.live.contains(&holder);
+        let is_live = self.live_instances.contains(&holder);
 
         // A lease without an expiry counts as running, but nothing ever ends it.
         let Some(expiry) = row.lease_expiry else {
@@ -151,7 +151,8 @@ impl MessageTrace {
             return format!(
                 "nothing; instance {holder} has a lease on it that never expires (run {} to clear \
                  it)",
-                self.command("release-lease", row, flags).of(service)
+                self.command("release-lease", row, flags)
+                    .for_service(service)
             );
         };
 
@@ -170,7 +171,7 @@ impl MessageTrace {
         let is_at_cap = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
 
         if let Some(time) = row.scheduled_for.filter(|time| *time > now) {
-            let wait = explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+            let wait = explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now);
             let why = wait.sentence(row.tries(), now);
             let afterwards = if is_at_cap {
                 "; the service will then dead-letter it without running it unless its attempt \
@@ -186,16 +187,17 @@ impl MessageTrace {
             format!(
                 "it has no attempts left. The service will dead-letter it without running it \
                  unless its attempt limit is higher. Use {} to run it once more",
-                self.command("retry", row, " --reset-attempts").of(service)
+                self.command("retry", row, " --reset-attempts")
+                    .for_service(service)
             )
         } else {
-            let diagnose = command!("stream blocked {}", row.message_id).of(service);
+            let diagnose = command!("stream blocked {}", row.message_id).for_service(service);
             format!("an instance will run it unless its stream is stuck (check with {diagnose})")
         }
     }
 
     /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
-    fn command(&self, verb: &str, row: &WorkRow, flags: &str) -> Command {
+    fn command(&self, verb: &str, row: &WorkRow, flags: &str) -> SuggestedCommand {
         let id = row.message_id;
         let rows_with_id = self.work.iter().filter(|other| other.message_id == id);
         let table = if rows_with_id.count() > 1 {
@@ -212,7 +214,7 @@ fn describe_work_row(row: &WorkRow) -> String {
         "refused"
     } else if row.processed_at.is_some() {
         "processed"
-    } else if row.parked() {
+    } else if row.is_parked() {
         "parked"
     } else if row.awaits_stream_head() {
         "waiting for an earlier event"

@@ -12,7 +12,7 @@ use super::incarnation::Incarnation;
 use super::work_row::WorkRow;
 use crate::base::instant::Instant;
 
-pub use timeline::Entry;
+pub use timeline::TimelineEntry;
 
 /// An event of the event store (facts §1.8).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl StoredEvent {
 
 /// The service's record of the message's arrival (facts §1.12).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Deduplication {
+pub struct DeduplicationRecord {
     pub first_seen_at: Instant,
     /// `None` if the schema does not count arrivals.
     pub observation_count: Option<i32>,
@@ -59,7 +59,7 @@ pub struct ScheduleRun {
 
 /// A schedule (facts §1.13).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Schedule {
+pub struct TracedSchedule {
     pub schedule_id: Uuid,
     pub schedule_key: String,
     pub next_fire_at: Instant,
@@ -83,7 +83,7 @@ pub struct ReceptorRun {
 
 /// A projection's progress on the message's stream (facts §1.5).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cursor {
+pub struct TracedCursor {
     pub perspective_name: String,
     /// The last event it applied.
     pub last_event_id: Option<Uuid>,
@@ -127,19 +127,19 @@ pub struct MessageTrace {
     pub dead: Vec<Incarnation>,
     /// The message's own event, or the one that a perspective event refers to.
     pub event: Option<StoredEvent>,
-    pub deduplication: Option<Deduplication>,
+    pub deduplication: Option<DeduplicationRecord>,
     /// The schedule runs that produced it.
     pub runs: Vec<ScheduleRun>,
     /// The schedule that it is an occurrence of.
-    pub schedule: Option<Schedule>,
+    pub schedule: Option<TracedSchedule>,
     /// Receptors that worked on it.
     pub receptors: Vec<ReceptorRun>,
     /// Projections of its stream.
-    pub cursors: Vec<Cursor>,
+    pub cursors: Vec<TracedCursor>,
     /// whizbang's operations on it, oldest first.
     pub operations: Vec<OperationItem>,
     /// The live instances. They are only fetched if a work row is leased.
-    pub live: BTreeSet<Uuid>,
+    pub live_instances: BTreeSet<Uuid>,
     pub recovery: RecoveryRules,
     /// Its work rows that could not be read, and why, as sentences.
     pub unread_work: Vec<String>,
@@ -150,12 +150,12 @@ pub struct MessageTrace {
 }
 
 impl MessageTrace {
-    pub fn found(&self) -> bool {
-        self.beyond_dead_letters() || !self.dead.is_empty() || !self.unread_dead.is_empty()
+    pub fn is_found(&self) -> bool {
+        self.has_more_than_dead_letters() || !self.dead.is_empty() || !self.unread_dead.is_empty()
     }
 
     /// Whether there is any trace besides dead letters, which all services share in era B.
-    pub fn beyond_dead_letters(&self) -> bool {
+    pub fn has_more_than_dead_letters(&self) -> bool {
         !self.work.is_empty()
             || !self.unread_work.is_empty()
             || self.event.is_some()

@@ -2,27 +2,30 @@
 
 use uuid::Uuid;
 
-use super::{Cursor, MessageTrace, OperationItem, ReceptorRun, Schedule, ScheduleRun, StoredEvent};
+use super::{
+    MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent, TracedCursor,
+    TracedSchedule,
+};
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
-use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkRow;
 
 /// One thing that happened, or will.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct TimelineEntry {
     /// In the future for planned entries, and infinity for an endless wait.
     pub time: Option<Instant>,
     /// A label of one or two words.
-    pub what: &'static str,
+    pub label: &'static str,
     pub detail: String,
     /// The dead letter, operation, instance or other id that it is about.
     pub id: Option<Uuid>,
 }
 
-impl Entry {
+impl TimelineEntry {
     fn new(
         time: impl Into<Option<Instant>>,
         label: &'static str,
@@ -30,7 +33,7 @@ impl Entry {
     ) -> Self {
         Self {
             time: time.into(),
-            what: label,
+            label,
             detail: detail.into(),
             id: None,
         }
@@ -46,7 +49,7 @@ impl Entry {
 
 impl MessageTrace {
     /// Past and planned entries, oldest first. Entries without a time come first.
-    pub fn timeline(&self) -> Vec<Entry> {
+    pub fn timeline(&self) -> Vec<TimelineEntry> {
         let mut entries = Vec::new();
         if let Some(receipt) = &self.deduplication {
             let detail = match receipt.observation_count {
@@ -54,7 +57,11 @@ impl MessageTrace {
                 Some(count) => format!("by deduplication, {count} times so far"),
                 None => "by deduplication".to_owned(),
             };
-            entries.push(Entry::new(receipt.first_seen_at, "first seen", detail));
+            entries.push(TimelineEntry::new(
+                receipt.first_seen_at,
+                "first seen",
+                detail,
+            ));
         }
         entries.extend(self.event.as_ref().map(event_entry));
         for row in &self.work {
@@ -78,7 +85,7 @@ impl MessageTrace {
         entries
     }
 
-    fn add_dead_letter(&self, row: &Incarnation, entries: &mut Vec<Entry>) {
+    fn add_dead_letter(&self, row: &Incarnation, entries: &mut Vec<TimelineEntry>) {
         let letter = &row.letter;
         let id = letter.dead_letter_id;
         entries.push(dead_lettered_entry(letter));
@@ -87,7 +94,7 @@ impl MessageTrace {
             && row.last_recovery_at != letter.recovered_at
         {
             let detail = format!("attempt {}", letter.recovery_attempts);
-            entries.push(Entry::new(time, "recovery began", detail).about(id));
+            entries.push(TimelineEntry::new(time, "recovery began", detail).about(id));
         }
 
         if let Some(time) = letter.recovered_at {
@@ -96,18 +103,18 @@ impl MessageTrace {
             } else {
                 format!("requeued by recovery attempt {}", letter.recovery_attempts)
             };
-            entries.push(Entry::new(time, "recovered", detail).about(id));
+            entries.push(TimelineEntry::new(time, "recovered", detail).about(id));
         }
 
         let next = letter.next(self.recovery);
-        if let Next::Service(at) = next {
+        if let NextRecovery::Service(at) = next {
             let time = at.unwrap_or(letter.dead_lettered_at);
-            entries.push(Entry::new(time, "due", letter.outlook(next, None)).about(id));
+            entries.push(TimelineEntry::new(time, "due", letter.outlook(next, None)).about(id));
         }
     }
 }
 
-fn event_entry(event: &StoredEvent) -> Entry {
+fn event_entry(event: &StoredEvent) -> TimelineEntry {
     let position = match event.version {
         Some(version) => format!("version {version} of its stream, "),
         None => String::new(),
@@ -125,10 +132,10 @@ fn event_entry(event: &StoredEvent) -> Entry {
     };
 
     let detail = format!("{position}{stamp}, {body}");
-    Entry::new(event.created_at, "event stored", detail).about(event.event_id)
+    TimelineEntry::new(event.created_at, "event stored", detail).about(event.event_id)
 }
 
-fn dead_lettered_entry(letter: &DeadLetter) -> Entry {
+fn dead_lettered_entry(letter: &DeadLetter) -> TimelineEntry {
     let table = table_name(&letter.source_table);
     let source = match &letter.perspective_name {
         Some(perspective) => format!("{table} of {perspective}"),
@@ -147,10 +154,11 @@ fn dead_lettered_entry(letter: &DeadLetter) -> Entry {
         "from {source}, {} (attempts: {}){by_instance}, generation {}: {error}",
         letter.failure_reason, letter.attempts, letter.generation
     );
-    Entry::new(letter.dead_lettered_at, "dead-lettered", detail).about(letter.dead_letter_id)
+    TimelineEntry::new(letter.dead_lettered_at, "dead-lettered", detail)
+        .about(letter.dead_letter_id)
 }
 
-fn schedule_run_entry(run: &ScheduleRun) -> Entry {
+fn schedule_run_entry(run: &ScheduleRun) -> TimelineEntry {
     let status = match run.status {
         0 => "succeeded".to_owned(),
         1 => "failed".to_owned(),
@@ -161,10 +169,10 @@ fn schedule_run_entry(run: &ScheduleRun) -> Entry {
     let error = error_suffix(run.error.as_deref());
 
     let detail = format!("run {} of the schedule {status}{error}", run.run_id);
-    Entry::new(run.fired_at, "schedule fired", detail).about(run.schedule_id)
+    TimelineEntry::new(run.fired_at, "schedule fired", detail).about(run.schedule_id)
 }
 
-fn schedule_entry(schedule: &Schedule) -> Entry {
+fn schedule_entry(schedule: &TracedSchedule) -> TimelineEntry {
     let paused = if schedule.status == 1 {
         ", but it is paused"
     } else {
@@ -172,24 +180,28 @@ fn schedule_entry(schedule: &Schedule) -> Entry {
     };
 
     let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
-    Entry::new(schedule.next_fire_at, "schedule fires", detail).about(schedule.schedule_id)
+    TimelineEntry::new(schedule.next_fire_at, "schedule fires", detail).about(schedule.schedule_id)
 }
 
-fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<Entry>) {
+fn add_receptor(receptor: &ReceptorRun, entries: &mut Vec<TimelineEntry>) {
     let name = &receptor.receptor_name;
     let error = error_suffix(receptor.error.as_deref());
     let detail = format!(
         "{name}, status {}, attempt {}{error}",
         receptor.status, receptor.attempts
     );
-    entries.push(Entry::new(receptor.started_at, "receptor started", detail));
+    entries.push(TimelineEntry::new(
+        receptor.started_at,
+        "receptor started",
+        detail,
+    ));
 
     if let Some(time) = receptor.completed_at {
-        entries.push(Entry::new(time, "receptor done", name));
+        entries.push(TimelineEntry::new(time, "receptor done", name));
     }
 }
 
-fn cursor_entry(cursor: &Cursor, event_id: Option<Uuid>) -> Entry {
+fn cursor_entry(cursor: &TracedCursor, event_id: Option<Uuid>) -> TimelineEntry {
     let position = match (cursor.last_event_id, event_id) {
         (None, _) => "hasn't applied any events from the stream",
         (Some(last), Some(event)) if last == event => "is at this event",
@@ -205,10 +217,10 @@ fn cursor_entry(cursor: &Cursor, event_id: Option<Uuid>) -> Entry {
     let error = error_suffix(cursor.error.as_deref());
 
     let detail = format!("{} {position}{rewinding}{error}", cursor.perspective_name);
-    Entry::new(cursor.processed_at, "projection moved", detail).about(cursor.last_event_id)
+    TimelineEntry::new(cursor.processed_at, "projection moved", detail).about(cursor.last_event_id)
 }
 
-fn operation_entry(item: &OperationItem) -> Entry {
+fn operation_entry(item: &OperationItem) -> TimelineEntry {
     let mut detail = format!(
         "{} {} by {}: {}",
         item.action, item.result, item.actor, item.reason
@@ -220,7 +232,7 @@ fn operation_entry(item: &OperationItem) -> Entry {
         detail.push_str(&format!(" ({message})"));
     }
 
-    Entry::new(item.started_at, "operator", detail).about(item.operation_id)
+    TimelineEntry::new(item.started_at, "operator", detail).about(item.operation_id)
 }
 
 /// A colon and the first line of the error, or nothing if there is none.
@@ -231,7 +243,7 @@ fn error_suffix(error: Option<&str>) -> String {
     }
 }
 
-fn add_work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
+fn add_work_row(row: &WorkRow, entries: &mut Vec<TimelineEntry>) {
     let queue = match (&row.destination, &row.handler_name, &row.perspective_name) {
         (Some(destination), _, _) => format!("outbox, to {destination}"),
         (None, Some(handler), _) => format!("inbox, for {handler}"),
@@ -244,10 +256,10 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
     } else {
         "queued"
     };
-    entries.push(Entry::new(row.created_at, label, queue.clone()).about(row.message_id));
+    entries.push(TimelineEntry::new(row.created_at, label, queue.clone()).about(row.message_id));
 
     if let Some(time) = row.lease_expiry {
-        entries.push(Entry::new(time, "lease ends", queue.clone()).about(row.instance_id));
+        entries.push(TimelineEntry::new(time, "lease ends", queue.clone()).about(row.instance_id));
     }
 
     if let Some(time) = row.scheduled_for {
@@ -256,7 +268,7 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
         } else {
             "not before"
         };
-        entries.push(Entry::new(time, label, queue.clone()).about(row.message_id));
+        entries.push(TimelineEntry::new(time, label, queue.clone()).about(row.message_id));
     }
 
     if let Some(time) = row.processed_at {
@@ -265,6 +277,6 @@ fn add_work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
         } else {
             "processed"
         };
-        entries.push(Entry::new(time, label, queue).about(row.message_id));
+        entries.push(TimelineEntry::new(time, label, queue).about(row.message_id));
     }
 }

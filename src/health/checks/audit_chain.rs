@@ -3,25 +3,25 @@
 //! Verifying the whole chain gets slower as it grows, so that is left to `audit verify`. The
 //! message names the range checked.
 
-use super::{Measure, Probe, Reading, ServiceCache};
-use crate::domain::audit_chain::{Break, Chain};
-use crate::domain::check::Value;
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use crate::domain::audit_chain::{AuditChain, AuditChainBreak};
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::operator::audit::{self, Record};
+use crate::store::operator::audit::{self, AuditRecord};
 
 /// How many of the latest records are verified.
 const TAIL: i32 = 200;
 const COMMAND: &str = "audit verify";
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "audit-chain",
-    measures: &[Measure::count("audit-chain", "", "0")],
-    prefetch: |tx, _| audit::ask_about_end(tx, TAIL),
+    measures: &[MeasureDefinition::count("audit-chain", "", "0")],
+    prefetch: |tx, _| audit::chain_end_queries(tx, TAIL),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let Some((head, records)) = audit::end(tx, TAIL).await? else {
         return Ok(broken("the head of the audit chain is missing".to_owned()));
     };
@@ -29,11 +29,11 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let before = (head.sequence - i64::from(TAIL)).max(0);
     let end = head.sequence;
     if head.last.unwrap_or(0) > end {
-        return Ok(broken_at(end + 1, Break::Head));
+        return Ok(broken_at(end + 1, AuditChainBreak::Head));
     }
 
     if let Err((sequence, kind)) =
-        follow(before, &records).and_then(|chain| chain.finish(end, &head.hash))
+        follow(before, &records).and_then(|chain| chain.verify_head(end, &head.hash))
     {
         return Ok(broken_at(sequence, kind));
     }
@@ -58,26 +58,26 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
 }
 
 /// Verifies the records that follow record `before`, trusting the chain up to that point.
-fn follow(before: i64, records: &[Record]) -> Result<Chain, (i64, Break)> {
+fn follow(before: i64, records: &[AuditRecord]) -> Result<AuditChain, (i64, AuditChainBreak)> {
     let mut chain = match records.first() {
-        Some(first) if before > 0 => Chain::after(before, &first.previous_hash),
-        _ => Chain::default(),
+        Some(first) if before > 0 => AuditChain::after(before, &first.previous_hash),
+        _ => AuditChain::default(),
     };
     for record in records {
-        chain.follow(&record.link())?;
+        chain.verify_next(&record.link())?;
     }
     Ok(chain)
 }
 
-fn intact(message: String) -> Reading {
-    Reading::new([Value::Known(0.0)], message, COMMAND)
+fn intact(message: String) -> CheckReading {
+    CheckReading::new([MeasuredValue::Known(0.0)], message, COMMAND)
 }
 
-fn broken_at(sequence: i64, kind: Break) -> Reading {
+fn broken_at(sequence: i64, kind: AuditChainBreak) -> CheckReading {
     broken(format!("broken at entry {sequence}: {kind}"))
 }
 
-fn broken(message: String) -> Reading {
-    Reading::new([Value::Known(1.0)], message, COMMAND)
+fn broken(message: String) -> CheckReading {
+    CheckReading::new([MeasuredValue::Known(1.0)], message, COMMAND)
         .with_advice("the audit log was tampered with", None)
 }

@@ -1,20 +1,20 @@
 //! Rows that wait: to be claimed, for their next try, or for their time.
 
-use super::{Measure, Probe, Reading, ServiceCache};
-use crate::domain::check::Value;
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use crate::domain::check::MeasuredValue;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "backlog",
-    measures: &[Measure::count("backlog", "10000", "100000")],
-    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    measures: &[MeasureDefinition::count("backlog", "10000", "100000")],
+    prefetch: |tx, options| overview::states_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let states = cache.states(tx).await?;
     let count =
         |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
@@ -25,5 +25,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
     let need = format!("{backlog} messages are waiting");
-    Ok(Reading::new([Value::count(backlog)], message, "overview").with_advice(need, Some("watch")))
+    Ok(
+        CheckReading::new([MeasuredValue::count(backlog)], message, "overview")
+            .with_advice(need, Some("watch")),
+    )
 }

@@ -1,31 +1,31 @@
 //! Blocked streams, and how many of them will never move by themselves.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
-use crate::domain::check::Value;
-use crate::domain::diagnosis::{Circumstances, Survey, SurveyScope, cause};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::domain::check::MeasuredValue;
+use crate::domain::diagnosis::{LaneSurvey, ServiceCircumstances, SurveyScope, cause};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, BlockedLanes};
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "blocked-streams",
     // Every retry blocks its stream for some minutes, so a few blocked streams are normal.
     measures: &[
-        Measure::count("blocked-streams", "100", "1000"),
-        Measure::count("stalled-streams", "0", "10"),
+        MeasureDefinition::count("blocked-streams", "100", "1000"),
+        MeasureDefinition::count("stalled-streams", "0", "10"),
     ],
     prefetch: |tx, options| {
-        let mut queries = Vec::from(overview::ask(tx, options.min_attempts));
-        queries.extend(streams::ask_circumstances(tx));
-        queries.push(streams::ask_large_tables());
+        let mut queries = Vec::from(overview::states_queries(tx, options.min_attempts));
+        queries.extend(streams::circumstances_queries(tx));
+        queries.push(streams::large_tables_query());
         queries
     },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let circumstances = cache.circumstances(tx).await?.clone();
     let found = cache.streams(tx).await?;
     let survey = found.survey();
@@ -33,9 +33,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
 
     let counts = [streams.all, streams.stuck];
     let values = if survey.partial || streams.more {
-        counts.map(Value::at_least)
+        counts.map(MeasuredValue::at_least)
     } else {
-        counts.map(Value::count)
+        counts.map(MeasuredValue::count)
     };
 
     let mut message = survey.sentence(circumstances.standstill(), SurveyScope::All);
@@ -44,11 +44,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     }
 
     let command = match survey {
-        Survey { partial: true, .. } => "stream blocked --scan-limit 30s",
-        Survey { stalled: 1.., .. } => "stream blocked --stalled",
+        LaneSurvey { partial: true, .. } => "stream blocked --scan-limit 30s",
+        LaneSurvey { stalled: 1.., .. } => "stream blocked --stalled",
         _ => "stream blocked",
     };
-    let reading = Reading::new(values, message, command);
+    let reading = CheckReading::new(values, message, command);
     if survey.lanes == 0 {
         return Ok(reading);
     }
@@ -70,7 +70,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
 /// How many messages wait behind the stuck heads. `None` unless all of them were counted.
 fn stuck_followers(
     found: &BlockedLanes,
-    circumstances: &Circumstances,
+    circumstances: &ServiceCircumstances,
     stuck_heads: i64,
 ) -> Option<i64> {
     let mut heads = 0;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::{Measure, Probe, Reading, ServiceCache, counted, saga_reading};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
 use crate::error::Result;
 use crate::invocation::suggest::quote;
 use crate::store::ReadTx;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "compensation-failed",
-    measures: &[Measure::count("compensation-failed", "", "0")],
+    measures: &[MeasureDefinition::count("compensation-failed", "", "0")],
     prefetch: |_, _| Vec::new(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -17,7 +17,7 @@ pub(in crate::health) const CHECK: Probe = Probe {
 /// The most sagas to list by name. An alert read on a phone has no room for more.
 const MAX_NAMED: usize = 10;
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let sagas = cache.sagas(tx).await?;
     let total = sagas.failed.len();
     let count = i64::try_from(total).unwrap_or(i64::MAX);

@@ -1,17 +1,17 @@
 //! Dead letters that await a decision.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::duration;
-use crate::domain::check::Value;
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::totals;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "dead-letters",
-    measures: &[Measure::count("dead-letters", "0", "100")],
+    measures: &[MeasureDefinition::count("dead-letters", "0", "100")],
     prefetch: |tx, options| {
-        vec![totals::ask(
+        vec![totals::count_query(
             tx,
             options.new_within,
             options.dead_letters_by_hour,
@@ -20,7 +20,7 @@ pub(in crate::health) const CHECK: Probe = Probe {
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let mut command = "dlq list --status undecided".to_owned();
     let mut since = String::new();
     if let Some(within) = cache.options.new_within {
@@ -32,7 +32,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let totals = cache.dead_letters(tx).await?;
     let count = totals.undecided();
     let letters = counted(count, "undecided dead letter", "undecided dead letters");
-    let reading = Reading::new([Value::count(count)], format!("{letters}{since}"), command);
+    let reading = CheckReading::new(
+        [MeasuredValue::count(count)],
+        format!("{letters}{since}"),
+        command,
+    );
 
     Ok(match totals.needing_decision() {
         0 => reading,

@@ -1,29 +1,29 @@
 //! Partly done operations that no process is working on.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
-use crate::domain::check::Value;
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "interrupted-operations",
-    measures: &[Measure::count("interrupted-operations", "0", "")],
-    prefetch: |tx, _| vec![checks::ask_interrupted(tx)],
+    measures: &[MeasureDefinition::count("interrupted-operations", "0", "")],
+    prefetch: |tx, _| vec![checks::interrupted_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let found = checks::interrupted(tx).await?;
     let count = i64::try_from(found.len()).unwrap_or(i64::MAX);
-    let values = [Value::count(count)];
+    let values = [MeasuredValue::count(count)];
     let Some(last) = found.first() else {
         // There are usually none, so only say so if this check was requested by name.
         if !cache.options.named {
-            return Ok(Reading::nothing());
+            return Ok(CheckReading::omitted());
         }
         let message = "no interrupted operations".to_owned();
-        return Ok(Reading::new(values, message, "operation list"));
+        return Ok(CheckReading::new(values, message, "operation list"));
     };
 
     let since = last.last_at.ago(tx.now());
@@ -39,5 +39,5 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             "operation list".to_owned(),
         )
     };
-    Ok(Reading::new(values, message.clone(), command).with_advice(message, None))
+    Ok(CheckReading::new(values, message.clone(), command).with_advice(message, None))
 }

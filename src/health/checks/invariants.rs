@@ -1,41 +1,41 @@
 //! Invariant violations, as recorded by `invariant check`. Their queries can be slow, so they are
 //! not run here.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::base::instant::Instant;
-use crate::domain::check::Value;
-use crate::domain::invariant::{Invariant, Query, Severity, Verdict};
+use crate::domain::check::MeasuredValue;
+use crate::domain::invariant::{Invariant, InvariantQuery, InvariantSeverity, InvariantVerdict};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::findings::{self, LastCheck};
 use crate::store::service::health::invariants;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "invariants",
     // Stale results prove nothing. The limit is 25 hours so that a nightly job has time to finish.
     measures: &[
-        Measure::count("invariants", "0", ""),
-        Measure::count("invariants-critical", "", "0"),
-        Measure::age("invariants-checked", "90000", ""),
+        MeasureDefinition::count("invariants", "0", ""),
+        MeasureDefinition::count("invariants-critical", "", "0"),
+        MeasureDefinition::age("invariants-checked", "90000", ""),
     ],
-    prefetch: |tx, _| vec![findings::ask_last_checks(tx)],
+    prefetch: |tx, _| vec![findings::last_checks_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     tx.capabilities().require_findings()?;
     let checks = findings::last_checks(tx).await?;
 
     // Don't report UNKNOWN forever to people who do not use invariants.
     if checks.is_empty() && !cache.options.named {
-        return Ok(Reading::nothing());
+        return Ok(CheckReading::omitted());
     }
 
     let mut coverage = InvariantCoverage::default();
     for invariant in cache.invariants()? {
         let applies = match invariant.query {
-            Query::BuiltIn(built_in) => invariants::applies(built_in, tx.capabilities()),
-            Query::Configured(_) => true,
+            InvariantQuery::BuiltIn(built_in) => invariants::applies(built_in, tx.capabilities()),
+            InvariantQuery::Configured(_) => true,
         };
         if applies {
             let last_check = checks
@@ -51,14 +51,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
 
     // An unchecked invariant may be violated too, so the count is then a lower bound.
     let open_findings = if coverage.is_complete() {
-        Value::count(open)
+        MeasuredValue::count(open)
     } else {
-        Value::at_least(open)
+        MeasuredValue::at_least(open)
     };
     let critical_findings = if coverage.misses_critical {
-        Value::at_least(critical)
+        MeasuredValue::at_least(critical)
     } else {
-        Value::count(critical)
+        MeasuredValue::count(critical)
     };
     let values = [open_findings, critical_findings, coverage.age(now)];
     let message = format!(
@@ -74,11 +74,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             "invariant findings are open",
         );
         return Ok(
-            Reading::new(values, message, "finding list --state open").with_advice(need, None)
+            CheckReading::new(values, message, "finding list --state open").with_advice(need, None),
         );
     }
 
-    let reading = Reading::new(values, message, "invariant check");
+    let reading = CheckReading::new(values, message, "invariant check");
     if coverage.is_complete() {
         Ok(reading.with_advice("the invariants have not been checked recently", None))
     } else {
@@ -99,14 +99,14 @@ struct InvariantCoverage {
 
 impl InvariantCoverage {
     fn add(&mut self, invariant: &Invariant, last_check: Option<&LastCheck>) {
-        let is_critical = invariant.severity == Severity::Critical;
+        let is_critical = invariant.severity == InvariantSeverity::Critical;
         let Some(check) = last_check else {
             self.never_checked += 1;
             self.misses_critical |= is_critical;
             return;
         };
 
-        if check.verdict == Verdict::Unknown.name() {
+        if check.verdict == InvariantVerdict::Unknown.name() {
             self.unknown += 1;
             self.misses_critical |= is_critical;
         }
@@ -123,10 +123,10 @@ impl InvariantCoverage {
     }
 
     /// The age of the oldest check in whole seconds.
-    fn age(&self, now: Instant) -> Value {
+    fn age(&self, now: Instant) -> MeasuredValue {
         match self.oldest_check.and_then(|oldest| now.since(oldest)) {
-            Some(age) => Value::Known(age.as_secs_f64().floor()),
-            None => Value::Unknown,
+            Some(age) => MeasuredValue::Known(age.as_secs_f64().floor()),
+            None => MeasuredValue::Unknown,
         }
     }
 

@@ -2,18 +2,20 @@
 //!
 //! `check` and `metrics` leave this out by default, because only C# can clear an abandoned saga.
 
-use super::{CheckOptions, Measure, Probe, Reading, SagaCounts, ServiceCache, counted};
-use crate::domain::check::Value;
+use super::{
+    CheckOptions, CheckReading, HealthCheck, MeasureDefinition, SagaCounts, ServiceCache, counted,
+};
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::sagas::library;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "library-sagas",
-    measures: &[Measure::count("library-sagas", "0", "100")],
+    measures: &[MeasureDefinition::count("library-sagas", "0", "100")],
     prefetch: |tx, options| {
         if is_wanted(options) {
-            vec![library::ask_read_models(tx)]
+            vec![library::read_models_query(tx)]
         } else {
             Vec::new()
         }
@@ -27,15 +29,15 @@ fn is_wanted(options: &CheckOptions) -> bool {
     options.named || (options.for_people && options.library_sagas)
 }
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let options = &cache.options;
     if !is_wanted(options) {
-        return Ok(Reading::nothing());
+        return Ok(CheckReading::omitted());
     }
 
     if !options.library_sagas {
-        return Ok(Reading::new(
-            [Value::Unknown],
+        return Ok(CheckReading::new(
+            [MeasuredValue::Unknown],
             "not checked, because library_sagas is off".to_owned(),
             "config show",
         ));
@@ -45,11 +47,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let timeout = if options.named {
         None
     } else {
-        Some(library::QUICK)
+        Some(library::QUICK_TIMEOUT)
     };
     let found = library::definitions(tx, configured, timeout).await??;
     if found.definitions.is_empty() && !options.named {
-        return Ok(Reading::nothing());
+        return Ok(CheckReading::omitted());
     }
 
     let sagas = SagaCounts::count(tx, &found.definitions).await?;
@@ -63,12 +65,16 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         _ => None,
     };
     let reading = match sagas.unread.first().or(unreadable.as_ref()) {
-        Some(reason) => Reading::new(
-            [Value::at_least(sagas.stuck)],
+        Some(reason) => CheckReading::new(
+            [MeasuredValue::at_least(sagas.stuck)],
             format!("at least {message} ({reason})"),
             COMMAND,
         ),
-        None => Reading::new([Value::count(sagas.stuck)], message.clone(), COMMAND),
+        None => CheckReading::new(
+            [MeasuredValue::count(sagas.stuck)],
+            message.clone(),
+            COMMAND,
+        ),
     };
 
     Ok(if sagas.stuck == 0 {

@@ -23,14 +23,14 @@ use std::pin::Pin;
 
 use super::cache::{CheckOptions, SagaCounts, ServiceCache};
 use crate::base::text::counted;
-use crate::domain::check::{Unit, Value};
-use crate::domain::diagnosis::Problem;
+use crate::domain::check::{MeasuredValue, MeasurementUnit};
+use crate::domain::diagnosis::HealthProblem;
 use crate::error::Result;
-use crate::store::service::partial_reads::Part;
+use crate::store::service::partial_reads::TablePart;
 use crate::store::{ReadTx, Statement};
 
 /// Every check, in the order in which they are run and shown.
-pub const PROBES: &[Probe] = &[
+pub const CHECKS: &[HealthCheck] = &[
     standby::CHECK,
     dead_letters::CHECK,
     oldest::CHECK,
@@ -56,46 +56,46 @@ pub const PROBES: &[Probe] = &[
 ];
 
 /// The definition of one check.
-pub struct Probe {
+pub struct HealthCheck {
     pub name: &'static str,
     /// The numbers it measures, the main one first.
-    pub measures: &'static [Measure],
+    pub measures: &'static [MeasureDefinition],
     /// The queries it will run, so that those of all checks can be sent together.
     pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Statement>,
     /// Returns one value per measure, in the same order.
     pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> CheckFuture<'l>,
 }
 
-impl Probe {
+impl HealthCheck {
     /// The part of a very large table that the check may read instead of the whole. Its numbers are
     /// then lower bounds.
-    pub fn part(&self) -> Option<Part> {
+    pub fn part(&self) -> Option<TablePart> {
         match self.name {
-            "dead-letters" => Some(Part::DeadLetters),
-            "oldest" | "poison" | "blocked-streams" | "backlog" => Some(Part::Outbox),
+            "dead-letters" => Some(TablePart::DeadLetters),
+            "oldest" | "poison" | "blocked-streams" | "backlog" => Some(TablePart::Outbox),
             _ => None,
         }
     }
 }
 
-pub type CheckFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
+pub type CheckFuture<'l> = Pin<Box<dyn Future<Output = Result<CheckReading>> + 'l>>;
 
 /// A number that a check measures.
-pub struct Measure {
+pub struct MeasureDefinition {
     /// The label in performance data.
     pub label: &'static str,
-    pub unit: Unit,
+    pub unit: MeasurementUnit,
     /// The default range outside of which the state is WARNING. Empty means never.
     pub warning: &'static str,
     /// The same for CRITICAL.
     pub critical: &'static str,
 }
 
-impl Measure {
+impl MeasureDefinition {
     const fn count(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
         Self {
             label,
-            unit: Unit::Count,
+            unit: MeasurementUnit::Count,
             warning,
             critical,
         }
@@ -104,7 +104,7 @@ impl Measure {
     const fn age(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
         Self {
             label,
-            unit: Unit::Age,
+            unit: MeasurementUnit::Age,
             warning,
             critical,
         }
@@ -112,19 +112,19 @@ impl Measure {
 }
 
 /// The result of a check, before thresholds are applied.
-pub struct Reading {
+pub struct CheckReading {
     /// Empty if there is nothing to judge, which omits the check from the report.
-    pub values: Vec<Value>,
+    pub values: Vec<MeasuredValue>,
     pub message: String,
     /// A command that shows or fixes the problem, without the program name.
     pub command: String,
     /// What needs attention if the state is not OK.
-    pub need: Option<Need>,
+    pub advice: Option<CheckAdvice>,
 }
 
 /// A short description of what needs attention, and the command to start with.
 #[derive(Clone, Debug)]
-pub struct Need {
+pub struct CheckAdvice {
     /// `2 streams are stuck`.
     pub text: String,
     /// Without whizbang's name.
@@ -133,31 +133,35 @@ pub struct Need {
     pub remedy: Option<String>,
 }
 
-impl Reading {
+impl CheckReading {
     /// The result for a feature that is not in use.
-    fn nothing() -> Self {
+    fn omitted() -> Self {
         Self {
             values: Vec::new(),
             message: String::new(),
             command: String::new(),
-            need: None,
+            advice: None,
         }
     }
 
-    fn new(values: impl Into<Vec<Value>>, message: String, command: impl Into<String>) -> Self {
+    fn new(
+        values: impl Into<Vec<MeasuredValue>>,
+        message: String,
+        command: impl Into<String>,
+    ) -> Self {
         Self {
             values: values.into(),
             message,
             command: command.into(),
-            need: None,
+            advice: None,
         }
     }
 
-    fn of_problem(values: impl Into<Vec<Value>>, problem: Problem) -> Self {
+    fn from_problem(values: impl Into<Vec<MeasuredValue>>, problem: HealthProblem) -> Self {
         let remedy = Some(format!("{}. {}.", problem.detail, problem.remedy));
         let reading = Self::new(values, problem.to_string(), &problem.command);
         Self {
-            need: Some(Need {
+            advice: Some(CheckAdvice {
                 text: problem.summary,
                 command: problem.command,
                 remedy,
@@ -170,7 +174,7 @@ impl Reading {
     fn with_advice(self, text: impl Into<String>, command: Option<&str>) -> Self {
         let command = command.unwrap_or(&self.command).to_owned();
         Self {
-            need: Some(Need {
+            advice: Some(CheckAdvice {
                 text: text.into(),
                 command,
                 remedy: None,
@@ -181,18 +185,18 @@ impl Reading {
 }
 
 /// Reports a count of sagas, as a lower bound if some could not be read.
-fn saga_reading(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
+fn saga_reading(sagas: &SagaCounts, count: i64, message: String, command: String) -> CheckReading {
     match sagas.unread.first() {
-        _ if sagas.kinds == 0 => Reading::new(
-            [Value::count(0)],
+        _ if sagas.kinds == 0 => CheckReading::new(
+            [MeasuredValue::count(0)],
             "no sagas are configured".to_owned(),
             "config show",
         ),
-        Some(reason) => Reading::new(
-            [Value::at_least(count)],
+        Some(reason) => CheckReading::new(
+            [MeasuredValue::at_least(count)],
             format!("at least {message} ({reason})"),
             command,
         ),
-        None => Reading::new([Value::count(count)], message, command),
+        None => CheckReading::new([MeasuredValue::count(count)], message, command),
     }
 }

@@ -1,31 +1,31 @@
 //! The age of the oldest claimable row.
 
-use super::{Measure, Probe, Reading, ServiceCache};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
 use crate::base::duration::{coarse, exact};
-use crate::domain::check::Value;
+use crate::domain::check::MeasuredValue;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "oldest",
-    measures: &[Measure::age("oldest", "300", "1800")],
-    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    measures: &[MeasureDefinition::age("oldest", "300", "1800")],
+    prefetch: |tx, options| overview::states_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
 const COMMAND: &str = "overview";
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
     let states = cache.states(tx).await?;
     let waiting = states
         .iter()
         .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
     let Some((since, table)) = waiting.min() else {
-        return Ok(Reading::new(
-            [Value::Known(0.0)],
+        return Ok(CheckReading::new(
+            [MeasuredValue::Known(0.0)],
             "no rows are waiting".to_owned(),
             COMMAND,
         ));
@@ -35,9 +35,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
 
     // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
     let value = match age {
-        Some(age) => Value::Known(age.as_secs_f64().floor()),
-        None if since < now => Value::Unknown,
-        None => Value::Known(0.0),
+        Some(age) => MeasuredValue::Known(age.as_secs_f64().floor()),
+        None if since < now => MeasuredValue::Unknown,
+        None => MeasuredValue::Known(0.0),
     };
     let message = match age {
         Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
@@ -53,5 +53,5 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let need = format!("{queue} messages have waited {waited}");
     let explain = format!("stream blocked --oldest --table {}", table.name());
 
-    Ok(Reading::new([value], message, COMMAND).with_advice(need, Some(&explain)))
+    Ok(CheckReading::new([value], message, COMMAND).with_advice(need, Some(&explain)))
 }

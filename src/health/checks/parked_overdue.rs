@@ -1,19 +1,19 @@
 //! Rows that whizbang parked, whose time has passed, and that are still unclaimed.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
-use crate::domain::check::Value;
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "parked-overdue",
-    measures: &[Measure::count("parked-overdue", "0", "100")],
-    prefetch: |tx, _| vec![checks::ask_parked_overdue(tx)],
+    measures: &[MeasureDefinition::count("parked-overdue", "0", "100")],
+    prefetch: |tx, _| vec![checks::parked_overdue_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
     let found = checks::parked_overdue(tx).await?;
 
@@ -35,5 +35,8 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         "parked message is overdue",
         "parked messages are overdue",
     );
-    Ok(Reading::new([Value::count(found.rows)], message, command).with_advice(need, None))
+    Ok(
+        CheckReading::new([MeasuredValue::count(found.rows)], message, command)
+            .with_advice(need, None),
+    )
 }

@@ -1,22 +1,22 @@
 //! Operations that await approval, and those that recently bypassed it.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
-use crate::domain::check::Value;
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::checks;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "pending-approvals",
     measures: &[
-        Measure::count("pending-approvals", "0", ""),
-        Measure::count("broken-glass", "0", ""),
+        MeasureDefinition::count("pending-approvals", "0", ""),
+        MeasureDefinition::count("broken-glass", "0", ""),
     ],
-    prefetch: |tx, _| vec![checks::ask_approvals(tx)],
+    prefetch: |tx, _| vec![checks::approvals_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<CheckReading> {
     let now = tx.now();
     let found = checks::approvals(tx).await?;
 
@@ -57,6 +57,6 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         ),
     };
 
-    let values = [found.waiting, found.broken].map(Value::count);
-    Ok(Reading::new(values, message, command).with_advice(need, None))
+    let values = [found.waiting, found.broken].map(MeasuredValue::count);
+    Ok(CheckReading::new(values, message, command).with_advice(need, None))
 }

@@ -1,20 +1,20 @@
 //! Poison candidates of the three work tables.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::check::Value;
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::work_rows::overview;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "poison",
-    measures: &[Measure::count("poison", "0", "100")],
-    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    measures: &[MeasureDefinition::count("poison", "0", "100")],
+    prefetch: |tx, options| overview::states_queries(tx, options.min_attempts).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let min_attempts = cache.options.min_attempts;
     let states = cache.states(tx).await?;
     let count = states.values().map(|counts| counts.poison).sum();
@@ -27,5 +27,5 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     };
     let need = counted(count, "message keeps failing", "messages keep failing");
 
-    Ok(Reading::new([Value::count(count)], message, command).with_advice(need, None))
+    Ok(CheckReading::new([MeasuredValue::count(count)], message, command).with_advice(need, None))
 }

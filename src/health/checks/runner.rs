@@ -1,31 +1,31 @@
 //! Whether a runner is alive, once one has registered.
 
-use super::{Measure, Probe, Reading, ServiceCache};
-use crate::domain::check::Value;
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache};
+use crate::domain::check::MeasuredValue;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::operator::requests;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "runner",
     // Waiting requests have no threshold, because they are normal for a runner that cron starts.
     measures: &[
-        Measure::count("runner", "1:", ""),
-        Measure::count("requests-waiting", "", ""),
+        MeasureDefinition::count("runner", "1:", ""),
+        MeasureDefinition::count("requests-waiting", "", ""),
     ],
-    prefetch: |tx, _| vec![requests::ask_runners(tx)],
+    prefetch: |tx, _| vec![requests::runners_query(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let runners = requests::runners(tx).await?;
     if runners.seen_at.is_none() && !cache.options.named {
-        return Ok(Reading::nothing());
+        return Ok(CheckReading::omitted());
     }
 
     let message = runners.sentence(tx.now());
-    let reading = Reading::new(
-        [runners.alive, runners.waiting].map(Value::count),
+    let reading = CheckReading::new(
+        [runners.alive, runners.waiting].map(MeasuredValue::count),
         message.clone(),
         "doctor",
     );

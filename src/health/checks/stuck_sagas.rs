@@ -1,18 +1,18 @@
 //! Sagas that do not finish.
 
-use super::{Measure, Probe, Reading, ServiceCache, counted, saga_reading};
+use super::{CheckReading, HealthCheck, MeasureDefinition, ServiceCache, counted, saga_reading};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::sagas::library;
 
-pub(in crate::health) const CHECK: Probe = Probe {
+pub(in crate::health) const CHECK: HealthCheck = HealthCheck {
     name: "stuck-sagas",
-    measures: &[Measure::count("stuck-sagas", "0", "100")],
+    measures: &[MeasureDefinition::count("stuck-sagas", "0", "100")],
     prefetch: |_, _| Vec::new(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
-async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<CheckReading> {
     let lists_library = cache.options.library_sagas;
     let sagas = cache.sagas(tx).await?;
     let message = counted(sagas.stuck, "saga is stuck", "sagas are stuck");

@@ -7,20 +7,20 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::column::{Column, Field, Fields};
+use super::column::{Column, Field, FieldList};
 use crate::base::instant::Instant;
 
 /// Nested rows inside a cell, with their columns.
 #[derive(Clone, Debug)]
-pub struct Rows {
+pub struct NestedRows {
     pub(super) columns: Vec<Column>,
     pub(super) rows: Vec<Vec<Cell>>,
 }
 
-impl Rows {
+impl NestedRows {
     /// Computes the cells of nested rows. `fields` are those that were given to
     /// [`Column::nested`].
-    pub fn of<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
+    pub fn new<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
         let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
         Self {
             columns: fields.columns(),
@@ -32,11 +32,11 @@ impl Rows {
 /// A status word with a time. Machine formats print only the word, because they have a separate
 /// time column.
 #[derive(Clone, Copy, Debug)]
-pub struct WordAt {
+pub struct TimedStatus {
     /// In machine formats: `held-until-deploy`.
     pub word: &'static str,
     /// In a table: `held until deploy`.
-    pub shown: &'static str,
+    pub label: &'static str,
     /// Shown after the word in a table. A past time is shown as `now`.
     pub at: Option<Instant>,
 }
@@ -61,12 +61,12 @@ pub enum Cell {
     Json(Value),
     /// Stored JSON, verbatim.
     Raw(Box<RawValue>),
-    WordAt(WordAt),
+    TimedStatus(TimedStatus),
     /// Several short texts.
     List(Vec<String>),
     /// A bar, as a fraction of the full width. Only tables draw it.
     Bar(f64),
-    Rows(Rows),
+    Rows(NestedRows),
 }
 
 impl Cell {
@@ -144,9 +144,9 @@ impl From<Box<RawValue>> for Cell {
     }
 }
 
-impl From<WordAt> for Cell {
-    fn from(word: WordAt) -> Self {
-        Self::WordAt(word)
+impl From<TimedStatus> for Cell {
+    fn from(word: TimedStatus) -> Self {
+        Self::TimedStatus(word)
     }
 }
 
@@ -156,8 +156,8 @@ impl From<Vec<String>> for Cell {
     }
 }
 
-impl From<Rows> for Cell {
-    fn from(rows: Rows) -> Self {
+impl From<NestedRows> for Cell {
+    fn from(rows: NestedRows) -> Self {
         Self::Rows(rows)
     }
 }

@@ -1,6 +1,6 @@
 //! Cells as text for people, in tables and in Markdown.
 
-use super::cell::{Cell, WordAt};
+use super::cell::{Cell, TimedStatus};
 use super::column::Column;
 use super::fit::{short_error, short_type};
 use super::json;
@@ -45,7 +45,7 @@ pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String 
         Cell::Id(id) => id.to_string(),
         Cell::Json(value) => escape_terminal(&value.to_string()).into_owned(),
         Cell::Raw(value) => escape_terminal(value.get()).into_owned(),
-        Cell::WordAt(status) => format_status(*status, layout),
+        Cell::TimedStatus(status) => format_status(*status, layout),
         Cell::Rows(_) => escape_terminal(&json::plain(cell)).into_owned(),
     }
 }
@@ -63,11 +63,11 @@ fn format_time(time: Instant, layout: &Layout) -> String {
 }
 
 /// Formats a status with its time, such as `service in 5m`, `service now` or `held`.
-fn format_status(status: WordAt, layout: &Layout) -> String {
+fn format_status(status: TimedStatus, layout: &Layout) -> String {
     match status.at {
-        None => status.shown.to_owned(),
-        Some(at) if at <= layout.now => format!("{} now", status.shown),
-        Some(at) => format!("{} {}", status.shown, format_time(at, layout)),
+        None => status.label.to_owned(),
+        Some(at) if at <= layout.now => format!("{} now", status.label),
+        Some(at) => format!("{} {}", status.label, format_time(at, layout)),
     }
 }
 

@@ -31,14 +31,14 @@ pub struct Column {
     /// Holds future times. Tables show infinity as `never`.
     pub is_future_time: bool,
     /// Drawn in tables only (bars); machine formats leave it out.
-    pub drawn: bool,
+    pub table_only: bool,
     /// Present only when a read covers several services.
     pub per_service: bool,
     /// `-o ids` prints only rows that have one of these values. Empty means all rows.
     pub id_filter: &'static [&'static str],
     /// The columns of the rows that a cell of this column holds.
-    nested: Option<&'static dyn Fields>,
-    pub(super) lookup: Option<Lookup>,
+    nested: Option<&'static dyn FieldList>,
+    pub(super) lookup: Option<ColumnLookup>,
 }
 
 impl Column {
@@ -56,7 +56,7 @@ impl Column {
             priority: ColumnPriority::High,
             is_type_name: false,
             is_future_time: false,
-            drawn: false,
+            table_only: false,
             per_service: false,
             id_filter: &[],
             nested: None,
@@ -65,7 +65,11 @@ impl Column {
     }
 
     /// A column whose cells are rows themselves.
-    pub const fn nested(key: &'static str, doc: &'static str, fields: &'static dyn Fields) -> Self {
+    pub const fn nested(
+        key: &'static str,
+        doc: &'static str,
+        fields: &'static dyn FieldList,
+    ) -> Self {
         Self {
             nested: Some(fields),
             ..Self::new(key, doc)
@@ -74,17 +78,17 @@ impl Column {
 
     /// The columns of the rows inside its cells. Empty for a column of plain values.
     pub fn nested_columns(&self) -> Vec<Column> {
-        self.nested.map(Fields::columns).unwrap_or_default()
+        self.nested.map(FieldList::columns).unwrap_or_default()
     }
 
     /// Completes the column with the function that takes its cell from a row.
-    pub const fn shows<R>(self, cell: fn(&R) -> Cell) -> Field<R> {
+    pub const fn with_cell<R>(self, cell: fn(&R) -> Cell) -> Field<R> {
         Field { column: self, cell }
     }
 
     /// Declares that the column's cells need an extra lookup.
     #[must_use]
-    pub const fn needs(self, lookup: Lookup) -> Self {
+    pub const fn requires_lookup(self, lookup: ColumnLookup) -> Self {
         Self {
             lookup: Some(lookup),
             ..self
@@ -100,7 +104,7 @@ impl Column {
     }
 
     #[must_use]
-    pub const fn labelled(self, label: &'static str) -> Self {
+    pub const fn with_label(self, label: &'static str) -> Self {
         Self {
             label: Some(label),
             ..self
@@ -109,7 +113,7 @@ impl Column {
 
     /// Puts the field first in a record.
     #[must_use]
-    pub const fn lead(self) -> Self {
+    pub const fn leading(self) -> Self {
         Self {
             is_leading: true,
             ..self
@@ -119,7 +123,7 @@ impl Column {
     /// Makes the text the first line of a record, without a label.
     #[must_use]
     pub const fn headline(self) -> Self {
-        self.lead().labelled("")
+        self.leading().with_label("")
     }
 
     /// The label in a record: `Stream ID` for `stream_id`.
@@ -152,7 +156,7 @@ impl Column {
 
     /// Shows the column in tables only with `--wide`, or if `--columns` names it.
     #[must_use]
-    pub const fn wide(self) -> Self {
+    pub const fn wide_only(self) -> Self {
         Self {
             is_wide_only: true,
             ..self
@@ -160,7 +164,7 @@ impl Column {
     }
 
     #[must_use]
-    pub const fn right(self) -> Self {
+    pub const fn align_right(self) -> Self {
         Self {
             is_right_aligned: true,
             ..self
@@ -169,7 +173,7 @@ impl Column {
 
     /// Never truncates the text. Use this for explanations.
     #[must_use]
-    pub const fn whole(self) -> Self {
+    pub const fn no_truncate(self) -> Self {
         Self {
             is_untruncated: true,
             ..self
@@ -179,7 +183,7 @@ impl Column {
     /// Moves the text to one line below its row if it does not fit. Use this for errors, whose
     /// first words matter most.
     #[must_use]
-    pub const fn below(self) -> Self {
+    pub const fn overflow_below(self) -> Self {
         Self {
             overflows_below: true,
             ..self
@@ -188,7 +192,7 @@ impl Column {
 
     /// Marks future times, so that tables show infinity as `never`.
     #[must_use]
-    pub const fn ahead(self) -> Self {
+    pub const fn future_time(self) -> Self {
         Self {
             is_future_time: true,
             ..self
@@ -197,7 +201,7 @@ impl Column {
 
     /// Drops this column first when the table does not fit.
     #[must_use]
-    pub const fn spare(self) -> Self {
+    pub const fn low_priority(self) -> Self {
         Self {
             priority: ColumnPriority::Low,
             ..self
@@ -206,7 +210,7 @@ impl Column {
 
     /// Drops this column after those of low priority when the table does not fit.
     #[must_use]
-    pub const fn spare_last(self) -> Self {
+    pub const fn medium_priority(self) -> Self {
         Self {
             priority: ColumnPriority::Medium,
             ..self
@@ -215,7 +219,7 @@ impl Column {
 
     /// Hides the .NET namespace on a terminal.
     #[must_use]
-    pub const fn type_name(self) -> Self {
+    pub const fn strip_namespace(self) -> Self {
         Self {
             is_type_name: true,
             ..self
@@ -225,7 +229,7 @@ impl Column {
     /// Restricts `-o ids` to rows with one of these values, because the next command will act on
     /// those ids.
     #[must_use]
-    pub const fn ids_of(self, values: &'static [&'static str]) -> Self {
+    pub const fn ids_only_for(self, values: &'static [&'static str]) -> Self {
         Self {
             id_filter: values,
             ..self
@@ -234,9 +238,9 @@ impl Column {
 
     /// Leaves the column out of machine formats. Use this for bars.
     #[must_use]
-    pub const fn drawn(self) -> Self {
+    pub const fn table_only(self) -> Self {
         Self {
-            drawn: true,
+            table_only: true,
             ..self
         }
     }
@@ -256,7 +260,7 @@ pub enum ColumnPriority {
 
 /// Data that costs an extra query, so it is fetched only when a column that is shown needs it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lookup {
+pub enum ColumnLookup {
     Verdict,
     Tenant,
     ReplayPlan,
@@ -284,11 +288,11 @@ impl<R> fmt::Debug for Field<R> {
 }
 
 /// A list of fields, whatever the type of their rows.
-pub trait Fields: fmt::Debug + Sync {
+pub trait FieldList: fmt::Debug + Sync {
     fn columns(&self) -> Vec<Column>;
 }
 
-impl<R> Fields for &[Field<R>] {
+impl<R> FieldList for &[Field<R>] {
     fn columns(&self) -> Vec<Column> {
         self.iter().map(|field| field.column).collect()
     }

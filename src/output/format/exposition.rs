@@ -12,14 +12,14 @@ pub enum MetricType {
 
 /// A metric. Its samples share the name and differ in their labels.
 #[derive(Debug)]
-pub struct Family {
+pub struct MetricFamily {
     /// The name, with the unit at its end.
     pub name: &'static str,
     pub help: &'static str,
     pub metric_type: MetricType,
 }
 
-impl Family {
+impl MetricFamily {
     pub const fn gauge(name: &'static str, help: &'static str) -> Self {
         Self {
             name,
@@ -43,7 +43,7 @@ pub type Labels<'l> = &'l [(&'static str, &'l str)];
 /// The samples of a fixed list of families. They are printed in the order of that list.
 #[derive(Debug)]
 pub struct Exposition {
-    families: &'static [Family],
+    families: &'static [MetricFamily],
     samples: Vec<String>,
     /// Labels of every sample, as text.
     common_labels: Vec<String>,
@@ -52,7 +52,7 @@ pub struct Exposition {
 }
 
 impl Exposition {
-    pub fn of(families: &'static [Family]) -> Self {
+    pub fn new(families: &'static [MetricFamily]) -> Self {
         Self {
             families,
             samples: vec![String::new(); families.len()],
@@ -71,7 +71,7 @@ impl Exposition {
 
     /// Adds labels to every sample.
     #[must_use]
-    pub fn labelled(self, labels: Labels<'_>) -> Self {
+    pub fn with_labels(self, labels: Labels<'_>) -> Self {
         Self {
             common_labels: format_labels(labels).collect(),
             ..self
@@ -153,15 +153,15 @@ fn escape_label_value(value: &str) -> String {
 mod tests {
     use super::*;
 
-    const FAMILIES: &[Family] = &[
-        Family::gauge("a", "all\\ of\nit"),
-        Family::gauge("b", "none"),
-        Family::counter("c_total", "c"),
+    const FAMILIES: &[MetricFamily] = &[
+        MetricFamily::gauge("a", "all\\ of\nit"),
+        MetricFamily::gauge("b", "none"),
+        MetricFamily::counter("c_total", "c"),
     ];
 
     #[test]
     fn samples_are_grouped_by_family_and_labels_are_escaped() {
-        let mut exposition = Exposition::of(FAMILIES);
+        let mut exposition = Exposition::new(FAMILIES);
         exposition.count("c_total", &[], 3);
         exposition.add("a", &[("type", "x\"\\\n"), ("table", "outbox")], 0.5);
         exposition.count("a", &[("type", "é")], 12_000_000);

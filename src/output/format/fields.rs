@@ -4,10 +4,10 @@
 use std::fmt::Write;
 
 use super::column::Column;
-use super::kind::Outline;
+use super::kind::ReportOutline;
 
 /// The text of docs/fields.md, which has the version and the fields of each kind.
-pub fn markdown(kinds: &[Outline]) -> String {
+pub fn markdown(kinds: &[ReportOutline]) -> String {
     let mut text = String::from(PREFACE);
     for kind in kinds {
         let _ = write!(
@@ -34,7 +34,7 @@ pub fn markdown(kinds: &[Outline]) -> String {
 }
 
 /// Describes which rows `-o ids` prints, if not all.
-fn describe_id_filter(kind: &Outline) -> String {
+fn describe_id_filter(kind: &ReportOutline) -> String {
     kind.columns
         .iter()
         .filter(|column| !column.id_filter.is_empty())
@@ -49,7 +49,7 @@ fn describe_id_filter(kind: &Outline) -> String {
 }
 
 fn write_fields(text: &mut String, prefix: &str, columns: &[Column]) {
-    for column in columns.iter().filter(|column| !column.drawn) {
+    for column in columns.iter().filter(|column| !column.table_only) {
         let _ = writeln!(text, "| `{prefix}{}` | {} |", column.key, column.doc);
 
         let nested_prefix = format!("{prefix}{}[].", column.key);

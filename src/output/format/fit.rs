@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use unicode_width::UnicodeWidthStr;
 
 use super::column::ColumnPriority;
-use crate::invocation::suggest::NAMES;
+use crate::invocation::suggest::PROGRAM_NAMES;
 
 /// Blanks between two columns.
 pub const GAP: usize = 2;
@@ -111,7 +111,7 @@ fn split_off_command(text: &str) -> Option<(&str, &str)> {
     text.match_indices(": ").find_map(|(colon, _)| {
         let command = text[colon + 1..].trim_start();
         let (program, _) = command.split_once(' ')?;
-        NAMES
+        PROGRAM_NAMES
             .contains(&program)
             .then_some((&text[..=colon], command))
     })

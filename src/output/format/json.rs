@@ -3,7 +3,7 @@
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
 use serde_json::Value;
 
-use super::cell::{Cell, Rows};
+use super::cell::{Cell, NestedRows};
 use super::column::Column;
 
 /// One row as an object of the visible columns.
@@ -20,7 +20,7 @@ impl Serialize for JsonRow<'_> {
         let mut map = serializer.serialize_map(None)?;
         for &index in self.visible {
             let column = &self.columns[index];
-            if !column.drawn {
+            if !column.table_only {
                 map.serialize_entry(column.key, &self.cells[index])?;
             }
         }
@@ -43,14 +43,14 @@ impl Serialize for Cell {
             Self::Span(span) => serializer.collect_str(&humantime::format_duration(*span)),
             Self::Json(value) => value.serialize(serializer),
             Self::Raw(value) => value.serialize(serializer),
-            Self::WordAt(word) => serializer.serialize_str(word.word),
+            Self::TimedStatus(word) => serializer.serialize_str(word.word),
             Self::List(list) => list.serialize(serializer),
             Self::Rows(rows) => rows.serialize(serializer),
         }
     }
 }
 
-impl Serialize for Rows {
+impl Serialize for NestedRows {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let visible: Vec<usize> = (0..self.columns.len()).collect();
         let mut seq = serializer.serialize_seq(Some(self.rows.len()))?;

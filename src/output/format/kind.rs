@@ -3,18 +3,18 @@
 use std::ops::Deref;
 
 use super::cell::Cell;
-use super::column::{Column, Field, Fields};
+use super::column::{Column, Field, FieldList};
 use super::json;
 
 /// How a report is laid out as a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shape {
+pub enum ReportShape {
     /// One line for each row.
     List,
     /// One block of `key  value` lines for each row. Nested rows follow as tables.
     Record,
     /// Like `Record`, but a healthy row shows only a few columns.
-    Report(&'static Brief),
+    AbbreviatedRecord(&'static Abbreviation),
     /// One line per row, with the last column below it. This suits advice, which is long and must
     /// be copied intact.
     Advice,
@@ -22,19 +22,19 @@ pub enum Shape {
 
 /// Says when a table abbreviates a row. `--wide` and `--columns` turn this off.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Brief {
+pub struct Abbreviation {
     /// The column to test.
-    pub by: &'static str,
+    pub when_column: &'static str,
     /// The values for which the row is abbreviated.
     pub values: &'static [&'static str],
     /// The columns of an abbreviated row.
     pub columns: &'static [&'static str],
 }
 
-impl Shape {
+impl ReportShape {
     /// Whether each row is a block of lines.
     pub fn is_record(self) -> bool {
-        matches!(self, Self::Record | Self::Report(_))
+        matches!(self, Self::Record | Self::AbbreviatedRecord(_))
     }
 }
 
@@ -42,7 +42,7 @@ impl Shape {
 ///
 /// Scripts rely on it: a field may be added, but removing one or changing its meaning needs a new
 /// `version`.
-pub struct Kind<R: 'static> {
+pub struct ReportKind<R: 'static> {
     /// The value of the JSON field `kind`.
     pub name: &'static str,
     pub version: u32,
@@ -51,14 +51,14 @@ pub struct Kind<R: 'static> {
     pub columns: &'static [Field<R>],
     /// The column that `-o ids` prints.
     pub id: &'static str,
-    pub shape: Shape,
+    pub shape: ReportShape,
     /// The fields of `summary`, each with its meaning.
     pub summary: &'static [(&'static str, &'static str)],
 }
 
-impl<R> Kind<R> {
-    pub fn outline(&self) -> Outline {
-        Outline {
+impl<R> ReportKind<R> {
+    pub fn outline(&self) -> ReportOutline {
+        ReportOutline {
             name: self.name,
             version: self.version,
             doc: self.doc,
@@ -73,17 +73,17 @@ impl<R> Kind<R> {
 /// A kind of report without the type of its rows, so that writers and documentation treat all kinds
 /// alike.
 #[derive(Clone, Debug)]
-pub struct Outline {
+pub struct ReportOutline {
     pub name: &'static str,
     pub version: u32,
     pub doc: &'static str,
     pub columns: Vec<Column>,
     pub id: &'static str,
-    pub shape: Shape,
+    pub shape: ReportShape,
     pub summary: &'static [(&'static str, &'static str)],
 }
 
-impl Outline {
+impl ReportOutline {
     pub(crate) fn position(&self, key: &str) -> Option<usize> {
         self.columns.iter().position(|column| column.key == key)
     }
@@ -104,7 +104,7 @@ pub struct InService<T> {
 }
 
 impl<T> InService<T> {
-    pub const SERVICE: Field<Self> = Column::service().shows(|row| row.service.as_str().into());
+    pub const SERVICE: Field<Self> = Column::service().with_cell(|row| row.service.as_str().into());
 
     pub fn new(service: impl Into<String>, row: T) -> Self {
         Self {

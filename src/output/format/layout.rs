@@ -3,8 +3,8 @@
 use clap::ValueEnum;
 
 use super::cell::Cell;
-use super::column::{Column, Lookup};
-use super::kind::{Kind, Outline, Shape};
+use super::column::{Column, ColumnLookup};
+use super::kind::{ReportKind, ReportOutline, ReportShape};
 use crate::base::instant::Instant;
 use crate::error::{Error, Result};
 
@@ -61,28 +61,28 @@ impl Layout {
     ///
     /// This fails when `--columns` names an unknown one, so a command calls it before it does any
     /// work.
-    pub fn shown<R>(&self, kind: &Kind<R>) -> Result<Shown> {
-        self.choose(kind.outline())
+    pub fn select_columns<R>(&self, kind: &ReportKind<R>) -> Result<ColumnSelection> {
+        self.select_outline_columns(kind.outline())
     }
 
-    /// Like [`shown`](Self::shown), for a report whose cells are already computed.
-    pub fn choose(&self, outline: Outline) -> Result<Shown> {
+    /// Like [`select_columns`](Self::select_columns), for a report whose cells are already computed.
+    pub fn select_outline_columns(&self, outline: ReportOutline) -> Result<ColumnSelection> {
         let visible = self.visible(&outline)?;
         let is_used = |(index, column): (usize, &Column)| match (self.format, outline.shape) {
             (Format::Ids, _) => column.key == outline.id || !column.id_filter.is_empty(),
-            (_, Shape::Report(brief)) if brief.by == column.key => true,
+            (_, ReportShape::AbbreviatedRecord(brief)) if brief.when_column == column.key => true,
             _ => visible.contains(&index),
         };
         let used = outline.columns.iter().enumerate().map(is_used).collect();
 
-        Ok(Shown {
+        Ok(ColumnSelection {
             outline,
             visible,
             used,
         })
     }
 
-    fn visible(&self, kind: &Outline) -> Result<Vec<usize>> {
+    fn visible(&self, kind: &ReportOutline) -> Result<Vec<usize>> {
         match &self.columns {
             Some(keys) => keys
                 .iter()
@@ -100,12 +100,12 @@ impl Layout {
         }
         match self.format {
             Format::Table | Format::Markdown => !column.is_wide_only || self.wide,
-            _ => !column.drawn,
+            _ => !column.table_only,
         }
     }
 }
 
-fn unknown_column(key: &str, kind: &Outline) -> Error {
+fn unknown_column(key: &str, kind: &ReportOutline) -> Error {
     let keys: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
     Error::usage(format!("unknown column '{key}' for {}", kind.name))
         .hint(format!("choose from: {}", keys.join(", ")))
@@ -114,16 +114,16 @@ fn unknown_column(key: &str, kind: &Outline) -> Error {
 /// The columns of one report that the user gets to see. They decide what is fetched and which cells
 /// are computed.
 #[derive(Clone, Debug)]
-pub struct Shown {
-    pub(super) outline: Outline,
+pub struct ColumnSelection {
+    pub(super) outline: ReportOutline,
     /// Indexes into the columns, in the order of the output.
     pub(super) visible: Vec<usize>,
     /// For each column, whether the output depends on its cells.
     used: Vec<bool>,
 }
 
-impl Shown {
-    pub fn needs(&self, lookup: Lookup) -> bool {
+impl ColumnSelection {
+    pub fn needs(&self, lookup: ColumnLookup) -> bool {
         self.outline
             .columns
             .iter()
@@ -132,7 +132,7 @@ impl Shown {
     }
 
     /// One cell for each column of `kind`. Cells that nobody sees stay empty.
-    pub(super) fn cells<R>(&self, kind: &Kind<R>, row: &R) -> Vec<Cell> {
+    pub(super) fn cells<R>(&self, kind: &ReportKind<R>, row: &R) -> Vec<Cell> {
         kind.columns
             .iter()
             .zip(&self.used)

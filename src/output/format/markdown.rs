@@ -1,10 +1,10 @@
 //! Reports as GitHub Flavored Markdown. Text from the database is escaped, so it can't add links,
 //! markup or mentions.
 
-use super::cell::{Cell, Rows};
+use super::cell::{Cell, NestedRows};
 use super::cell_text::{abbreviated, one_line};
 use super::column::Column;
-use super::kind::{Outline, Shape};
+use super::kind::{ReportOutline, ReportShape};
 use super::layout::Layout;
 use super::table::{empty_message, nested_columns, record_columns};
 use crate::base::text::{escape_lines, escape_terminal};
@@ -129,7 +129,7 @@ fn table_row(cells: &[impl AsRef<str>]) -> String {
 }
 
 pub(super) fn report(
-    kind: &Outline,
+    kind: &ReportOutline,
     visible: &[usize],
     rows: &[Vec<Cell>],
     layout: &Layout,
@@ -143,8 +143,8 @@ pub(super) fn report(
 
     match kind.shape {
         _ if rows.is_empty() => format!("{}\n", empty_message(kind)),
-        Shape::List | Shape::Advice => list(&kind.columns, visible, rows, layout),
-        Shape::Record | Shape::Report(_) => {
+        ReportShape::List | ReportShape::Advice => list(&kind.columns, visible, rows, layout),
+        ReportShape::Record | ReportShape::AbbreviatedRecord(_) => {
             let records: Vec<String> = rows
                 .iter()
                 .map(|row| {
@@ -212,7 +212,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
         let label = columns[index].label();
         let cell = &row[index];
         match cell {
-            Cell::Rows(Rows { rows, .. }) if rows.is_empty() => {}
+            Cell::Rows(NestedRows { rows, .. }) if rows.is_empty() => {}
             Cell::Rows(nested) => {
                 sections += &format!("\n**{label}**\n\n{}", nested_list(nested, layout));
             }
@@ -235,7 +235,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
     headline + &facts + &sections
 }
 
-fn nested_list(nested: &Rows, layout: &Layout) -> String {
+fn nested_list(nested: &NestedRows, layout: &Layout) -> String {
     let visible = nested_columns(&nested.columns, layout);
     let layout = Layout {
         columns: None,

@@ -4,27 +4,27 @@
 use std::cmp::Ordering;
 use std::io;
 
-use super::{Cell, Column, Kind, Layout, Outline, Page, Summary, Writer};
-use crate::base::cursor::Cursor;
+use super::{Cell, Column, Layout, PageInfo, ReportKind, ReportOutline, ReportWriter, Summary};
+use crate::base::cursor::PageCursor;
 use crate::error::{Error, Result};
 
 #[derive(Debug)]
-pub struct Recorded {
-    pub outline: Outline,
+pub struct RecordedReport {
+    pub outline: ReportOutline,
     pub(super) rows: Vec<Vec<Cell>>,
     /// The sort position of each row. Empty unless the report is a list with pages.
-    pub(super) cursors: Vec<Cursor>,
-    pub(super) compare: fn(&Cursor, &Cursor) -> Ordering,
-    pub page: Option<Page>,
+    pub(super) cursors: Vec<PageCursor>,
+    pub(super) compare: fn(&PageCursor, &PageCursor) -> Ordering,
+    pub page: Option<PageInfo>,
     pub summary: Summary,
 }
 
-impl Recorded {
+impl RecordedReport {
     /// The column that [`merge`](Self::merge) puts first.
     pub const PROFILE: Column =
-        Column::new("profile", "fleet profile that the row comes from").whole();
+        Column::new("profile", "fleet profile that the row comes from").no_truncate();
 
-    pub(super) fn new(outline: Outline) -> Self {
+    pub(super) fn new(outline: ReportOutline) -> Self {
         Self {
             outline,
             rows: Vec::new(),
@@ -35,7 +35,7 @@ impl Recorded {
         }
     }
 
-    pub fn of<R>(kind: &Kind<R>, rows: &[R]) -> Self {
+    pub fn from_rows<R>(kind: &ReportKind<R>, rows: &[R]) -> Self {
         let cells = |row| kind.columns.iter().map(|field| (field.cell)(row)).collect();
         Self {
             rows: rows.iter().map(cells).collect(),
@@ -44,11 +44,15 @@ impl Recorded {
     }
 
     /// Builds a merged report from rows that each name their profile.
-    pub fn by_profile<R>(kind: &Kind<R>, rows: &[R], profile: fn(&R) -> Option<&str>) -> Self {
+    pub fn by_profile<R>(
+        kind: &ReportKind<R>,
+        rows: &[R],
+        profile: fn(&R) -> Option<&str>,
+    ) -> Self {
         let mut parts = Vec::new();
         for row in rows {
             let name = profile(row).unwrap_or_default().to_owned();
-            parts.push((name, Self::of(kind, std::slice::from_ref(row))));
+            parts.push((name, Self::from_rows(kind, std::slice::from_ref(row))));
         }
         Self::merge(kind.outline(), parts)
     }
@@ -67,7 +71,7 @@ impl Recorded {
 
     /// Merges the reports of several profiles. Pages become one page, in the order of the list and
     /// with one cursor.
-    pub fn merge(mut outline: Outline, parts: Vec<(String, Self)>) -> Self {
+    pub fn merge(mut outline: ReportOutline, parts: Vec<(String, Self)>) -> Self {
         let pages = || parts.iter().filter_map(|(_, part)| part.page.as_ref());
         let limit = pages().map(|page| page.limit).min();
         let any_part_has_more = pages().any(|page| page.next.is_some());
@@ -107,11 +111,11 @@ impl Recorded {
         }
 
         let next = if has_more {
-            self.cursors.last().map(Cursor::to_string)
+            self.cursors.last().map(PageCursor::to_string)
         } else {
             None
         };
-        self.page = Some(Page {
+        self.page = Some(PageInfo {
             limit,
             count: self.rows.len() as u64,
             next,
@@ -121,15 +125,15 @@ impl Recorded {
     /// The report as it would be printed.
     pub fn render(self, layout: &Layout) -> Result<String> {
         let mut text = Vec::new();
-        let shown = layout.choose(self.outline.clone())?;
-        let writer = Writer::new(&mut text, shown, layout.clone());
+        let shown = layout.select_outline_columns(self.outline.clone())?;
+        let writer = ReportWriter::new(&mut text, shown, layout.clone());
         self.write(writer)
             .map_err(|error| Error::bug("a report could not be formatted").because(error))?;
 
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
-    pub fn write(self, mut writer: Writer<'_>) -> io::Result<()> {
+    pub fn write(self, mut writer: ReportWriter<'_>) -> io::Result<()> {
         for row in self.rows {
             writer.cells(row)?;
         }

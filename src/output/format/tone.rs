@@ -24,7 +24,7 @@ impl Tone {
         match cell {
             Cell::None => Some(Self::Muted),
             Cell::Text(word) => Self::for_word(word),
-            Cell::WordAt(word) => Self::for_word(word.word),
+            Cell::TimedStatus(word) => Self::for_word(word.word),
             Cell::Flag(true) if column.key == "stalled" => Some(Self::Urgent),
             // Something that is never due needs an operator to act.
             Cell::Time(Instant::Infinity) if column.is_future_time => Some(Self::Urgent),

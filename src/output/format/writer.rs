@@ -6,18 +6,18 @@ use serde_json::{Map, Value, json};
 
 use super::cell::Cell;
 use super::json::JsonRow;
-use super::kind::Kind;
-use super::layout::{Format, Layout, Shown};
-use super::recorded::Recorded;
+use super::kind::ReportKind;
+use super::layout::{ColumnSelection, Format, Layout};
+use super::recorded::RecordedReport;
 use super::{delimited, markdown, table};
-use crate::base::cursor::{Cursor, Position};
+use crate::base::cursor::{CursorKey, PageCursor};
 
 /// The `summary` object of a report.
 pub type Summary = Map<String, Value>;
 
 /// The pagination state of a list.
 #[derive(Clone, Debug, Default)]
-pub struct Page {
+pub struct PageInfo {
     pub limit: u64,
     pub count: u64,
     /// Give this to `--after` for the rows that follow; `None` when there are none.
@@ -25,19 +25,19 @@ pub struct Page {
 }
 
 /// Writes one report. Call [`row`](Self::row) for each row, then [`finish`](Self::finish).
-pub struct Writer<'a> {
+pub struct ReportWriter<'a> {
     out: &'a mut dyn Write,
-    shown: Shown,
+    shown: ColumnSelection,
     layout: Layout,
     /// Rows that are held back because a table needs its widths first.
     buffered: Vec<Vec<Cell>>,
     row_count: u64,
     /// If this is set, the report is kept here instead of being written.
-    recorded: Option<&'a mut Recorded>,
+    recorded: Option<&'a mut RecordedReport>,
 }
 
-impl<'a> Writer<'a> {
-    pub fn new(out: &'a mut dyn Write, shown: Shown, layout: Layout) -> Self {
+impl<'a> ReportWriter<'a> {
+    pub fn new(out: &'a mut dyn Write, shown: ColumnSelection, layout: Layout) -> Self {
         Self {
             out,
             shown,
@@ -50,8 +50,8 @@ impl<'a> Writer<'a> {
 
     /// Keeps the report in `slot` instead of writing it.
     #[must_use]
-    pub fn recording(self, slot: &'a mut Option<Recorded>) -> Self {
-        let recorded = slot.insert(Recorded::new(self.shown.outline.clone()));
+    pub fn recording(self, slot: &'a mut Option<RecordedReport>) -> Self {
+        let recorded = slot.insert(RecordedReport::new(self.shown.outline.clone()));
         Self {
             recorded: Some(recorded),
             ..self
@@ -59,9 +59,9 @@ impl<'a> Writer<'a> {
     }
 
     /// Records the sort position of the next row, which is needed to merge recorded lists.
-    pub fn place<K: Position>(&mut self, key: &K, service: &str) {
+    pub fn record_position<K: CursorKey>(&mut self, key: &K, service: &str) {
         if let Some(recorded) = &mut self.recorded {
-            recorded.cursors.push(Cursor::encode(key, service));
+            recorded.cursors.push(PageCursor::encode(key, service));
             recorded.compare = |left, right| left.decode::<K>().ok().cmp(&right.decode().ok());
         }
     }
@@ -70,7 +70,7 @@ impl<'a> Writer<'a> {
         self.row_count
     }
 
-    pub fn row<R>(&mut self, kind: &Kind<R>, row: &R) -> io::Result<()> {
+    pub fn row<R>(&mut self, kind: &ReportKind<R>, row: &R) -> io::Result<()> {
         self.cells(self.shown.cells(kind, row))
     }
 
@@ -123,7 +123,7 @@ impl<'a> Writer<'a> {
         Ok(())
     }
 
-    pub fn finish(mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
+    pub fn finish(mut self, page: Option<&PageInfo>, summary: &Summary) -> io::Result<()> {
         if let Some(recorded) = &mut self.recorded {
             recorded.page = page.cloned();
             recorded.summary = summary.clone();
@@ -151,14 +151,14 @@ impl<'a> Writer<'a> {
     }
 
     fn write_table(&mut self) -> io::Result<()> {
-        let Shown {
+        let ColumnSelection {
             outline, visible, ..
         } = &self.shown;
         table::write(self.out, outline, visible, &self.buffered, &self.layout)
     }
 
-    fn write_markdown(&mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
-        let Shown {
+    fn write_markdown(&mut self, page: Option<&PageInfo>, summary: &Summary) -> io::Result<()> {
+        let ColumnSelection {
             outline, visible, ..
         } = &self.shown;
         let text = markdown::report(outline, visible, &self.buffered, &self.layout);
@@ -206,7 +206,7 @@ impl<'a> Writer<'a> {
         )
     }
 
-    fn write_json_tail(&mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
+    fn write_json_tail(&mut self, page: Option<&PageInfo>, summary: &Summary) -> io::Result<()> {
         if self.row_count == 0 {
             self.write_json_head()?;
         }

@@ -8,13 +8,16 @@ use anstyle::{AnsiColor, Style};
 use indicatif::ProgressBar;
 
 use super::escape::EscapingWriter;
-use super::progress::Progress;
-use super::streams::Streams;
-use super::transcript::{Remark, Transcript};
+use super::progress::ProgressIndicator;
+use super::streams::StandardStreams;
+use super::transcript::{RemarkKind, Transcript};
 use crate::base::text::{escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Format, Kind, Layout, Outline, Page, Recorded, Summary, Writer, wrap};
+use crate::output::format::{
+    Format, Layout, PageInfo, RecordedReport, ReportKind, ReportOutline, ReportWriter, Summary,
+    wrap,
+};
 
 pub struct Console {
     stdin: Box<dyn Read>,
@@ -39,7 +42,7 @@ pub struct Console {
 
 impl Console {
     /// `quiet` leaves out notes, but not warnings or errors.
-    pub fn new(streams: Streams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
+    pub fn new(streams: StandardStreams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
         Self {
             stdin: streams.stdin,
             stdout: EscapingWriter::new(streams.stdout, streams.stdout_is_terminal),
@@ -59,7 +62,7 @@ impl Console {
 
     /// A console that prints nothing and asks nothing. It keeps a transcript instead.
     pub fn recording(layout: Layout, input: Vec<u8>) -> Self {
-        let streams = Streams {
+        let streams = StandardStreams {
             stdin: Box::new(io::Cursor::new(input)),
             stdout: Box::new(io::sink()),
             stderr: Box::new(io::sink()),
@@ -100,7 +103,7 @@ impl Console {
 
     /// Whether a person can be asked: standard input and standard error are terminals, and the
     /// format is a table.
-    pub fn interactive(&self) -> bool {
+    pub fn is_interactive(&self) -> bool {
         self.stdin_is_terminal && self.stderr_is_terminal && self.layout.format == Format::Table
     }
 
@@ -111,26 +114,26 @@ impl Console {
 
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
     /// terminal.
-    pub fn progress(&mut self, what: &str, total: Option<u64>) -> Progress {
-        let progress = Progress::new(what, total, self.stderr_is_terminal && !self.quiet);
+    pub fn progress(&mut self, what: &str, total: Option<u64>) -> ProgressIndicator {
+        let progress = ProgressIndicator::new(what, total, self.stderr_is_terminal && !self.quiet);
         self.progress_bar = progress.bar();
         progress
     }
 
     /// Begins a report on standard output.
-    pub fn report<R>(&mut self, kind: &Kind<R>) -> Result<Writer<'_>> {
+    pub fn report<R>(&mut self, kind: &ReportKind<R>) -> Result<ReportWriter<'_>> {
         self.writer(kind.outline())
     }
 
-    fn writer(&mut self, outline: Outline) -> Result<Writer<'_>> {
-        let shown = self.layout.choose(outline)?;
+    fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
+        let shown = self.layout.select_outline_columns(outline)?;
         let layout = self.layout.clone();
         let out: &mut dyn Write = if layout.is_for_people() {
             self.stdout.styled()
         } else {
             &mut self.stdout
         };
-        let writer = Writer::new(out, shown, layout);
+        let writer = ReportWriter::new(out, shown, layout);
 
         Ok(match &mut self.transcript {
             Some(transcript) => writer.recording(&mut transcript.report),
@@ -138,14 +141,14 @@ impl Console {
         })
     }
 
-    pub fn emit_recorded(&mut self, report: Recorded) -> Result<()> {
+    pub fn emit_recorded(&mut self, report: RecordedReport) -> Result<()> {
         let writer = self.writer(report.outline.clone())?;
         report.write(writer).map_err(output_failure)
     }
 
     /// Says how to get the next page, if there is one. A recorded page has no cursor until it is
     /// merged.
-    pub fn offer_next(&mut self, page: &Page) {
+    pub fn offer_next_page(&mut self, page: &PageInfo) {
         let Some(cursor) = &page.next else {
             return;
         };
@@ -168,9 +171,9 @@ impl Console {
     /// Says that `--limit` left out `count` groups of a report that has no pages.
     pub fn mention_more_groups(&mut self, count: impl Display) {
         let remark = if self.layout.format == Format::Ids {
-            Remark::Warning
+            RemarkKind::Warning
         } else {
-            Remark::Note
+            RemarkKind::Note
         };
 
         self.remark(
@@ -182,9 +185,9 @@ impl Console {
     /// Prints a whole report from memory.
     pub fn emit<R>(
         &mut self,
-        kind: &Kind<R>,
+        kind: &ReportKind<R>,
         rows: &[R],
-        page: Option<&Page>,
+        page: Option<&PageInfo>,
         summary: &Summary,
     ) -> Result<()> {
         let mut writer = self.report(kind)?;
@@ -216,21 +219,21 @@ impl Console {
 
     /// A note on standard error; left out with `--quiet`.
     pub fn note(&mut self, text: &str) {
-        self.remark(Remark::Note, text);
+        self.remark(RemarkKind::Note, text);
     }
 
     /// A note that says what to run next.
     pub fn suggest(&mut self, text: &str) {
-        self.remark(Remark::Suggestion, text);
+        self.remark(RemarkKind::Suggestion, text);
     }
 
     pub fn warn(&mut self, text: &str) {
-        self.remark(Remark::Warning, text);
+        self.remark(RemarkKind::Warning, text);
     }
 
-    pub fn remark(&mut self, remark: Remark, text: &str) {
+    pub fn remark(&mut self, remark: RemarkKind, text: &str) {
         let is_repeat = self.last_warning.as_deref() == Some(text);
-        self.last_warning = (remark == Remark::Warning).then(|| text.to_owned());
+        self.last_warning = (remark == RemarkKind::Warning).then(|| text.to_owned());
         if is_repeat {
             return;
         }
@@ -241,12 +244,12 @@ impl Console {
         }
 
         match remark {
-            Remark::Warning => {
+            RemarkKind::Warning => {
                 self.write_message(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
             }
             _ if self.quiet => {}
-            Remark::Suggestion => self.write_suggestion(text),
-            Remark::Note => self.write_message(Style::new(), "", text),
+            RemarkKind::Suggestion => self.write_suggestion(text),
+            RemarkKind::Note => self.write_message(Style::new(), "", text),
         }
     }
 
@@ -260,7 +263,7 @@ impl Console {
     }
 
     /// Warns that the configuration file is being ignored, if there is a `fault`.
-    pub fn warn_of_configuration(&mut self, fault: Option<&str>) {
+    pub fn warn_if_config_ignored(&mut self, fault: Option<&str>) {
         if let Some(fault) = fault {
             self.warn(&format!(
                 "{fault}; ignoring the file because no profile is needed"

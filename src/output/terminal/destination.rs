@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::error::{Error, ExitStatus, Result};
 
 /// A temporary file next to its final path. It is removed if dropped unfinished.
-pub struct Destination {
+pub struct AtomicFile {
     path: PathBuf,
     temporary: PathBuf,
     file: BufWriter<File>,
@@ -18,7 +18,7 @@ pub struct Destination {
     is_renamed: bool,
 }
 
-impl Destination {
+impl AtomicFile {
     /// Creates a file that only its owner can read. Without `force`, an existing file is a conflict
     /// (6).
     pub fn create(path: &Path, force: bool) -> Result<Self> {
@@ -103,7 +103,7 @@ impl Destination {
     }
 }
 
-impl Drop for Destination {
+impl Drop for AtomicFile {
     fn drop(&mut self) {
         if !self.is_renamed {
             // Best effort. A leftover file has only the temporary name.

@@ -11,12 +11,12 @@ use uuid::Uuid;
 use crate::error::{Error, ExitStatus, Result};
 
 /// A private temporary file that is deleted on drop, unless it is kept.
-pub struct Draft {
+pub struct EditorDraft {
     folder: PathBuf,
     pub keep: bool,
 }
 
-impl Draft {
+impl EditorDraft {
     /// Writes `text` to a file in a new private folder under `parent`.
     pub fn new(parent: &Path, text: &str) -> Result<Self> {
         let folder = parent.join(format!("whizbang-{}", Uuid::now_v7()));
@@ -78,7 +78,7 @@ impl Draft {
     }
 }
 
-impl Drop for Draft {
+impl Drop for EditorDraft {
     fn drop(&mut self) {
         if !self.keep {
             // Best effort. A leftover folder is still private.

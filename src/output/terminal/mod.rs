@@ -11,13 +11,13 @@ mod streams;
 mod transcript;
 
 pub use console::{Console, is_closed_pipe, output_failure};
-pub use destination::Destination;
-pub use editor::Draft;
-pub use progress::Progress;
+pub use destination::AtomicFile;
+pub use editor::EditorDraft;
+pub use progress::ProgressIndicator;
 pub use prompt::{
-    DISCARD_TYPEAHEAD, ask, choose, confirm, confirm_or, declined, is_declined, type_to_confirm,
-    wait_for_enter,
+    DISCARD_TYPEAHEAD, choose, confirm, confirm_or, declined, is_declined, prompt_line,
+    type_to_confirm, wait_for_enter,
 };
-pub use screen::Screen;
-pub use streams::Streams;
-pub use transcript::{Remark, Transcript};
+pub use screen::FullScreen;
+pub use streams::StandardStreams;
+pub use transcript::{RemarkKind, Transcript};

@@ -11,13 +11,13 @@ const SHOW_AFTER: Duration = Duration::from_secs(1);
 const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A progress bar that is shown until it is dropped. Notes appear above it.
-pub struct Progress {
+pub struct ProgressIndicator {
     bar: ProgressBar,
     /// The task that reveals the bar after [`SHOW_AFTER`].
     reveal_task: Option<JoinHandle<()>>,
 }
 
-impl Progress {
+impl ProgressIndicator {
     /// `what` is a phrase such as "looking at the items".
     pub(super) fn new(what: &str, total: Option<u64>, is_shown: bool) -> Self {
         let bar = ProgressBar::with_draw_target(total, ProgressDrawTarget::hidden());
@@ -48,7 +48,7 @@ impl Progress {
     }
 
     /// Shows extra detail next to the count.
-    pub fn say(&self, text: &str) {
+    pub fn set_detail(&self, text: &str) {
         self.bar.set_message(format!(", {text}"));
     }
 }
@@ -85,7 +85,7 @@ fn write_pace(state: &ProgressState, text: &mut dyn Write) {
     let _ = write!(text, ", {:.0}/s{left}", state.per_sec());
 }
 
-impl Drop for Progress {
+impl Drop for ProgressIndicator {
     fn drop(&mut self) {
         if let Some(task) = &self.reveal_task {
             task.abort();

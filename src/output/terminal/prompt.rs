@@ -82,7 +82,7 @@ pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
 }
 
 /// Asks for a line of text. An empty answer gives `default`, or the empty string.
-pub fn ask(question: &str, default: Option<&str>) -> Result<String> {
+pub fn prompt_line(question: &str, default: Option<&str>) -> Result<String> {
     let mut input = Input::<String>::new()
         .with_prompt(question)
         .allow_empty(true);

@@ -17,7 +17,7 @@ use ratatui::{Frame, Terminal};
 
 use crate::error::{Error, ExitStatus, Result};
 
-pub struct Screen {
+pub struct FullScreen {
     terminal: Terminal<CrosstermBackend<Stdout>>,
     keyboard: Keyboard,
     colour: bool,
@@ -27,7 +27,7 @@ pub struct Screen {
 
 type PanicHook = Box<dyn Fn(&std::panic::PanicHookInfo<'_>) + Send + Sync>;
 
-impl Screen {
+impl FullScreen {
     /// Switches to raw mode and the alternate screen.
     pub fn open(colour: bool) -> Result<Self> {
         let terminal =
@@ -113,7 +113,7 @@ fn ends_pause(key: KeyEvent) -> bool {
     }
 }
 
-impl Drop for Screen {
+impl Drop for FullScreen {
     fn drop(&mut self) {
         restore_terminal();
         // The panic hook cannot be changed during a panic.

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal, Read, Write};
 
 use terminal_size::terminal_size_of;
 
-pub struct Streams {
+pub struct StandardStreams {
     pub stdin: Box<dyn Read>,
     /// Standard output: data only.
     pub stdout: Box<dyn Write>,
@@ -19,8 +19,8 @@ pub struct Streams {
     pub stderr_columns: Option<usize>,
 }
 
-impl Streams {
-    pub fn of_process() -> Self {
+impl StandardStreams {
+    pub fn from_process() -> Self {
         Self {
             stdin: Box::new(io::stdin()),
             stdout: Box::new(io::BufWriter::new(io::stdout())),

@@ -1,23 +1,23 @@
 //! The effect of a repair: either a statement that commits together with its record, or a command
 //! that receives the repair's key.
 
-use crate::domain::saga::call::{Call, Callee, REPAIR_KEY, VERSION, arguments};
-use crate::domain::saga::repair::Effect;
+use crate::domain::saga::call::{REPAIR_KEY, SagaCall, SagaCallee, VERSION, arguments};
+use crate::domain::saga::repair::RepairEffect;
 use crate::error::{ExitStatus, Result};
 use crate::sagas::process::{self, Termination};
 use crate::session::context::Context;
-use crate::store::Request;
-use crate::store::operator::repairs::{Refusal, RepairAttempt};
+use crate::store::OperationSpec;
+use crate::store::operator::repairs::{RepairAttempt, RepairRefusal};
 
 /// Runs the effect. A refusal means that nothing was done. An error means that the database is
 /// unreachable.
-pub async fn make(
+pub async fn apply(
     context: &mut Context<'_>,
     attempt: RepairAttempt<'_>,
-    call: &Call,
-    request: &Request,
-) -> Result<Result<Effect, Refusal>> {
-    let is_sql = matches!(call.what, Callee::Sql(_));
+    call: &SagaCall,
+    request: &OperationSpec,
+) -> Result<Result<RepairEffect, RepairRefusal>> {
+    let is_sql = matches!(call.callee, SagaCallee::Sql(_));
     match context.store.make_repair(request, attempt, call).await {
         Ok(Ok(())) => {}
         Ok(Err(refusal)) => return Ok(Err(refusal)),
@@ -26,15 +26,15 @@ pub async fn make(
                 ExitStatus::Unavailable => Err(error),
                 // Only the statement's own failure is specific to this saga. Other errors would
                 // block any repair.
-                ExitStatus::Failed if is_sql => Ok(Ok(Effect::Failed(error.with_causes()))),
-                ExitStatus::Conflict => Ok(Err(Refusal::new("moved", error.with_causes()))),
-                _ => Ok(Err(Refusal::new("not-possible", error.with_causes()))),
+                ExitStatus::Failed if is_sql => Ok(Ok(RepairEffect::Failed(error.with_causes()))),
+                ExitStatus::Conflict => Ok(Err(RepairRefusal::new("moved", error.with_causes()))),
+                _ => Ok(Err(RepairRefusal::new("not-possible", error.with_causes()))),
             };
         }
     }
 
-    let Callee::Command(command) = &call.what else {
-        return Ok(Ok(Effect::Made));
+    let SagaCallee::Command(command) = &call.callee else {
+        return Ok(Ok(RepairEffect::Made));
     };
 
     let key = attempt.key.id().to_string();
@@ -42,16 +42,16 @@ pub async fn make(
     let placeholders = [(REPAIR_KEY, key.as_str()), (VERSION, version)];
     let command = match arguments(command, &attempt.key.saga_id, &placeholders) {
         Ok(command) => command,
-        Err(error) => return Ok(Err(Refusal::new("not-possible", error.to_string()))),
+        Err(error) => return Ok(Err(RepairRefusal::new("not-possible", error.to_string()))),
     };
 
     let result = process::run(&command, call.timeout, &context.env).await;
     let why = result.why().unwrap_or_default();
 
     Ok(match result.termination {
-        Termination::NotStarted => Err(Refusal::new("not-possible", why)),
-        Termination::Succeeded => Ok(Effect::Made),
-        Termination::Failed => Ok(Effect::Failed(why)),
-        Termination::Killed => Ok(Effect::Unknown(why)),
+        Termination::NotStarted => Err(RepairRefusal::new("not-possible", why)),
+        Termination::Succeeded => Ok(RepairEffect::Made),
+        Termination::Failed => Ok(RepairEffect::Failed(why)),
+        Termination::Killed => Ok(RepairEffect::Unknown(why)),
     })
 }

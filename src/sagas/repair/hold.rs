@@ -7,52 +7,52 @@
 
 use uuid::Uuid;
 
-use crate::changes::verbs::dead_letters::hold::{HoldOptions, Holding};
-use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
-use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::undo::{self, Undoing};
-use crate::changes::verbs::work_rows::Guards;
-use crate::changes::verbs::work_rows::park::{Parking, ResetFlag};
-use crate::changes::verbs::work_rows::promote::{PromoteOptions, Promoting};
+use crate::changes::verbs::dead_letters::hold::{HoldOptions, HoldVerb};
+use crate::changes::verbs::dead_letters::{DispositionGuard, NoteAuthor};
+use crate::changes::verbs::guards::handover::{HandoverChecks, HandoverGuard};
+use crate::changes::verbs::undo::{self, UndoVerb};
+use crate::changes::verbs::work_rows::WorkRowGuardArgs;
+use crate::changes::verbs::work_rows::park::{ParkVerb, ResetFlag};
+use crate::changes::verbs::work_rows::promote::{PromoteOptions, PromoteVerb};
 use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{Verb, as_part};
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::saga::{Definition, Saga};
+use crate::domain::saga::{Saga, SagaDefinition};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::time::Moment;
+use crate::flags::time::FutureTime;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::repairs::{self, Refusal};
+use crate::store::operator::repairs::{self, RepairRefusal};
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
 use crate::store::service::writes::promotion;
-use crate::store::{Decoded, ReadTx, Request};
+use crate::store::{DecodedRow, OperationSpec, ReadTx};
 
 /// The pending messages of a saga.
 #[derive(Clone, Debug, Default)]
-pub struct Pending {
+pub struct PendingSagaMessages {
     rows: Vec<Uuid>,
     letters: Vec<Uuid>,
     /// The service's build, to put on the dead letters. `None` if the service has no dead letters.
     generation: Option<String>,
 }
 
-impl Pending {
+impl PendingSagaMessages {
     pub fn count(&self) -> usize {
         self.rows.len() + self.letters.len()
     }
 }
 
 /// Finds a saga's pending messages, or says why they cannot be held.
-pub async fn look(
+pub async fn find_pending(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     saga: &Saga,
-) -> Result<Result<Pending, Refusal>> {
-    let refused = |code, why: String| Ok(Err(Refusal::new(code, why)));
+) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
+    let refused = |code, why: String| Ok(Err(RepairRefusal::new(code, why)));
     let Some(queries) = &definition.messages else {
         let why = format!(
             "the saga's messages must be held first, but saga.{} doesn't define them",
@@ -61,8 +61,8 @@ pub async fn look(
         return refused("messages-unknown", why);
     };
 
-    let found = messages::of(tx, queries, saga, messages::Items::All).await?;
-    if !found.whole {
+    let found = messages::for_saga(tx, queries, saga, messages::SagaItemScope::All).await?;
+    if !found.is_complete {
         let left_out = found.left_out.first().cloned().unwrap_or_default();
         return refused(
             "messages-unknown",
@@ -72,25 +72,25 @@ pub async fn look(
 
     let now = tx.now();
     let recovery = tx.capabilities().recovery();
-    let mut pending = Pending::default();
+    let mut pending = PendingSagaMessages::default();
     for entry in found.entries {
-        match entry.what {
-            Some(Decoded::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
-                if facts.row.leased(now) {
+        match entry.content {
+            Some(DecodedRow::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
+                if facts.row.is_leased(now) {
                     let why = format!("message {} is being processed", entry.message_id);
                     return refused("leased", why);
                 }
                 pending.rows.push(entry.message_id);
             }
-            Some(Decoded::Read(EntryContent::DeadLetter(letter)))
+            Some(DecodedRow::Read(EntryContent::DeadLetter(letter)))
                 if comes_back(&letter, recovery) =>
             {
                 pending.letters.push(letter.dead_letter_id);
             }
-            Some(Decoded::Unreadable(unreadable)) => {
+            Some(DecodedRow::Unreadable(unreadable)) => {
                 return refused("messages-unknown", unreadable.to_string());
             }
-            Some(Decoded::Read(_)) | None => {}
+            Some(DecodedRow::Read(_)) | None => {}
         }
     }
 
@@ -106,39 +106,39 @@ pub async fn look(
 fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective
         && row.processed_at.is_none()
-        && !row.parked()
+        && !row.is_parked()
         && !row.state_missing
 }
 
 /// Whether the service may requeue a dead letter by itself.
 fn comes_back(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
     let source = SourceTable::from_wh_name(&letter.source_table);
-    source != Some(SourceTable::Perspective) && letter.next(recovery).comes_back()
+    source != Some(SourceTable::Perspective) && letter.next(recovery).may_be_recovered()
 }
 
 /// The operations that hold the messages of a saga, the last one first.
 #[derive(Clone, Debug, Default)]
-pub struct Held {
+pub struct HeldSagaMessages {
     holds: Vec<HoldOperation>,
 }
 
 #[derive(Clone, Debug)]
 struct HoldOperation {
     operation: Uuid,
-    action: Action,
+    action: ChangeAction,
     ids: Vec<Uuid>,
 }
 
 /// The messages that an earlier attempt still holds.
-pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held> {
+pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<HeldSagaMessages> {
     let recorded = context
         .store
         .read(async |tx| repairs::held_by(tx, operation).await)
         .await?;
 
-    let mut held = Held::default();
+    let mut held = HeldSagaMessages::default();
     for hold in recorded {
-        if let Some(&action) = Action::ALL
+        if let Some(&action) = ChangeAction::ALL
             .iter()
             .find(|action| action.name() == hold.action)
         {
@@ -152,7 +152,7 @@ pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held>
     Ok(held)
 }
 
-impl Held {
+impl HeldSagaMessages {
     pub fn operations(&self) -> Vec<Uuid> {
         self.holds.iter().map(|hold| hold.operation).collect()
     }
@@ -174,7 +174,7 @@ impl Held {
         context: &mut Context<'_>,
         verb: &V,
         ids: &[Uuid],
-        whole: &Request,
+        whole: &OperationSpec,
     ) -> Result<()> {
         if ids.is_empty() {
             return Ok(());
@@ -191,18 +191,18 @@ impl Held {
     }
 
     /// Releases all messages. If that fails, it warns and names the command to do so.
-    pub async fn release(self, context: &mut Context<'_>, whole: &Request) {
+    pub async fn release(self, context: &mut Context<'_>, whole: &OperationSpec) {
         for HoldOperation {
             operation,
             action,
             ids,
         } in self.holds
         {
-            let released = match undo::Options::new(operation, action) {
+            let released = match undo::UndoSettings::new(operation, action) {
                 Some(options) => {
                     // Undoing the hold must restore these messages even if their streams have
                     // earlier dead letters.
-                    let release = Undoing::new(undo::Options {
+                    let release = UndoVerb::new(undo::UndoSettings {
                         checks_earlier_letters: false,
                         ..options
                     });
@@ -225,13 +225,13 @@ impl Held {
 /// Holds the pending messages. Even after a partial failure, `held` lists those that were held.
 pub async fn hold(
     context: &mut Context<'_>,
-    pending: &Pending,
-    held: &mut Held,
-    whole: &Request,
-) -> Result<Option<Refusal>> {
+    pending: &PendingSagaMessages,
+    held: &mut HeldSagaMessages,
+    whole: &OperationSpec,
+) -> Result<Option<RepairRefusal>> {
     let note = format!("{}: {}", whole.action.name(), whole.reason);
-    let rows_author = Author::with_text(context, note.clone())?;
-    let letters_author = Author::with_text(context, note)?;
+    let rows_author = NoteAuthor::with_text(context, note.clone())?;
+    let letters_author = NoteAuthor::with_text(context, note)?;
 
     let result = async {
         hold_rows(context, pending, held, rows_author, whole).await?;
@@ -242,35 +242,35 @@ pub async fn hold(
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         Err(error) => {
             let why = format!("its messages could not be held: {}", error.with_causes());
-            Ok(Some(Refusal::new("not-held", why)))
+            Ok(Some(RepairRefusal::new("not-held", why)))
         }
     }
 }
 
 async fn hold_rows(
     context: &mut Context<'_>,
-    pending: &Pending,
-    held: &mut Held,
-    author: Author,
-    whole: &Request,
+    pending: &PendingSagaMessages,
+    held: &mut HeldSagaMessages,
+    author: NoteAuthor,
+    whole: &OperationSpec,
 ) -> Result<()> {
     if pending.generation.is_some() {
         let options = PromoteOptions {
             generation: pending.generation.clone(),
             ..PromoteOptions::default()
         };
-        let promote = Promoting::new(author, options, Guards::default());
+        let promote = PromoteVerb::new(author, options, WorkRowGuardArgs::default());
         held.add(context, &promote, &pending.rows, whole).await
     } else {
         // Accept that the service may delete a parked row, because the audit log keeps a copy.
         let retention = RetentionFlag {
             accept_deletion: true,
         };
-        let park = Parking::new(
-            Moment::none(),
+        let park = ParkVerb::new(
+            FutureTime::none(),
             retention,
             ResetFlag::default(),
-            Guards::default(),
+            WorkRowGuardArgs::default(),
         );
         held.add(context, &park, &pending.rows, whole).await
     }
@@ -278,17 +278,17 @@ async fn hold_rows(
 
 async fn hold_dead_letters(
     context: &mut Context<'_>,
-    pending: &Pending,
-    held: &mut Held,
-    author: Author,
-    whole: &Request,
+    pending: &PendingSagaMessages,
+    held: &mut HeldSagaMessages,
+    author: NoteAuthor,
+    whole: &OperationSpec,
 ) -> Result<()> {
-    let hold = Holding {
+    let hold = HoldVerb {
         options: HoldOptions {
             until_deploy: false,
         },
         guard: DispositionGuard::default(),
-        handover: Handover::new(HandoverGuard::default(), &context.settings),
+        handover: HandoverChecks::new(HandoverGuard::default(), &context.settings),
         author,
     };
     held.add(context, &hold, &pending.letters, whole).await

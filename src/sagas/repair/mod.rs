@@ -12,28 +12,28 @@ mod task;
 
 use uuid::Uuid;
 
-use self::hold::{Held, Pending};
-pub use self::record::{RepairOptions, not_one, status};
+use self::hold::{HeldSagaMessages, PendingSagaMessages};
+pub use self::record::{RepairOptions, no_unique_saga, status};
 use self::record::{outcome, request};
-pub use self::task::{By, Task};
-use super::probe::Questions;
+pub use self::task::{RepairInitiator, RepairTask};
+use super::probe::Prober;
 use crate::base::instant::Instant;
 use crate::changes;
-use crate::domain::change::Outcome;
-use crate::domain::saga::Standing;
+use crate::domain::change::ItemOutcome;
+use crate::domain::saga::SagaStatus;
 use crate::domain::saga::repair::{
-    Effect, Key, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, Result as Judged,
-    State, is_late, judge,
+    NextRepairStep, ParticipantAnswer, RecordedRepair, RepairEffect, RepairKey, RepairProposal,
+    RepairResult as Judged, RepairState, SagaRepair, is_late, judge,
 };
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::operator::repairs::{self, Refusal, RepairAttempt};
+use crate::store::operator::repairs::{self, RepairAttempt, RepairRefusal};
 use crate::store::operator::{approvals, bulk};
-use crate::store::postgres::named_lock::Attempt;
+use crate::store::postgres::named_lock::LockAttempt;
 use crate::store::service::sagas;
-use crate::store::{Request, Unfinished};
+use crate::store::{OperationSpec, UnfinishedWork};
 
 /// The invariant of a saga that is past its deadline.
 pub const PAST_DEADLINE: &str = "past-deadline";
@@ -41,18 +41,18 @@ pub const PAST_DEADLINE: &str = "past-deadline";
 const LOCKED: &str = "another session is repairing it";
 const INTERRUPTED: &str = "it was interrupted before it took effect";
 
-pub struct Repaired {
+pub struct RepairReport {
     pub operation_id: Uuid,
     /// `None` if the repair was not started.
-    pub state: Option<State>,
-    pub outcome: Outcome,
+    pub state: Option<RepairState>,
+    pub outcome: ItemOutcome,
 }
 
 /// What is known at the end of an attempt.
 #[derive(Default)]
 struct AttemptResult {
     judged: Option<Judged>,
-    refusal: Option<Refusal>,
+    refusal: Option<RepairRefusal>,
     /// The operation of the latest attempt, if any.
     tried: Option<Uuid>,
     before: Vec<ParticipantAnswer>,
@@ -60,18 +60,18 @@ struct AttemptResult {
     /// The saga's version afterwards. A command may be slow, and others may write to the saga in
     /// the meantime.
     version: Option<String>,
-    held: Held,
+    held: HeldSagaMessages,
 }
 
 impl AttemptResult {
-    fn refused(refusal: Refusal) -> Self {
+    fn refused(refusal: RepairRefusal) -> Self {
         Self {
             refusal: Some(refusal),
             ..Self::default()
         }
     }
 
-    fn with_refusal(self, refusal: Refusal) -> Self {
+    fn with_refusal(self, refusal: RepairRefusal) -> Self {
         Self {
             refusal: Some(refusal),
             ..self
@@ -79,11 +79,11 @@ impl AttemptResult {
     }
 
     /// `None` if the repair was not started.
-    fn state(&self) -> Option<State> {
+    fn state(&self) -> Option<RepairState> {
         if let Some(judged) = &self.judged {
             Some(judged.state)
         } else if self.refusal.is_some() && self.tried.is_some() {
-            Some(State::Refused)
+            Some(RepairState::Refused)
         } else {
             None
         }
@@ -94,10 +94,10 @@ impl AttemptResult {
 /// repair.
 pub async fn run(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     why: &ActionReason,
-    prober: &mut Questions,
-) -> Result<Repaired> {
+    prober: &mut Prober,
+) -> Result<RepairReport> {
     let key = key(context, task).await?;
     let request = request(context, task, &key, why)?;
     let lock = lock(context, &key).await?;
@@ -110,12 +110,12 @@ pub async fn run(
         revision: None,
     };
     let attempted = match &lock {
-        Attempt::Held(_) => match attempt(context, task, this, prober).await {
+        LockAttempt::Held(_) => match attempt(context, task, this, prober).await {
             Ok(attempted) => attempted,
             Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-            Err(error) => AttemptResult::refused(Refusal::new("failed", error.with_causes())),
+            Err(error) => AttemptResult::refused(RepairRefusal::new("failed", error.with_causes())),
         },
-        Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
+        LockAttempt::Taken(_) => AttemptResult::refused(RepairRefusal::new("locked", LOCKED)),
     };
 
     record_result(context, task, this, &attempted).await
@@ -127,15 +127,15 @@ pub async fn run(
 /// stays valid. Without an approval it fails with declined (5).
 pub async fn run_planned(
     context: &mut Context<'_>,
-    task: &Task<'_>,
-    request: &Request,
+    task: &RepairTask<'_>,
+    request: &OperationSpec,
     revision: Option<&str>,
-    prober: &mut Questions,
-) -> Result<Repaired> {
+    prober: &mut Prober,
+) -> Result<RepairReport> {
     let key = key(context, task).await?;
     let lock = lock(context, &key).await?;
 
-    let attribution = changes::engine::bulk::by(request);
+    let attribution = changes::engine::bulk::attribution(request);
     let this = AttemptContext {
         key: &key,
         request,
@@ -143,8 +143,8 @@ pub async fn run_planned(
         revision,
     };
     let attempted = match &lock {
-        Attempt::Held(_) => attempt(context, task, this, prober).await?,
-        Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
+        LockAttempt::Held(_) => attempt(context, task, this, prober).await?,
+        LockAttempt::Taken(_) => AttemptResult::refused(RepairRefusal::new("locked", LOCKED)),
     };
 
     if let Some(refusal) = &attempted.refusal
@@ -158,7 +158,7 @@ pub async fn run_planned(
     record_result(context, task, this, &attempted).await
 }
 
-async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
+async fn key(context: &mut Context<'_>, task: &RepairTask<'_>) -> Result<RepairKey> {
     let service = context
         .store
         .read(async |tx| {
@@ -171,21 +171,21 @@ async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
 
 /// Locks the saga for the whole repair. This keeps other sessions out, and tells whoever gets the
 /// lock next that this attempt has ended.
-async fn lock(context: &mut Context<'_>, key: &Key) -> Result<Attempt> {
+async fn lock(context: &mut Context<'_>, key: &RepairKey) -> Result<LockAttempt> {
     let name = format!("repair {} {} {}", key.service, key.saga, key.saga_id);
     context.store.try_lock(&[name]).await
 }
 
 async fn record_result(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     this: AttemptContext<'_>,
     attempted: &AttemptResult,
-) -> Result<Repaired> {
+) -> Result<RepairReport> {
     let AttemptContext { key, request, .. } = this;
     let outcome = outcome(task, key, attempted);
     let result = attempted.judged.as_ref().zip(attempted.tried);
-    let attribution = changes::engine::bulk::by(request);
+    let attribution = changes::engine::bulk::attribution(request);
     let was_planned = this.planned.is_some();
 
     context
@@ -199,9 +199,9 @@ async fn record_result(
             was_planned,
         )
         .await?;
-    context.store.progress().under_way(None);
+    context.store.progress().set_unfinished(None);
 
-    Ok(Repaired {
+    Ok(RepairReport {
         operation_id: request.operation_id,
         state: attempted.state(),
         outcome,
@@ -210,8 +210,8 @@ async fn record_result(
 
 #[derive(Clone, Copy)]
 struct AttemptContext<'t> {
-    key: &'t Key,
-    request: &'t Request,
+    key: &'t RepairKey,
+    request: &'t OperationSpec,
     /// Who applies the repair, if it was planned.
     planned: Option<&'t bulk::Attribution>,
     /// The only revision of the saga that the repair may start from.
@@ -220,11 +220,14 @@ struct AttemptContext<'t> {
 
 async fn attempt(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     this: AttemptContext<'_>,
-    prober: &mut Questions,
+    prober: &mut Prober,
 ) -> Result<AttemptResult> {
-    context.store.progress().under_way(Some(Unfinished::Repair));
+    context
+        .store
+        .progress()
+        .set_unfinished(Some(UnfinishedWork::Repair));
     let AttemptContext { key, request, .. } = this;
 
     let ids = [key.saga_id.clone()];
@@ -233,7 +236,7 @@ async fn attempt(
         .read(async |tx| {
             let environment = request.actor.environment.as_deref();
             let needs_approval = approvals::needed(tx, request.action, environment).await?;
-            let recorded = repairs::of_sagas(tx, &key.saga, Some(&ids)).await?;
+            let recorded = repairs::for_sagas(tx, &key.saga, Some(&ids)).await?;
             Ok((recorded, needs_approval))
         })
         .await?;
@@ -242,7 +245,7 @@ async fn attempt(
     // that has already happened.
     if needs_approval && this.planned.is_none() {
         let why = format!("the policy requires approval for {}", request.action.name());
-        return Ok(AttemptResult::refused(Refusal::new(
+        return Ok(AttemptResult::refused(RepairRefusal::new(
             "awaiting-approval",
             why,
         )));
@@ -252,9 +255,9 @@ async fn attempt(
     let was_interrupted = taken_over.is_some();
     let mut held = taken_over.unwrap_or_default();
 
-    let mut attempted = match task.before(&recorded, key.id()) {
+    let mut attempted = match task.check_earlier_repairs(&recorded, key.id()) {
         Err(refusal) => AttemptResult::refused(refusal),
-        Ok(Some(earlier)) if earlier.next() != Next::Make && !task.again() => {
+        Ok(Some(earlier)) if earlier.next() != NextRepairStep::Make && !task.again() => {
             return confirm(context, task, earlier, prober).await;
         }
         Ok(earlier) => carry_out(context, task, this, earlier, &mut held, prober).await?,
@@ -266,7 +269,7 @@ async fn attempt(
                 refusal.why = format!("{INTERRUPTED}, and can't run now: {}", refusal.why);
             }
             let earlier = recorded.iter().find(|repair| repair.key == key.id());
-            let state = earlier.map_or(State::Refused, RecordedRepair::left);
+            let state = earlier.map_or(RepairState::Refused, RecordedRepair::state_after_idle_try);
             abandon(context, request, key.id(), state, &refusal.why, held).await?;
         }
         _ => attempted.held = held,
@@ -280,11 +283,14 @@ async fn attempt(
 /// from `recorded`.
 async fn take_over_interrupted(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     this: AttemptContext<'_>,
     recorded: &mut Vec<RecordedRepair>,
-) -> Result<Option<Held>> {
-    let Some(index) = recorded.iter().position(RecordedRepair::is_cut_off) else {
+) -> Result<Option<HeldSagaMessages>> {
+    let Some(index) = recorded
+        .iter()
+        .position(RecordedRepair::was_interrupted_before_any_effect)
+    else {
         return Ok(None);
     };
 
@@ -298,7 +304,7 @@ async fn take_over_interrupted(
         context,
         this.request,
         other,
-        State::Refused,
+        RepairState::Refused,
         INTERRUPTED,
         held,
     )
@@ -312,12 +318,12 @@ async fn take_over_interrupted(
 /// any more.
 async fn take_over_held(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     interrupted: &RecordedRepair,
-) -> Result<Held> {
+) -> Result<HeldSagaMessages> {
     let held = hold::held_by(context, interrupted.operation_id).await?;
-    let standing = task.definition.standing(task.saga);
-    if standing == Standing::Running {
+    let standing = task.definition.status(task.saga);
+    if standing == SagaStatus::Running {
         return Ok(held);
     }
 
@@ -328,32 +334,29 @@ async fn take_over_held(
             command!("undo {operation}")
         ));
     }
-    Ok(Held::default())
+    Ok(HeldSagaMessages::default())
 }
 
 /// Abandons an attempt that had no effect: releases its messages, then resets the repair to
 /// `state`.
 async fn abandon(
     context: &mut Context<'_>,
-    request: &Request,
+    request: &OperationSpec,
     key: Uuid,
-    state: State,
+    state: RepairState,
     why: &str,
-    held: Held,
+    held: HeldSagaMessages,
 ) -> Result<()> {
     held.release(context, request).await;
-    context
-        .store
-        .let_go_of_repair(request, key, state, why)
-        .await
+    context.store.abandon_repair(request, key, state, why).await
 }
 
 /// Checks whether an earlier attempt succeeded, without repeating it.
 async fn confirm(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     earlier: &RecordedRepair,
-    prober: &mut Questions,
+    prober: &mut Prober,
 ) -> Result<AttemptResult> {
     let why = || {
         earlier
@@ -363,9 +366,9 @@ async fn confirm(
     };
 
     let effect = match earlier.state {
-        State::Made => Effect::Made,
-        State::CompensationFailed | State::Failed => Effect::Failed(why()),
-        _ => Effect::Unknown(why()),
+        RepairState::Made => RepairEffect::Made,
+        RepairState::CompensationFailed | RepairState::Failed => RepairEffect::Failed(why()),
+        _ => RepairEffect::Unknown(why()),
     };
     let attempted = judge_effect(context, task, &effect, earlier.started_at, prober).await?;
 
@@ -379,11 +382,11 @@ async fn confirm(
 /// and probes again. After a refusal the caller must release what is held.
 async fn carry_out(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     this: AttemptContext<'_>,
     earlier: Option<&RecordedRepair>,
-    held: &mut Held,
-    prober: &mut Questions,
+    held: &mut HeldSagaMessages,
+    prober: &mut Prober,
 ) -> Result<AttemptResult> {
     let AttemptContext { key, request, .. } = this;
     if this
@@ -391,7 +394,7 @@ async fn carry_out(
         .is_some_and(|approved| approved != task.saga.revision())
     {
         let why = "the saga has changed since the repair was planned";
-        return Ok(AttemptResult::refused(Refusal::new("moved", why)));
+        return Ok(AttemptResult::refused(RepairRefusal::new("moved", why)));
     }
     let call = match task.call() {
         Ok(call) => call,
@@ -400,7 +403,7 @@ async fn carry_out(
 
     let mut attempted = AttemptResult {
         before: prober
-            .ask_all(context, task.definition, &key.saga_id)
+            .probe_all(context, task.definition, &key.saga_id)
             .await?,
         ..AttemptResult::default()
     };
@@ -411,7 +414,7 @@ async fn carry_out(
         before: earlier,
         planned: this.planned,
     };
-    if task.proposal(&attempted.before) == Some(Proposal::NotUndone) {
+    if task.proposal(&attempted.before) == Some(RepairProposal::NotUndone) {
         return record_not_undone(context, task, repair, request, attempted.before).await;
     }
     if let Some(refusal) = task.objection(&attempted.before) {
@@ -430,21 +433,21 @@ async fn carry_out(
     attempted.tried = Some(request.operation_id);
     let started_at = context.store.server_now().unwrap_or_else(|| context.now());
 
-    if task.repair == Repair::Compensate {
+    if task.repair == SagaRepair::Compensate {
         if let Some(refusal) = hold::hold(context, &pending, held, request).await? {
             return Ok(attempted.with_refusal(refusal));
         }
 
         // Messages that were in flight during the first probe have arrived by now, or are held.
         attempted.before = prober
-            .ask_all(context, task.definition, &key.saga_id)
+            .probe_all(context, task.definition, &key.saga_id)
             .await?;
         if let Some(refusal) = task.objection(&attempted.before) {
             return Ok(attempted.with_refusal(refusal));
         }
     }
 
-    let effect = match effect::make(context, repair, call, request).await? {
+    let effect = match effect::apply(context, repair, call, request).await? {
         Ok(effect) => effect,
         Err(refusal) => return Ok(attempted.with_refusal(refusal)),
     };
@@ -459,14 +462,14 @@ async fn carry_out(
 /// Finds the messages that must be held first. Only a compensation has any.
 async fn messages_to_hold(
     context: &mut Context<'_>,
-    task: &Task<'_>,
-) -> Result<Result<Pending, Refusal>> {
-    if task.repair != Repair::Compensate {
-        return Ok(Ok(Pending::default()));
+    task: &RepairTask<'_>,
+) -> Result<Result<PendingSagaMessages, RepairRefusal>> {
+    if task.repair != SagaRepair::Compensate {
+        return Ok(Ok(PendingSagaMessages::default()));
     }
     context
         .store
-        .read(async |tx| hold::look(tx, task.definition, task.saga).await)
+        .read(async |tx| hold::find_pending(tx, task.definition, task.saga).await)
         .await
 }
 
@@ -474,14 +477,17 @@ async fn messages_to_hold(
 /// missing; other errors become a refusal.
 async fn record_start(
     context: &mut Context<'_>,
-    request: &Request,
+    request: &OperationSpec,
     repair: RepairAttempt<'_>,
-) -> Result<Option<Refusal>> {
+) -> Result<Option<RepairRefusal>> {
     match context.store.start_repair(request, repair).await {
         Ok(refusal) => Ok(refusal),
         Err(error) => match error.status() {
             ExitStatus::Unavailable | ExitStatus::Declined => Err(error),
-            _ => Ok(Some(Refusal::new("not-possible", error.with_causes()))),
+            _ => Ok(Some(RepairRefusal::new(
+                "not-possible",
+                error.with_causes(),
+            ))),
         },
     }
 }
@@ -490,9 +496,9 @@ async fn record_start(
 /// could undo things twice.
 async fn record_not_undone(
     context: &mut Context<'_>,
-    task: &Task<'_>,
+    task: &RepairTask<'_>,
     repair: RepairAttempt<'_>,
-    request: &Request,
+    request: &OperationSpec,
     before: Vec<ParticipantAnswer>,
 ) -> Result<AttemptResult> {
     if let Some(refusal) = context.store.start_repair(request, repair).await? {
@@ -504,8 +510,8 @@ async fn record_not_undone(
     }
 
     let why = "the service's own compensation did not finish in time".to_owned();
-    let effect = Effect::Failed(why);
-    let standing = task.definition.standing(task.saga);
+    let effect = RepairEffect::Failed(why);
+    let standing = task.definition.status(task.saga);
     let late = true;
     let judged = judge(task.repair, &effect, Some(standing), &before, late);
 
@@ -520,13 +526,13 @@ async fn record_not_undone(
 /// Judges a repair by the participants' answers and the saga's current state.
 async fn judge_effect(
     context: &mut Context<'_>,
-    task: &Task<'_>,
-    effect: &Effect,
+    task: &RepairTask<'_>,
+    effect: &RepairEffect,
     started_at: Instant,
-    prober: &mut Questions,
+    prober: &mut Prober,
 ) -> Result<AttemptResult> {
     let replies = prober
-        .ask_all(context, task.definition, &task.saga.saga_id)
+        .probe_all(context, task.definition, &task.saga.saga_id)
         .await?;
 
     let ids = [task.saga.saga_id.clone()];
@@ -541,9 +547,9 @@ async fn judge_effect(
     };
 
     let (standing, version) = match found.as_deref() {
-        Some([saga, ..]) => (Some(task.definition.standing(saga)), saga.version.clone()),
+        Some([saga, ..]) => (Some(task.definition.status(saga)), saga.version.clone()),
         // A saga that no longer exists has ended.
-        Some([]) => (Some(Standing::Ended), None),
+        Some([]) => (Some(SagaStatus::Ended), None),
         None => (None, None),
     };
 

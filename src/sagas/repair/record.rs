@@ -7,15 +7,17 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::AttemptResult;
-use super::task::{By, Task};
+use super::task::{RepairInitiator, RepairTask};
 use crate::changes::new_request;
-use crate::domain::change::{Action, ItemResult, Outcome};
-use crate::domain::saga::repair::{Key, ParticipantAnswer, Repair, Result as Judged, State};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult};
+use crate::domain::saga::repair::{
+    ParticipantAnswer, RepairKey, RepairResult as Judged, RepairState, SagaRepair,
+};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::invocation::suggest::{command, quote};
 use crate::session::context::Context;
-use crate::store::Request;
+use crate::store::OperationSpec;
 
 /// The parameters of a repair's operation, which are enough to carry it out later.
 #[derive(Deserialize, Serialize)]
@@ -42,11 +44,11 @@ impl RepairOptions {
     }
 }
 
-impl Task<'_> {
-    pub fn recorded(&self, key: &Key) -> RepairOptions {
-        let (by, policy) = match self.by {
-            By::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
-            By::Person { .. } => ("person", None),
+impl RepairTask<'_> {
+    pub fn recorded(&self, key: &RepairKey) -> RepairOptions {
+        let (by, policy) = match self.initiator {
+            RepairInitiator::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
+            RepairInitiator::Person { .. } => ("person", None),
         };
 
         RepairOptions {
@@ -67,20 +69,20 @@ impl Task<'_> {
 /// Builds the operation of an attempt.
 pub(super) fn request(
     context: &Context<'_>,
-    task: &Task<'_>,
-    key: &Key,
+    task: &RepairTask<'_>,
+    key: &RepairKey,
     why: &ActionReason,
-) -> Result<Request> {
+) -> Result<OperationSpec> {
     // Policies tell a job's repairs from a person's by the action. `audit list` finds them under
     // both names.
-    let action = if matches!(task.by, By::Job { .. }) {
-        Action::Reconcile
+    let action = if matches!(task.initiator, RepairInitiator::Job { .. }) {
+        ChangeAction::Reconcile
     } else {
         task.repair.action()
     };
     let options = task.recorded(key);
 
-    Ok(Request {
+    Ok(OperationSpec {
         selection: options.selection(),
         parameters: json!(options),
         named: vec![key.saga_id.clone()],
@@ -88,7 +90,11 @@ pub(super) fn request(
     })
 }
 
-pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> Outcome {
+pub(super) fn outcome(
+    task: &RepairTask<'_>,
+    key: &RepairKey,
+    attempted: &AttemptResult,
+) -> ItemOutcome {
     let answers = |replies: &[ParticipantAnswer]| -> Value {
         let answers: BTreeMap<&str, String> = replies
             .iter()
@@ -99,15 +105,17 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
 
     let state = attempted.state();
     let result = match state {
-        Some(State::Done) => ItemResult::Done,
-        Some(State::CompensationFailed | State::Failed) => ItemResult::Failed,
-        Some(State::Refused) | None => ItemResult::Skipped,
-        Some(State::Started | State::Made | State::Unknown) => ItemResult::Pending,
+        Some(RepairState::Done) => ItemResult::Done,
+        Some(RepairState::CompensationFailed | RepairState::Failed) => ItemResult::Failed,
+        Some(RepairState::Refused) | None => ItemResult::Skipped,
+        Some(RepairState::Started | RepairState::Made | RepairState::Unknown) => {
+            ItemResult::Pending
+        }
     };
 
     let code = match (&attempted.refusal, state) {
         (Some(refusal), _) => Some(refusal.code.to_owned()),
-        (None, Some(State::Done)) => None,
+        (None, Some(RepairState::Done)) => None,
         (None, state) => state.map(|state| state.name().to_owned()),
     };
     let message = match (&attempted.refusal, &attempted.judged) {
@@ -116,8 +124,8 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
         (None, None) => String::new(),
     };
 
-    Outcome {
-        named: key.saga_id.clone(),
+    ItemOutcome {
+        requested_id: key.saga_id.clone(),
         target: None,
         result,
         code,
@@ -128,7 +136,7 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
             "saga_id": key.saga_id,
             "invariant": key.invariant,
             "repair_key": key.id(),
-            "state": state.map(State::name),
+            "state": state.map(RepairState::name),
             "version": attempted.version,
             "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
             "undone": attempted.judged.as_ref().map(|judged| &judged.undone),
@@ -138,7 +146,7 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
     }
 }
 
-fn sentence(task: &Task<'_>, judged: &Judged) -> String {
+fn sentence(task: &RepairTask<'_>, judged: &Judged) -> String {
     let list = |names: &[String]| {
         if names.is_empty() {
             "nothing".to_owned()
@@ -152,9 +160,13 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
     let saga_id = quote(&task.saga.saga_id);
 
     match (judged.state, task.repair) {
-        (State::Done, Repair::Compensate) => format!("compensated; confirmed by probes: {undone}"),
-        (State::Done, Repair::Complete) => format!("completed; confirmed by probes: {undone}"),
-        (State::CompensationFailed, _) => format!(
+        (RepairState::Done, SagaRepair::Compensate) => {
+            format!("compensated; confirmed by probes: {undone}")
+        }
+        (RepairState::Done, SagaRepair::Complete) => {
+            format!("completed; confirmed by probes: {undone}")
+        }
+        (RepairState::CompensationFailed, _) => format!(
             "COMPENSATION_FAILED: {why}; undone: {undone}; remaining: {remains}; retry with {}",
             command!("saga compensate {saga_id} --again")
         ),
@@ -178,7 +190,7 @@ pub fn status(results: &[ItemResult]) -> ExitStatus {
 }
 
 /// The error for an id that does not match exactly one saga.
-pub fn not_one(saga_id: &str, kinds: &[String]) -> Error {
+pub fn no_unique_saga(saga_id: &str, kinds: &[String]) -> Error {
     match kinds {
         [] => Error::not_found(format!("no configured saga has the id {saga_id}")),
         [kind, others @ ..] if others.iter().all(|other| other == kind) => Error::conflict(

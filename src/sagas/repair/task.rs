@@ -3,29 +3,30 @@
 use uuid::Uuid;
 
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::call::{Answer, Call};
+use crate::domain::saga::call::{ProbeAnswer, SagaCall};
 use crate::domain::saga::repair::{
-    Key, NOTHING_LEFT, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, State, unproved,
+    NOTHING_LEFT, NextRepairStep, ParticipantAnswer, RecordedRepair, RepairKey, RepairProposal,
+    RepairState, SagaRepair, unproved,
 };
-use crate::domain::saga::{Definition, Saga, Standing};
-use crate::store::operator::repairs::Refusal;
+use crate::domain::saga::{Saga, SagaDefinition, SagaStatus};
+use crate::store::operator::repairs::RepairRefusal;
 
 const AGAIN: &str = "--again";
 
 /// A repair of one saga.
-pub struct Task<'t> {
-    pub definition: &'t Definition,
+pub struct RepairTask<'t> {
+    pub definition: &'t SagaDefinition,
     /// The saga as it was read before the repair.
     pub saga: &'t Saga,
     /// The invariant that the repair should restore.
     pub invariant: &'t str,
-    pub repair: Repair,
-    pub by: By,
+    pub repair: SagaRepair,
+    pub initiator: RepairInitiator,
 }
 
 /// Who decides that a saga is repaired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum By {
+pub enum RepairInitiator {
     /// A job that follows a policy.
     Job {
         policy: RepairPolicy,
@@ -38,9 +39,9 @@ pub enum By {
     },
 }
 
-impl Task<'_> {
-    pub fn key(&self, service: String) -> Key {
-        Key {
+impl RepairTask<'_> {
+    pub fn key(&self, service: String) -> RepairKey {
+        RepairKey {
             service,
             saga: self.definition.name.clone(),
             saga_id: self.saga.saga_id.clone(),
@@ -50,16 +51,16 @@ impl Task<'_> {
     }
 
     /// The configured statement or command for this repair.
-    pub fn call(&self) -> Result<&Call, Refusal> {
+    pub fn call(&self) -> Result<&SagaCall, RepairRefusal> {
         let call = match self.repair {
-            Repair::Compensate => &self.definition.compensate,
-            Repair::Complete => &self.definition.complete,
+            SagaRepair::Compensate => &self.definition.compensate,
+            SagaRepair::Complete => &self.definition.complete,
         };
         let name = &self.definition.name;
         let repair = self.repair;
 
         call.as_ref().ok_or_else(|| {
-            Refusal::new(
+            RepairRefusal::new(
                 "not-configured",
                 format!("the configuration has no [saga.{name}.{repair}]"),
             )
@@ -67,34 +68,34 @@ impl Task<'_> {
     }
 
     pub(super) fn again(&self) -> bool {
-        self.by == By::Person { again: true }
+        self.initiator == RepairInitiator::Person { again: true }
     }
 
     /// What the policy proposes given these answers. `None` if a person decides.
-    pub(super) fn proposal(&self, replies: &[ParticipantAnswer]) -> Option<Proposal> {
-        let By::Job { policy, overdue } = self.by else {
+    pub(super) fn proposal(&self, replies: &[ParticipantAnswer]) -> Option<RepairProposal> {
+        let RepairInitiator::Job { policy, overdue } = self.initiator else {
             return None;
         };
 
-        Some(self.definition.propose(
-            policy,
-            self.definition.standing(self.saga),
-            overdue,
-            replies,
-        ))
+        Some(
+            self.definition
+                .propose(policy, self.definition.status(self.saga), overdue, replies),
+        )
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
-    pub fn objection(&self, replies: &[ParticipantAnswer]) -> Option<Refusal> {
-        let standing = self.definition.standing(self.saga);
+    pub fn objection(&self, replies: &[ParticipantAnswer]) -> Option<RepairRefusal> {
+        let standing = self.definition.status(self.saga);
         if let Some(proposal) = self.proposal(replies) {
             return match proposal {
-                Proposal::Make(repair) if repair == self.repair => None,
-                Proposal::Make(_) | Proposal::NotUndone => Some(Refusal::new(
+                RepairProposal::Make(repair) if repair == self.repair => None,
+                RepairProposal::Make(_) | RepairProposal::NotUndone => Some(RepairRefusal::new(
                     "moved",
                     "the participants' answers have changed",
                 )),
-                Proposal::Wait(why) | Proposal::Human(why) => Some(Refusal::new("not-proved", why)),
+                RepairProposal::Wait(why) | RepairProposal::Human(why) => {
+                    Some(RepairRefusal::new("not-proved", why))
+                }
             };
         }
 
@@ -103,61 +104,61 @@ impl Task<'_> {
                 "saga.{} has no probe to confirm the result",
                 self.definition.name
             );
-            return Some(Refusal::new("not-configured", why));
+            return Some(RepairRefusal::new("not-configured", why));
         }
 
         if let Some((reply, why)) = replies
             .iter()
             .find_map(|reply| Some((reply, reply.answer.why()?)))
         {
-            return Some(Refusal::new(
+            return Some(RepairRefusal::new(
                 "not-proved",
                 format!("{} is inconclusive: {why}", reply.probe),
             ));
         }
 
         match self.repair {
-            Repair::Compensate if standing == Standing::Compensating && !self.again() => {
+            SagaRepair::Compensate if standing == SagaStatus::Compensating && !self.again() => {
                 let why = format!("the service is compensating it ({AGAIN} overrides)");
-                Some(Refusal::new("compensating", why))
+                Some(RepairRefusal::new("compensating", why))
             }
-            Repair::Compensate
+            SagaRepair::Compensate
                 if standing.terminal() == Some(true)
                     && replies
                         .iter()
-                        .all(|reply| reply.answer == Answer::NotDurable) =>
+                        .all(|reply| reply.answer == ProbeAnswer::NotDurable) =>
             {
-                Some(Refusal::new("nothing-left", NOTHING_LEFT))
+                Some(RepairRefusal::new("nothing-left", NOTHING_LEFT))
             }
-            Repair::Compensate => None,
-            Repair::Complete if standing.terminal() == Some(true) => Some(Refusal::new(
+            SagaRepair::Compensate => None,
+            SagaRepair::Complete if standing.terminal() == Some(true) => Some(RepairRefusal::new(
                 "at-its-end",
                 format!("it has already ended ({standing})"),
             )),
-            Repair::Complete => unproved(replies).map(|answer| {
+            SagaRepair::Complete => unproved(replies).map(|answer| {
                 let why = format!(
                     "can't confirm that every effect happened exactly once: one is {answer}"
                 );
-                Refusal::new("not-proved", why)
+                RepairRefusal::new("not-proved", why)
             }),
         }
     }
 
     /// Checks earlier repairs for a reason to refuse this one. Returns its own record if it was
     /// started before.
-    pub fn before<'k>(
+    pub fn check_earlier_repairs<'k>(
         &self,
         recorded: &'k [RecordedRepair],
         key: Uuid,
-    ) -> Result<Option<&'k RecordedRepair>, Refusal> {
-        let refused = |code, why: String| Err(Refusal::new(code, why));
+    ) -> Result<Option<&'k RecordedRepair>, RepairRefusal> {
+        let refused = |code, why: String| Err(RepairRefusal::new(code, why));
         let (own, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
             recorded.iter().partition(|repair| repair.key == key);
 
         // An interrupted repair is no obstacle, because the holder of the lock abandons it.
         if let Some(other) = others
             .iter()
-            .find(|other| other.state.is_open() && !other.is_cut_off())
+            .find(|other| other.state.is_open() && !other.was_interrupted_before_any_effect())
         {
             let repair = other.repair;
             let invariant = &other.invariant;
@@ -170,7 +171,7 @@ impl Task<'_> {
 
         let same = others
             .iter()
-            .find(|other| other.repair == self.repair && other.state == State::Done);
+            .find(|other| other.repair == self.repair && other.state == RepairState::Done);
         if !self.again()
             && let Some(other) = same
         {
@@ -188,7 +189,7 @@ impl Task<'_> {
         };
 
         match own.next() {
-            Next::Nothing => refused(
+            NextRepairStep::Nothing => refused(
                 "repaired",
                 format!(
                     "{} already ran this repair; an operator can repeat it for a different \
@@ -196,7 +197,7 @@ impl Task<'_> {
                     own.actor
                 ),
             ),
-            Next::Human if matches!(self.by, By::Job { .. }) => {
+            NextRepairStep::Human if matches!(self.initiator, RepairInitiator::Job { .. }) => {
                 let why = own.why.as_deref().unwrap_or("it failed");
                 refused(
                     own.state.name(),

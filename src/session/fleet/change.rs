@@ -1,18 +1,20 @@
 //! A change applies to only one service. For a fleet, it is tried as a dry run and printed as one
 //! command for each service.
 
-use super::{Answer, Fleet, heading};
+use super::{Fleet, FleetAnswer, heading};
 use crate::base::text::escape_terminal;
-use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::domain::conclusion::{Conclusion, PreviewCounts};
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::limits::{SHARED_INPUT_BYTES, read_bytes};
-use crate::invocation::suggest::Command;
-use crate::output::format::{Column, Format, Kind, Layout, Shape, Summary, Writer, wrap};
-use crate::output::terminal::{Remark, Transcript, output_failure};
+use crate::invocation::suggest::SuggestedCommand;
+use crate::output::format::{
+    Column, Format, Layout, ReportKind, ReportShape, ReportWriter, Summary, wrap,
+};
+use crate::output::terminal::{RemarkKind, Transcript, output_failure};
 use crate::session::context::Context;
 
 /// What a change would do in one service.
-pub struct Proposal {
+pub struct FleetProposal {
     profile: String,
     items: Option<u64>,
     /// `None` if every item would be skipped.
@@ -22,14 +24,14 @@ pub struct Proposal {
 
 /// The result of the dry run in one service.
 struct DryRunResult {
-    previewed: Option<Previewed>,
+    previewed: Option<PreviewCounts>,
     /// The command line that would make the change.
     command: String,
 }
 
 impl Fleet<'_> {
     /// Adds one hint for each profile to a refusal, with the command for that profile.
-    pub fn offer_each(&self, refusal: Error, command: &Command) -> Error {
+    pub fn offer_each(&self, refusal: Error, command: &SuggestedCommand) -> Error {
         self.members.iter().fold(refusal, |refusal, member| {
             let profile = member.profile.as_str();
             refusal.hint(format!(
@@ -46,10 +48,10 @@ impl Fleet<'_> {
     /// was made.
     pub fn propose(
         &mut self,
-        command: impl Fn(Previewed) -> Command + Sync,
+        command: impl Fn(PreviewCounts) -> SuggestedCommand + Sync,
         dry_run: impl AsyncFn(&mut Context<'_>) -> Result<Conclusion> + Sync,
     ) -> Result<ExitStatus> {
-        self.console.layout().shown(&KIND)?;
+        self.console.layout().select_columns(&KIND)?;
         self.share_standard_input()?;
 
         let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
@@ -62,7 +64,7 @@ impl Fleet<'_> {
             ..self.layout.clone()
         };
 
-        let answers = self.ask(async |context| {
+        let answers = self.run_on_all(async |context| {
             let previewed = match dry_run(context).await {
                 Ok(conclusion) => conclusion.previewed,
                 Err(error) => Some(preview_from_error(context, error)?),
@@ -126,8 +128,8 @@ impl Fleet<'_> {
     /// others.
     fn collect_proposals(
         &mut self,
-        answers: Vec<Answer<DryRunResult>>,
-    ) -> Result<(Vec<Proposal>, Vec<String>)> {
+        answers: Vec<FleetAnswer<DryRunResult>>,
+    ) -> Result<(Vec<FleetProposal>, Vec<String>)> {
         let mut proposals = Vec::new();
         let mut untouched = Vec::new();
         let responders = self
@@ -143,7 +145,7 @@ impl Fleet<'_> {
             }
 
             let items = previewed.map(|previewed| previewed.ready);
-            proposals.push(Proposal {
+            proposals.push(FleetProposal {
                 profile: answer.profile,
                 items,
                 command: (items != Some(0)).then_some(command),
@@ -156,9 +158,9 @@ impl Fleet<'_> {
 
 /// Turns the refusal of a dry run into a preview, because it is an answer rather than a failure of
 /// the database. For example, the operation has ended, or the count differs from `--expect`.
-fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<Previewed> {
+fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<PreviewCounts> {
     if error.is_not_found() {
-        return Ok(Previewed::NOT_HERE);
+        return Ok(PreviewCounts::NOT_HERE);
     }
     if !matches!(error.status(), ExitStatus::Conflict | ExitStatus::Declined) {
         return Err(error);
@@ -168,7 +170,7 @@ fn preview_from_error(context: &mut Context<'_>, error: Error) -> Result<Preview
     for hint in error.hints() {
         context.console.note(&format!("hint: {hint}"));
     }
-    Ok(Previewed::SKIPPED)
+    Ok(PreviewCounts::SKIPPED)
 }
 
 /// The whole output of a dry run, formatted for people.
@@ -180,14 +182,14 @@ fn transcript_lines(transcript: Transcript, layout: &Layout) -> Result<Vec<Strin
 
     if let Some(report) = transcript.report {
         let mut table = Vec::new();
-        let columns = layout.choose(report.outline.clone())?;
-        let writer = Writer::new(&mut table, columns, layout.clone());
+        let columns = layout.select_outline_columns(report.outline.clone())?;
+        let writer = ReportWriter::new(&mut table, columns, layout.clone());
         report.write(writer).map_err(output_failure)?;
         lines.extend(String::from_utf8_lossy(&table).lines().map(str::to_owned));
     }
 
     for (remark, text) in &transcript.remarks {
-        let label = if *remark == Remark::Warning {
+        let label = if *remark == RemarkKind::Warning {
             "warning: "
         } else {
             ""
@@ -211,7 +213,7 @@ fn wrap_keeping_indent(line: &str, layout: &Layout) -> Vec<String> {
 }
 
 /// Formats the dry runs, and then all commands together, so that they are easy to copy.
-fn format_proposals(proposals: &[Proposal]) -> String {
+fn format_proposals(proposals: &[FleetProposal]) -> String {
     let mut text = String::new();
     for proposal in proposals {
         text += &heading(&proposal.profile);
@@ -229,30 +231,31 @@ fn format_proposals(proposals: &[Proposal]) -> String {
     text
 }
 
-pub static KIND: Kind<Proposal> = Kind {
+pub static KIND: ReportKind<FleetProposal> = ReportKind {
     name: "fleet-commands",
     version: 1,
     doc: "What a change would do in one service of a fleet",
     columns: &[
-        Column::new("profile", "the service's profile").shows(|row| row.profile.as_str().into()),
+        Column::new("profile", "the service's profile")
+            .with_cell(|row| row.profile.as_str().into()),
         Column::new(
             "items",
             "maximum number of items that would be changed; null if unknown",
         )
-        .right()
-        .shows(|row| row.items.map(u64::cast_signed).into()),
+        .align_right()
+        .with_cell(|row| row.items.map(u64::cast_signed).into()),
         Column::new(
             "command",
             "the command that makes the change in this service; null if every item would be \
              skipped",
         )
-        .whole()
-        .shows(|row| row.command.clone().into()),
+        .no_truncate()
+        .with_cell(|row| row.command.clone().into()),
         Column::new("dry_run", "the output lines of the dry run")
-            .whole()
-            .shows(|row| row.dry_run.clone().into()),
+            .no_truncate()
+            .with_cell(|row| row.dry_run.clone().into()),
     ],
     id: "command",
-    shape: Shape::Advice,
+    shape: ReportShape::Advice,
     summary: &[super::SUMMARY],
 };

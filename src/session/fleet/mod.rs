@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 pub use self::change::KIND as COMMANDS;
 use crate::base::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
-use crate::output::format::{Kind, Layout, Recorded, Summary};
-use crate::output::terminal::{Console, Remark, Transcript};
+use crate::output::format::{Layout, RecordedReport, ReportKind, Summary};
+use crate::output::terminal::{Console, RemarkKind, Transcript};
 use crate::session::context::{Context, with_left_out};
 use crate::session::launch::Launch;
 use crate::settings::fleet_profiles;
@@ -27,19 +27,19 @@ pub const SUMMARY: (&str, &str) = (
 );
 
 /// As much stack as the main thread usually has, because the same commands run here.
-pub const STACK: usize = 8 << 20;
+pub const STACK_SIZE: usize = 8 << 20;
 
 pub struct Fleet<'a> {
     pub console: &'a mut Console,
     launch: Launch,
-    members: Vec<Member>,
+    members: Vec<FleetMember>,
     /// The layout that the commands in the threads see.
     layout: Layout,
     /// The standard input that each of those commands reads.
     input: Vec<u8>,
 }
 
-struct Member {
+struct FleetMember {
     profile: String,
     failure: Option<Error>,
     status: ExitStatus,
@@ -47,7 +47,7 @@ struct Member {
     transcript: Transcript,
 }
 
-pub struct Answer<T> {
+pub struct FleetAnswer<T> {
     pub profile: String,
     pub value: T,
 }
@@ -72,7 +72,7 @@ impl<'a> Fleet<'a> {
 
         let members = fleet_profiles(name, &launch.env)?
             .into_iter()
-            .map(Member::new)
+            .map(FleetMember::new)
             .collect();
 
         if let Some(schema) = launch.env.var("WHIZBANG_SCHEMA") {
@@ -83,7 +83,7 @@ impl<'a> Fleet<'a> {
 
         let mut layout = console.layout().clone();
         if let Some(columns) = &mut layout.columns {
-            columns.retain(|key| key != Recorded::PROFILE.key);
+            columns.retain(|key| key != RecordedReport::PROFILE.key);
         }
 
         Ok(Self {
@@ -97,11 +97,11 @@ impl<'a> Fleet<'a> {
 
     /// Runs `work` on every database that has not failed yet, and returns the answers in the order
     /// of the configuration.
-    pub fn ask<T: Send>(
+    pub fn run_on_all<T: Send>(
         &mut self,
         work: impl AsyncFn(&mut Context<'_>) -> Result<T> + Sync,
-    ) -> Vec<Answer<T>> {
-        let members: Vec<&mut Member> = self
+    ) -> Vec<FleetAnswer<T>> {
+        let members: Vec<&mut FleetMember> = self
             .members
             .iter_mut()
             .filter(|member| member.failure.is_none())
@@ -122,7 +122,7 @@ impl<'a> Fleet<'a> {
             let mut threads = Vec::new();
             for member in &members {
                 let profile = member.profile.clone();
-                let builder = thread::Builder::new().stack_size(STACK);
+                let builder = thread::Builder::new().stack_size(STACK_SIZE);
                 threads.push(builder.spawn_scoped(scope, || run(profile)));
             }
 
@@ -141,7 +141,7 @@ impl<'a> Fleet<'a> {
                         member.summary = Some(response.summary);
                         member.transcript = transcript;
                         latest = latest.max(Some(response.now));
-                        answers.push(Answer {
+                        answers.push(FleetAnswer {
                             profile: member.profile.clone(),
                             value: response.value,
                         });
@@ -207,11 +207,11 @@ impl<'a> Fleet<'a> {
     }
 
     /// Prints a report about the whole fleet.
-    pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: Summary) -> Result<()> {
-        self.emit_recorded(Recorded::of(kind, rows), summary)
+    pub fn emit<R>(&mut self, kind: &ReportKind<R>, rows: &[R], summary: Summary) -> Result<()> {
+        self.emit_recorded(RecordedReport::from_rows(kind, rows), summary)
     }
 
-    pub fn emit_recorded(&mut self, mut report: Recorded, summary: Summary) -> Result<()> {
+    pub fn emit_recorded(&mut self, mut report: RecordedReport, summary: Summary) -> Result<()> {
         // If no database answered, "Nothing found" would be misleading.
         if self.nobody_answered() && self.console.layout().is_for_people() {
             return Ok(());
@@ -220,7 +220,7 @@ impl<'a> Fleet<'a> {
         report.summary = summary;
         report.summary.insert(
             SUMMARY.0.to_owned(),
-            self.members.iter().map(Member::to_json).collect(),
+            self.members.iter().map(FleetMember::to_json).collect(),
         );
         self.console.emit_recorded(report)
     }
@@ -231,7 +231,7 @@ impl<'a> Fleet<'a> {
         let mut remarks = Vec::new();
         for member in &mut self.members {
             for (remark, text) in member.transcript.remarks.drain(..) {
-                if remark != Remark::Suggestion {
+                if remark != RemarkKind::Suggestion {
                     remarks.push((member.profile.as_str(), (remark, text)));
                 }
             }
@@ -301,7 +301,7 @@ fn run_on_profile<T>(
     work: &impl AsyncFn(&mut Context<'_>) -> Result<T>,
 ) -> (Result<MemberResponse<T>>, Transcript) {
     launch.globals.connection.profile = Some(profile);
-    launch.globals.connection.printed().adopt();
+    launch.globals.connection.for_suggestions().set_for_thread();
 
     let mut console = Console::recording(layout, input);
     let result = launch.run(&mut console, async |context| {
@@ -317,7 +317,7 @@ fn run_on_profile<T>(
     (result, console.into_transcript())
 }
 
-impl Member {
+impl FleetMember {
     fn new(profile: String) -> Self {
         Self {
             profile,

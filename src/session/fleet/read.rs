@@ -2,18 +2,18 @@
 
 use super::{Fleet, heading};
 use crate::error::{ExitStatus, Result};
-use crate::output::format::{Outline, Recorded, Summary};
-use crate::output::terminal::{Remark, Transcript};
+use crate::output::format::{RecordedReport, ReportOutline, Summary};
+use crate::output::terminal::{RemarkKind, Transcript};
 use crate::session::context::Context;
 
 impl Fleet<'_> {
     /// `default_outline` is the kind of report to print if no database returns one.
-    pub fn look(
+    pub fn run_read_only(
         &mut self,
-        default_outline: Outline,
+        default_outline: ReportOutline,
         command: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
     ) -> Result<ExitStatus> {
-        let answers = self.ask(command);
+        let answers = self.run_on_all(command);
         let status = combined_status(answers.iter().map(|answer| answer.value));
 
         let mut parts = Vec::new();
@@ -42,7 +42,7 @@ impl Fleet<'_> {
         let outline = parts
             .first()
             .map_or(default_outline, |(_, report)| report.outline.clone());
-        let report = Recorded::merge(outline, parts);
+        let report = RecordedReport::merge(outline, parts);
 
         // Suggestions are about the first row, so only those of its database apply.
         let suggestions: Vec<_> = self
@@ -50,7 +50,7 @@ impl Fleet<'_> {
             .iter()
             .filter(|member| Some(member.profile.as_str()) == report.first_profile())
             .flat_map(|member| member.transcript.remarks.clone())
-            .filter(|(remark, _)| *remark == Remark::Suggestion)
+            .filter(|(remark, _)| *remark == RemarkKind::Suggestion)
             .collect();
         let page = report.page.clone().unwrap_or_default();
 
@@ -61,7 +61,7 @@ impl Fleet<'_> {
         }
 
         self.pass_on_remarks();
-        self.console.offer_next(&page);
+        self.console.offer_next_page(&page);
         for (_, text) in &suggestions {
             self.console.suggest(text);
         }

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::signals;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::store::{Backend, Phase, Progress, Unfinished};
+use crate::store::{Backend, ConnectionProgress, TxPhase, UnfinishedWork};
 
 /// How long to wait for an in-flight COMMIT after Ctrl-C or `--timeout`.
 const COMMIT_GRACE: Duration = Duration::from_secs(10);
@@ -26,7 +26,7 @@ pub(super) struct Interruption {
 pub(super) async fn interruptible<T>(
     command: impl Future<Output = Result<T>>,
     timeout: Option<Duration>,
-    progress: &Progress,
+    progress: &ConnectionProgress,
 ) -> Result<Result<T>, Interruption> {
     tokio::pin!(command);
     let deadline = async {
@@ -41,17 +41,17 @@ pub(super) async fn interruptible<T>(
         // on standard input.
         biased;
         done = &mut command => return Ok(done),
-        () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
+        () = signals::stop_requested() => Error::new(ExitStatus::Interrupted, "interrupted"),
         () = deadline => Error::new(ExitStatus::Timeout, "the command timed out")
             .hint("raise `--timeout` or narrow the query"),
     };
 
     let operation = progress.operation();
-    if progress.phase() == Phase::Committing {
+    if progress.phase() == TxPhase::Committing {
         // This is polled each time the command makes progress.
         let between_chunks =
             std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
-                (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
+                (Some(_), TxPhase::Idle | TxPhase::Open) => Poll::Ready(()),
                 _ => Poll::Pending,
             });
 
@@ -71,10 +71,10 @@ pub(super) async fn interruptible<T>(
 
 /// Adds hints about the state in which the change was left. `operation` is the one whose
 /// transaction was open when the command was interrupted.
-fn explain_state(error: Error, progress: &Progress, operation: Option<Uuid>) -> Error {
+fn explain_state(error: Error, progress: &ConnectionProgress, operation: Option<Uuid>) -> Error {
     match (progress.unfinished(), operation) {
-        (Some(Unfinished::Items(operation)), _) => resumable(error, operation),
-        (Some(Unfinished::Request(id)), _) => {
+        (Some(UnfinishedWork::Items(operation)), _) => resumable(error, operation),
+        (Some(UnfinishedWork::Request(id)), _) => {
             let show = command!("operation show {id}");
             let cancel = command!("operation cancel {id}");
             error
@@ -83,10 +83,10 @@ fn explain_state(error: Error, progress: &Progress, operation: Option<Uuid>) -> 
                 ))
                 .hint(format!("or stop it with {cancel}"))
         }
-        (Some(Unfinished::Repair), _) => error.hint(
+        (Some(UnfinishedWork::Repair), _) => error.hint(
             "run the same command again; it checks the repair's progress and won't repeat any work",
         ),
-        (None, Some(operation)) if progress.phase() == Phase::Committing => error.hint(format!(
+        (None, Some(operation)) if progress.phase() == TxPhase::Committing => error.hint(format!(
             "the change may or may not have been committed; run {} to check",
             command!("audit show {operation}")
         )),

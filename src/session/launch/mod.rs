@@ -12,19 +12,19 @@ use crate::base::instant::Instant;
 use crate::base::time_input::parse_time;
 use crate::domain::redact::command_line::redact_argv;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::global::Globals;
+use crate::flags::global::GlobalArgs;
 use crate::output::terminal::Console;
-use crate::session::context::{Context, Route};
+use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Env, Settings, resolve};
-use crate::store::{Limits, Store, cancel};
+use crate::store::{Store, StoreTimeouts, cancel};
 
 /// How whizbang was started.
 #[derive(Clone)]
 pub struct Launch {
-    pub globals: Globals,
+    pub globals: GlobalArgs,
     pub env: Env,
     pub argv: Vec<String>,
-    pub clock: Clock,
+    pub clock: StartClock,
     /// `check -t`: a limit that counts from startup and includes disconnecting.
     pub hard_limit: Option<Duration>,
 }
@@ -36,7 +36,7 @@ impl Launch {
         work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
     ) -> Result<T> {
         let settings = resolve(&self.globals.connection, &self.env)?;
-        console.warn_of_configuration(settings.left_out.as_deref());
+        console.warn_if_config_ignored(settings.config_file_error.as_deref());
         tracing::debug!("connect to {}", settings.target);
         for note in &settings.target.notes {
             tracing::debug!("{note}");
@@ -68,9 +68,9 @@ impl Launch {
             globals: self.globals,
             env: self.env,
             argv,
-            clock_is_given: self.clock.given,
+            clock_is_fixed: self.clock.is_fixed,
             typed_reason: OnceCell::new(),
-            route: Route::Direct,
+            route: ChangeRoute::Direct,
         };
 
         let result = runtime.block_on(run_and_disconnect(
@@ -97,7 +97,7 @@ impl Launch {
 
         if let Some(limit) = self.hard_limit {
             disconnect = limit / 10;
-            let left = (limit - disconnect).saturating_sub(self.clock.began.elapsed());
+            let left = (limit - disconnect).saturating_sub(self.clock.started_at.elapsed());
             work = Some(work.map_or(left, |work| work.min(left)));
         }
         (work, disconnect)
@@ -136,8 +136,8 @@ async fn run_and_disconnect<T>(
     result.unwrap_or_else(|interruption| Err(interruption.error))
 }
 
-fn limits(settings: &Settings) -> Limits {
-    Limits {
+fn limits(settings: &Settings) -> StoreTimeouts {
+    StoreTimeouts {
         connect: settings.connect_timeout.value,
         statement: settings.statement_timeout.value,
         lock: settings.lock_timeout.value,
@@ -146,16 +146,16 @@ fn limits(settings: &Settings) -> Limits {
 
 /// The time at which the command began.
 #[derive(Clone, Copy)]
-pub struct Clock {
+pub struct StartClock {
     pub now: Instant,
     /// The start time on the monotonic clock.
-    began: std::time::Instant,
+    started_at: std::time::Instant,
     /// Whether `WHIZBANG_NOW` fixed the time, for reproducible output.
-    given: bool,
+    is_fixed: bool,
 }
 
-impl Clock {
-    pub fn of(env: &Env) -> Result<Self> {
+impl StartClock {
+    pub fn from_env(env: &Env) -> Result<Self> {
         let since_epoch = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
@@ -170,8 +170,8 @@ impl Clock {
             .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}")))?;
         Ok(Self {
             now: fixed.unwrap_or(now),
-            began,
-            given: fixed.is_some(),
+            started_at: began,
+            is_fixed: fixed.is_some(),
         })
     }
 }

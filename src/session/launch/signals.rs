@@ -8,7 +8,7 @@ use crate::input::blocking::{child_has_terminal, stop_reading_on};
 /// Waits for Ctrl-C, SIGTERM, or the SIGHUP of a closed terminal or ssh session.
 ///
 /// If SIGHUP was ignored at startup it stays ignored, so that `nohup` works.
-pub async fn asked_to_stop() {
+pub async fn stop_requested() {
     let hung_up = async {
         if ignores_hangup().await {
             std::future::pending::<()>().await;

@@ -1,9 +1,9 @@
 //! `config check`.
 
 use super::*;
-use crate::settings::{Finding, Severity, check};
+use crate::settings::{ConfigFinding, ConfigSeverity, check};
 
-fn messages(findings: &[Finding], severity: Severity) -> Vec<&str> {
+fn messages(findings: &[ConfigFinding], severity: ConfigSeverity) -> Vec<&str> {
     findings
         .iter()
         .filter(|finding| finding.severity == severity)
@@ -18,9 +18,9 @@ fn all_problems_are_reported_at_once() {
         .with("PGCHANNELBINDING", "require")
         .with("PGPORT", "x")
         .with("WHIZBANG_TIMEOUT", "soon");
-    let findings = check(&SettingsFlags::default(), &env);
+    let findings = check(&ConnectionArgs::default(), &env);
     assert_eq!(
-        messages(&findings, Severity::Error),
+        messages(&findings, ConfigSeverity::Error),
         [
             "channel_binding from PGCHANNELBINDING has an unsupported value; allowed values: \
              disable, prefer",
@@ -32,7 +32,7 @@ fn all_problems_are_reported_at_once() {
     assert!(
         findings
             .iter()
-            .filter(|finding| finding.severity == Severity::Error)
+            .filter(|finding| finding.severity == ConfigSeverity::Error)
             .any(|finding| !finding.remedies.is_empty())
     );
 }
@@ -44,8 +44,8 @@ fn every_mistake_in_the_file_is_reported() {
                 url = 'postgres://db'\n[redakt]\n";
     write_config(home.path(), text);
 
-    let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
-    let mut lines: Vec<_> = messages(&findings, Severity::Error)
+    let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
+    let mut lines: Vec<_> = messages(&findings, ConfigSeverity::Error)
         .into_iter()
         .map(|message| {
             let after_line = message.split(" line ").nth(1).unwrap();
@@ -73,8 +73,8 @@ fn every_value_of_an_inactive_profile_is_checked() {
         );
         write_config(home.path(), &text);
 
-        let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
-        let errors = messages(&findings, Severity::Error);
+        let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
+        let errors = messages(&findings, ConfigSeverity::Error);
         assert!(
             errors.len() == 1 && errors[0].contains("profile other"),
             "{keys}: {errors:?}"
@@ -91,9 +91,9 @@ fn profiles_that_are_not_in_use_are_checked_too() {
                 [profile.c]\nurl = 'postgres://db?require_auth=x'\n";
     write_config(home.path(), text);
 
-    let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
+    let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
     assert_eq!(
-        messages(&findings, Severity::Error),
+        messages(&findings, ConfigSeverity::Error),
         [
             "the connection string from profile b in ~/.config/whizbang/config.toml is not a \
              PostgreSQL URL",
@@ -101,7 +101,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
         ]
     );
     assert_eq!(
-        messages(&findings, Severity::Fine),
+        messages(&findings, ConfigSeverity::Info),
         [
             "~/.config/whizbang/config.toml is readable and has a, b, c",
             "commands connect to ann@db:5432/ann (profile a, from ~/.config/whizbang/config.toml)",
@@ -113,7 +113,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
 
     let findings = check(&with_profile("b"), &env_with_home(home.path()));
     assert_eq!(
-        messages(&findings, Severity::Error).len(),
+        messages(&findings, ConfigSeverity::Error).len(),
         2,
         "the active profile is reported only once: {findings:?}"
     );
@@ -126,7 +126,7 @@ fn an_unknown_default_profile_is_reported_even_if_it_is_overridden() {
 
     let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
     assert_eq!(
-        messages(&findings, Severity::Error),
+        messages(&findings, ConfigSeverity::Error),
         ["default_profile in ~/.config/whizbang/config.toml refers to `x`, which does not exist"]
     );
 }
@@ -138,8 +138,8 @@ fn a_password_that_others_can_see_is_a_warning() {
     let warnings = |text: &str, mode: u32| {
         write(&path, text);
         set_mode(&path, mode);
-        let findings = check(&SettingsFlags::default(), &env_with_home(home.path()));
-        messages(&findings, Severity::Warning).join("; ")
+        let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
+        messages(&findings, ConfigSeverity::Warning).join("; ")
     };
 
     let with_password = "[profile.a]\nurl = 'postgres://ann:s3cret@db'";
@@ -158,7 +158,7 @@ fn a_password_that_others_can_see_is_a_warning() {
     );
 
     let findings = check(&with_url("postgres://ann:s3cret@db"), &empty_env());
-    assert!(messages(&findings, Severity::Warning)[0].contains("visible to other users"));
+    assert!(messages(&findings, ConfigSeverity::Warning)[0].contains("visible to other users"));
     assert!(!format!("{findings:?}").contains("s3cret"));
 }
 
@@ -168,5 +168,5 @@ fn an_ignored_password_file_is_a_warning() {
     write(&home.path().join(".pgpass"), "*:*:*:*:pw");
     set_mode(&home.path().join(".pgpass"), 0o644);
     let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
-    assert!(messages(&findings, Severity::Warning)[0].contains("~/.pgpass is ignored"));
+    assert!(messages(&findings, ConfigSeverity::Warning)[0].contains("~/.pgpass is ignored"));
 }

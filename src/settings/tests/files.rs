@@ -1,7 +1,7 @@
 //! The configuration file and the demo's profile.
 
 use super::*;
-use crate::domain::scope::Scope;
+use crate::domain::scope::ServiceScope;
 use crate::settings::demo_config_path;
 use crate::settings::file::config_path;
 
@@ -161,7 +161,7 @@ fn the_error_for_an_unknown_profile_lists_the_existing_ones() {
         "default_profile='x'\n[profile.a]\nurl='postgres://db'",
     );
     assert!(
-        config_error(&SettingsFlags::default(), &env)
+        config_error(&ConnectionArgs::default(), &env)
             .contains("unknown profile `x` (from ~/.config")
     );
 }
@@ -171,14 +171,14 @@ fn a_file_that_is_named_must_exist_and_be_readable() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
     let message = config_error(
-        &SettingsFlags::default(),
+        &ConnectionArgs::default(),
         &env.clone().with("WHIZBANG_CONFIG", "x.toml"),
     );
     assert!(message.contains("~/x.toml does not exist"), "{message}");
 
     std::fs::create_dir_all(home.path().join(".config/whizbang/config.toml")).unwrap();
     assert!(
-        config_error(&SettingsFlags::default(), &env)
+        config_error(&ConnectionArgs::default(), &env)
             .contains("cannot read ~/.config/whizbang/config.toml")
     );
 }
@@ -192,13 +192,13 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
     let with_own_variable = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
     for settings in [
         resolve(&with_url("postgres://db"), &env),
-        resolve(&SettingsFlags::default(), &with_own_variable),
+        resolve(&ConnectionArgs::default(), &with_own_variable),
     ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/ann");
         assert!(
             settings
-                .left_out
+                .config_file_error
                 .unwrap()
                 .contains("config.toml, line 2: redact.keys is an integer")
         );
@@ -210,7 +210,7 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
         .with("DATABASE_URL", "postgres://db")
         .with("PGHOST", "db");
     assert!(
-        config_error(&SettingsFlags::default(), &with_common_variables).contains("redact.keys")
+        config_error(&ConnectionArgs::default(), &with_common_variables).contains("redact.keys")
     );
 
     let flags = with_profile("live");
@@ -218,7 +218,9 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
 
     write_config(home.path(), "[redact]\nkeys = ['iban']");
     assert_eq!(
-        resolve(&with_url("postgres://db"), &env).unwrap().left_out,
+        resolve(&with_url("postgres://db"), &env)
+            .unwrap()
+            .config_file_error,
         None
     );
 }
@@ -253,7 +255,7 @@ fn the_demo_has_its_own_configuration_file() {
     assert_eq!(
         settings
             .sagas
-            .shown()
+            .or_default()
             .value
             .first()
             .map(|saga| saga.name.as_str()),
@@ -305,24 +307,27 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
     for settings in [
         resolve(&flags, &env),
         resolve(
-            &SettingsFlags::default(),
+            &ConnectionArgs::default(),
             &env.clone().with("WHIZBANG_PROFILE", "demo"),
         ),
     ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/shop");
-        assert_eq!(settings.schemas.value, Scope::one("shop".to_owned()));
+        assert_eq!(
+            settings.schemas.value,
+            ServiceScope::for_schema("shop".to_owned())
+        );
         assert!(settings.target.server_options.is_none());
     }
 
     // An explicit flag still applies, and other profiles are unaffected.
-    let with_schema = SettingsFlags {
+    let with_schema = ConnectionArgs {
         schemas: vec!["own".to_owned()],
         ..flags
     };
     assert_eq!(
         resolve(&with_schema, &env).unwrap().schemas.value,
-        Scope::one("own".to_owned())
+        ServiceScope::for_schema("own".to_owned())
     );
 
     let other = with_profile("other");
@@ -339,7 +344,7 @@ fn the_output_of_url_command_is_parsed_like_any_url() {
         "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"",
     );
 
-    let message = config_error(&SettingsFlags::default(), &env);
+    let message = config_error(&ConnectionArgs::default(), &env);
     assert!(
         message.contains(
             "string from profile a in ~/.config/whizbang/config.toml is not a PostgreSQL URL"
@@ -353,6 +358,6 @@ fn the_output_of_url_command_is_parsed_like_any_url() {
         "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"",
     );
     assert!(
-        config_error(&SettingsFlags::default(), &env).contains("failed (exit status: 1): locked")
+        config_error(&ConnectionArgs::default(), &env).contains("failed (exit status: 1): locked")
     );
 }

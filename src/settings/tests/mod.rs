@@ -10,7 +10,7 @@ mod transport;
 use std::error::Error as _;
 use std::path::Path;
 
-use super::{Env, Settings, SettingsFlags, resolve};
+use super::{ConnectionArgs, Env, Settings, resolve};
 use crate::error::{Error, ExitStatus};
 
 /// A user `ann` with a home folder, and nothing else.
@@ -26,17 +26,17 @@ fn empty_env() -> Env {
     env_with_home(Path::new("/nonexistent/home/ann"))
 }
 
-fn with_url(url: &str) -> SettingsFlags {
-    SettingsFlags {
+fn with_url(url: &str) -> ConnectionArgs {
+    ConnectionArgs {
         database_url: Some(url.to_owned()),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     }
 }
 
-fn with_profile(name: &str) -> SettingsFlags {
-    SettingsFlags {
+fn with_profile(name: &str) -> ConnectionArgs {
+    ConnectionArgs {
         profile: Some(name.to_owned()),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     }
 }
 
@@ -56,7 +56,7 @@ fn error_text(error: &Error) -> String {
 
 /// The text of a refusal with exit code 78.
 #[track_caller]
-fn config_error(flags: &SettingsFlags, env: &Env) -> String {
+fn config_error(flags: &ConnectionArgs, env: &Env) -> String {
     match resolve(flags, env) {
         Ok(settings) => panic!("{flags:?} gives {}", settings.target),
         Err(error) => {
@@ -70,7 +70,7 @@ fn config_error(flags: &SettingsFlags, env: &Env) -> String {
 fn file_error(text: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     write_config(home.path(), text);
-    config_error(&SettingsFlags::default(), &env_with_home(home.path()))
+    config_error(&ConnectionArgs::default(), &env_with_home(home.path()))
 }
 
 fn write_config(home: &Path, text: &str) {

@@ -4,23 +4,23 @@ use std::time::Duration;
 
 use super::*;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::saga::call::Callee;
-use crate::domain::saga::{Definition, Messages};
+use crate::domain::saga::call::SagaCallee;
+use crate::domain::saga::{SagaDefinition, SagaMessageMatch};
 
-fn sagas(text: &str, profile: Option<&str>) -> Vec<Definition> {
+fn sagas(text: &str, profile: Option<&str>) -> Vec<SagaDefinition> {
     let home = tempfile::tempdir().unwrap();
     let profiles = "[profile.a]\nurl = 'postgres://db'\n[profile.b]\nurl = 'postgres://db'\n";
     write_config(home.path(), &format!("{profiles}{text}"));
 
-    let flags = SettingsFlags {
+    let flags = ConnectionArgs {
         profile: profile.map(str::to_owned),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     };
 
     resolve(&flags, &env_with_home(home.path()))
         .unwrap()
         .sagas
-        .shown()
+        .or_default()
         .value
         .clone()
 }
@@ -69,7 +69,7 @@ fn every_saga_key_is_read() {
     assert_eq!(saga.settle, Duration::from_secs(60));
     assert_eq!(
         saga.messages,
-        Some(Messages::Metadata(vec!["sagaId".to_owned()]))
+        Some(SagaMessageMatch::Metadata(vec!["sagaId".to_owned()]))
     );
 
     let probe_names: Vec<&str> = saga
@@ -79,8 +79,11 @@ fn every_saga_key_is_read() {
         .collect();
     assert_eq!(probe_names, ["payment", "stock"]);
     assert_eq!(saga.probes[0].call.timeout, Duration::from_secs(10));
-    assert!(matches!(&saga.probes[1].call.what, Callee::Sql(sql) if sql.contains("durable")));
-    assert!(matches!(&saga.compensate.unwrap().what, Callee::Sql(_)));
+    assert!(matches!(&saga.probes[1].call.callee, SagaCallee::Sql(sql) if sql.contains("durable")));
+    assert!(matches!(
+        &saga.compensate.unwrap().callee,
+        SagaCallee::Sql(_)
+    ));
     assert_eq!(saga.complete.unwrap().timeout, Duration::from_secs(60));
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::domain::scope::Scope;
+use crate::domain::scope::ServiceScope;
 
 const CONFIGURATION: &str = r#"
 default_profile = "orders"
@@ -36,7 +36,7 @@ fn assert_host(settings: &Settings, host: &str, origin: &str) {
 
 /// Asserts that the host comes from `origin`, and that no profile is active.
 #[track_caller]
-fn assert_source(flags: &SettingsFlags, env: &Env, host: &str, origin: &str) {
+fn assert_source(flags: &ConnectionArgs, env: &Env, host: &str, origin: &str) {
     let settings = resolve(flags, env).unwrap();
     assert_host(&settings, host, origin);
     assert_eq!(settings.profile, None);
@@ -44,7 +44,7 @@ fn assert_source(flags: &SettingsFlags, env: &Env, host: &str, origin: &str) {
 
 /// Asserts that the host comes from the profile `name`, and that `selected_by` selected it.
 #[track_caller]
-fn assert_profile(flags: &SettingsFlags, env: &Env, name: &str, selected_by: &str) {
+fn assert_profile(flags: &ConnectionArgs, env: &Env, name: &str, selected_by: &str) {
     let settings = resolve(flags, env).unwrap();
     let origin = format!("profile {name} in ~/.config/whizbang/config.toml");
     assert_host(&settings, &format!("{name}-db"), &origin);
@@ -54,7 +54,7 @@ fn assert_profile(flags: &SettingsFlags, env: &Env, name: &str, selected_by: &st
 #[test]
 fn the_url_comes_from_the_first_source_that_has_one() {
     let home = tempfile::tempdir().unwrap();
-    let no_flags = SettingsFlags::default();
+    let no_flags = ConnectionArgs::default();
     let url_flag = with_url("postgres://flag");
     let everything = configured(home.path())
         .with("DATABASE_URL", "postgres://du")
@@ -91,7 +91,7 @@ fn the_url_comes_from_the_first_source_that_has_one() {
 fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
-    let both = SettingsFlags {
+    let both = ConnectionArgs {
         database_url: Some("postgres://db".to_owned()),
         ..with_profile("orders")
     };
@@ -103,21 +103,24 @@ fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
     let env = env
         .with("WHIZBANG_DATABASE_URL", "postgres://db")
         .with("WHIZBANG_PROFILE", "orders");
-    assert!(config_error(&SettingsFlags::default(), &env).contains("both set"));
+    assert!(config_error(&ConnectionArgs::default(), &env).contains("both set"));
 }
 
 #[test]
 fn production_applies_only_to_the_database_of_the_profile() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
-    let settings = resolve(&SettingsFlags::default(), &env).unwrap();
+    let settings = resolve(&ConnectionArgs::default(), &env).unwrap();
     assert!(settings.is_production());
-    assert_eq!(settings.schemas.value, Scope::one("orders".to_owned()));
+    assert_eq!(
+        settings.schemas.value,
+        ServiceScope::for_schema("orders".to_owned())
+    );
     assert_eq!(settings.statement_timeout.value, Duration::from_secs(45));
 
     let settings = resolve(&with_url("postgres://db"), &env).unwrap();
     assert!(!settings.is_production());
-    assert_eq!(settings.schemas.value, Scope::Only);
+    assert_eq!(settings.schemas.value, ServiceScope::Only);
     assert!(
         !resolve(&with_profile("billing"), &env)
             .unwrap()
@@ -125,9 +128,9 @@ fn production_applies_only_to_the_database_of_the_profile() {
     );
 
     // This setting does not depend on the profile.
-    assert_eq!(settings.redact_keys.shown().value, ["iban"]);
+    assert_eq!(settings.redact_keys.or_default().value, ["iban"]);
     assert_eq!(
-        settings.redact_keys.shown().origin.to_string(),
+        settings.redact_keys.or_default().origin.to_string(),
         "~/.config/whizbang/config.toml"
     );
 }
@@ -136,12 +139,12 @@ fn production_applies_only_to_the_database_of_the_profile() {
 fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
-    let flags = SettingsFlags {
+    let flags = ConnectionArgs {
         statement_timeout: Some(Duration::from_secs(1)),
         lock_timeout: Some(Duration::from_secs(2)),
         connect_timeout: Some(Duration::from_secs(3)),
         timeout: Some(Duration::from_secs(4)),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     };
 
     let variables = env
@@ -151,7 +154,7 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
         .with("WHIZBANG_CONNECT_TIMEOUT", "13s")
         .with("WHIZBANG_TIMEOUT", "14s");
 
-    let limits = |flags: &SettingsFlags, env: &Env| {
+    let limits = |flags: &ConnectionArgs, env: &Env| {
         let settings = resolve(flags, env).unwrap();
         [
             Some(settings.statement_timeout),
@@ -173,7 +176,7 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
         ]
     );
     assert_eq!(
-        limits(&SettingsFlags::default(), &variables),
+        limits(&ConnectionArgs::default(), &variables),
         [
             pair(11, "WHIZBANG_STATEMENT_TIMEOUT"),
             pair(12, "WHIZBANG_LOCK_TIMEOUT"),
@@ -183,7 +186,7 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
     );
     assert_eq!(
         limits(
-            &SettingsFlags::default(),
+            &ConnectionArgs::default(),
             &env.with("PGCONNECT_TIMEOUT", "23")
         ),
         [
@@ -196,7 +199,7 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
 
     let env = empty_env();
     assert_eq!(
-        limits(&SettingsFlags::default(), &env),
+        limits(&ConnectionArgs::default(), &env),
         [
             pair(30, "default"),
             pair(2, "default"),
@@ -221,9 +224,9 @@ fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
         Duration::from_micros(999),
         Duration::from_secs(30 * 24 * 3600),
     ] {
-        let flags = SettingsFlags {
+        let flags = ConnectionArgs {
             lock_timeout: Some(limit),
-            ..SettingsFlags::default()
+            ..ConnectionArgs::default()
         };
         assert_eq!(
             resolve(&flags, &empty_env()).unwrap_err().status(),
@@ -235,7 +238,7 @@ fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
     for text in ["0s", "30", "soon", "100us"] {
         let env = empty_env().with("WHIZBANG_STATEMENT_TIMEOUT", text);
         assert!(
-            config_error(&SettingsFlags::default(), &env).contains("WHIZBANG_STATEMENT_TIMEOUT")
+            config_error(&ConnectionArgs::default(), &env).contains("WHIZBANG_STATEMENT_TIMEOUT")
         );
     }
 }
@@ -244,11 +247,11 @@ fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
 fn schemas_come_from_flags_then_a_variable_then_the_profile() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
-    let named = |names: &[&str]| SettingsFlags {
+    let named = |names: &[&str]| ConnectionArgs {
         schemas: names.iter().map(|name| (*name).to_owned()).collect(),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     };
-    let single = |name: &str| Scope::one(name.to_owned());
+    let single = |name: &str| ServiceScope::for_schema(name.to_owned());
     let with_variable = env.clone().with("WHIZBANG_SCHEMA", "v");
 
     for (flags, env, expected, origin) in [
@@ -257,16 +260,16 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
         (
             named(&["a", "b"]),
             &env,
-            Scope::Named(vec!["a".to_owned(), "b".to_owned()]),
+            ServiceScope::Named(vec!["a".to_owned(), "b".to_owned()]),
             "--schema",
         ),
         (
-            SettingsFlags {
+            ConnectionArgs {
                 all_schemas: true,
                 ..named(&[])
             },
             &with_variable,
-            Scope::All,
+            ServiceScope::All,
             "--all-schemas",
         ),
         (named(&[]), &with_variable, single("v"), "WHIZBANG_SCHEMA"),
@@ -276,14 +279,14 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
             single("orders"),
             "profile orders in ~/.config/whizbang/config.toml",
         ),
-        (named(&[]), &empty_env(), Scope::Only, "default"),
+        (named(&[]), &empty_env(), ServiceScope::Only, "default"),
     ] {
         let schemas = resolve(&flags, env).unwrap().schemas;
         assert_eq!(schemas.value, expected);
         assert_eq!(schemas.origin.to_string(), origin);
     }
 
-    let both = SettingsFlags {
+    let both = ConnectionArgs {
         all_schemas: true,
         ..named(&["a"])
     };
@@ -303,21 +306,21 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
         .with("WHIZBANG_ACTOR", "bot")
         .with("WHIZBANG_REASON", " fix ")
         .with("WHIZBANG_TICKET", "  ");
-    let settings = resolve(&SettingsFlags::default(), &env).unwrap();
+    let settings = resolve(&ConnectionArgs::default(), &env).unwrap();
     assert_eq!(settings.actor.unwrap().value, "bot");
     assert_eq!(settings.reason.unwrap().value, "fix");
     assert_eq!(settings.ticket, None);
 
-    let flags = SettingsFlags {
+    let flags = ConnectionArgs {
         actor: Some("carla".to_owned()),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     };
     let actor = resolve(&flags, &env).unwrap().actor.unwrap();
     assert_eq!(actor.origin.to_string(), "--actor");
 
     for variable in ["WHIZBANG_ACTOR", "WHIZBANG_REASON", "WHIZBANG_TICKET"] {
         let env = env.clone().with(variable, "a\u{1b}[2Jb");
-        assert!(config_error(&SettingsFlags::default(), &env).contains("control characters"));
+        assert!(config_error(&ConnectionArgs::default(), &env).contains("control characters"));
     }
 }
 
@@ -327,10 +330,12 @@ fn a_variable_that_is_not_utf_8_is_refused_and_not_taken_as_unset() {
 
     let garbled = std::ffi::OsString::from_vec(vec![b'a', 0xff]);
     let env = empty_env().with("PGSSLMODE", garbled.clone());
-    assert!(config_error(&SettingsFlags::default(), &env).contains("PGSSLMODE is not valid UTF-8"));
+    assert!(
+        config_error(&ConnectionArgs::default(), &env).contains("PGSSLMODE is not valid UTF-8")
+    );
     assert!(
         resolve(
-            &SettingsFlags::default(),
+            &ConnectionArgs::default(),
             &empty_env().with("HOME", garbled)
         )
         .is_ok()

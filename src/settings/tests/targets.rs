@@ -197,7 +197,7 @@ fn variables_fill_in_what_the_url_omits() {
 
 #[test]
 fn the_user_is_never_guessed() {
-    let target = resolve(&SettingsFlags::default(), &empty_env())
+    let target = resolve(&ConnectionArgs::default(), &empty_env())
         .unwrap()
         .target;
     assert_eq!(target.user.value, "ann");
@@ -208,7 +208,7 @@ fn the_user_is_never_guessed() {
     );
 
     let nobody = Env::empty();
-    assert!(config_error(&SettingsFlags::default(), &nobody).contains("no user specified"));
+    assert!(config_error(&ConnectionArgs::default(), &nobody).contains("no user specified"));
 }
 
 #[test]
@@ -218,7 +218,7 @@ fn the_default_host_is_an_existing_socket_or_else_localhost() {
         .with_socket_folder("/nonexistent")
         .with_socket_folder(folder.path());
     let host = |env: &Env| {
-        resolve(&SettingsFlags::default(), env)
+        resolve(&ConnectionArgs::default(), env)
             .unwrap()
             .target
             .server
@@ -385,7 +385,7 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
         .with("PGPORT", "1");
     let with_service = |name: &str| {
         resolve(
-            &SettingsFlags::default(),
+            &ConnectionArgs::default(),
             &env.clone().with("PGSERVICE", name),
         )
     };
@@ -417,7 +417,7 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
     );
 
     let message = config_error(
-        &SettingsFlags::default(),
+        &ConnectionArgs::default(),
         &env.clone().with("PGSERVICE", "gone"),
     );
     assert!(

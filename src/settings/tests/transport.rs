@@ -235,7 +235,7 @@ fn settings_that_cannot_be_enforced_are_refused() {
         );
 
         let message = config_error(
-            &SettingsFlags::default(),
+            &ConnectionArgs::default(),
             &empty_env().with(variable, value),
         );
         assert!(
@@ -247,7 +247,7 @@ fn settings_that_cannot_be_enforced_are_refused() {
     }
 
     let message = config_error(
-        &SettingsFlags::default(),
+        &ConnectionArgs::default(),
         &empty_env().with("PGDATABASE", "postgres://ann:s3cret@db"),
     );
     assert!(
@@ -335,7 +335,7 @@ fn server_options_pass_through_unless_two_sources_differ() {
     );
     assert!(
         config_error(
-            &SettingsFlags::default(),
+            &ConnectionArgs::default(),
             &empty_env().with("PGOPTIONS", "-d 5")
         )
         .contains("-c name=value")

@@ -8,13 +8,13 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::bulk::{self, Attribution, Plan};
+use super::bulk::{self, Attribution, SavedPlan};
 use super::operations;
-use crate::domain::change::{Action, Outcome, Tally};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTally};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::operator::bulk::STOP;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
@@ -68,7 +68,7 @@ queries! {
 
 /// Describes operations that need approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
-pub struct Rule {
+pub struct ApprovalRule {
     /// `any` matches every action on messages.
     pub action: String,
     /// The environment as named in the operator's profile, or `any`.
@@ -77,7 +77,7 @@ pub struct Rule {
     pub over_items: i64,
 }
 
-pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<Rule>> {
+pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<ApprovalRule>> {
     tx.capabilities().require_approvals()?;
     tx.rows("read the policy", statement(RULES)).await
 }
@@ -91,7 +91,7 @@ struct ApprovalNeeded {
 /// be rolled back, because our schema checks only once it knows the number of items.
 pub async fn needed(
     tx: &mut ReadTx<'_>,
-    action: Action,
+    action: ChangeAction,
     environment: Option<&str>,
 ) -> Result<bool> {
     tx.capabilities().require_approvals()?;
@@ -103,7 +103,7 @@ pub async fn needed(
 }
 
 /// Adds a rule, replacing any for the same action and environment.
-pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
+pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &ApprovalRule) -> Result<()> {
     let set = statement(SET_RULE)
         .bind(rule.action.clone())
         .bind(rule.environment.clone())
@@ -121,14 +121,14 @@ pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) 
 /// An approver's decision on a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Decision {
+pub enum ApprovalDecision {
     /// The plan may run within a day.
     Approved,
     /// The operation ends.
     Rejected,
 }
 
-impl Decision {
+impl ApprovalDecision {
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -146,7 +146,7 @@ pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
 impl Store {
     /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are
     /// `request.named`, and its parameters hold everything needed to run it.
-    pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
+    pub async fn propose(&mut self, request: &OperationSpec) -> Result<SavedPlan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
             let name = statement(PROPOSE)
@@ -154,12 +154,12 @@ impl Store {
                 .bind(request.named.clone());
             tx.execute("record what needs approval", name).await?;
 
-            let plan = bulk::keep(tx).await?;
+            let plan = bulk::save_plan(tx).await?;
             operations::append_audit(tx).await?;
             Ok(plan)
         };
 
-        Ok(self.transact(request, Mode::Apply, propose).await?)
+        Ok(self.transact(request, CommitMode::Apply, propose).await?)
     }
 
     /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per
@@ -169,10 +169,10 @@ impl Store {
     /// ended. A failure changes nothing.
     pub async fn perform(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
-        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
-    ) -> Result<Tally> {
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>>,
+    ) -> Result<ItemTally> {
         let perform = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
             let outcomes = work(tx).await?;
@@ -180,11 +180,11 @@ impl Store {
                 return Err(Error::bug("a proposed operation lost an item"));
             }
 
-            let ordinals = operations::places(&outcomes);
+            let ordinals = operations::ordinals(&outcomes);
             bulk::settle(tx, attribution, &ordinals, &outcomes).await
         };
 
-        Ok(self.transact(request, Mode::Apply, perform).await?)
+        Ok(self.transact(request, CommitMode::Apply, perform).await?)
     }
 
     /// Consumes a proposed operation's approval for an effect outside this database.
@@ -195,7 +195,7 @@ impl Store {
     /// operation has ended.
     pub async fn use_approval<T>(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T> {
@@ -208,14 +208,14 @@ impl Store {
             Ok(value)
         };
 
-        Ok(self.transact(request, Mode::Apply, begin).await?)
+        Ok(self.transact(request, CommitMode::Apply, begin).await?)
     }
 
     /// Lets a planned operation proceed without approval, and records who decided that and why.
     /// Fails with conflict (6) if it has ended.
     pub async fn break_glass(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
     ) -> Result<()> {
         let bypass = async |tx: &mut AuditedTx<'_>| {
@@ -224,7 +224,7 @@ impl Store {
             bulk::append_audit(tx, &attribution.with("glass_broken", json!(true))).await
         };
 
-        Ok(self.transact(request, Mode::Apply, bypass).await?)
+        Ok(self.transact(request, CommitMode::Apply, bypass).await?)
     }
 
     /// Approves or rejects the plan with this digest, as the session's role. An approved plan can
@@ -234,14 +234,14 @@ impl Store {
     /// awaits approval or the digest differs.
     pub async fn decide(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
         digest: &str,
-        decision: Decision,
+        decision: ApprovalDecision,
     ) -> Result<()> {
         let decide = async |tx: &mut AuditedTx<'_>| {
-            tx.learn_xid().await?;
-            if decision == Decision::Rejected {
+            tx.fetch_xid().await?;
+            if decision == ApprovalDecision::Rejected {
                 let stop = statement(STOP).bind(tx.operation_id());
                 tx.execute("wait for chunks in progress", stop).await?;
             }
@@ -257,11 +257,11 @@ impl Store {
             Ok(())
         };
 
-        Ok(self.transact(request, Mode::Apply, decide).await?)
+        Ok(self.transact(request, CommitMode::Apply, decide).await?)
     }
 }
 
-fn with_decision_hints(error: Error, decision: Decision, operation: Uuid) -> Error {
+fn with_decision_hints(error: Error, decision: ApprovalDecision, operation: Uuid) -> Error {
     if error.status() != ExitStatus::Forbidden {
         return error;
     }
@@ -269,8 +269,8 @@ fn with_decision_hints(error: Error, decision: Decision, operation: Uuid) -> Err
     let grants = command!("migrate grants --role NAME --approver");
     let error = error.hint(format!("approvers need the privileges listed by {grants}"));
     match decision {
-        Decision::Approved => error,
-        Decision::Rejected => error.hint(format!(
+        ApprovalDecision::Approved => error,
+        ApprovalDecision::Rejected => error.hint(format!(
             "the person who planned it can cancel it with {}",
             command!("operation cancel {operation}")
         )),

@@ -8,14 +8,14 @@ use uuid::Uuid;
 
 use crate::base::glob::Glob;
 use crate::base::instant::Instant;
-use crate::base::time_bound::Bound;
-use crate::domain::audit_chain::Link;
+use crate::base::time_bound::TimeBound;
+use crate::domain::audit_chain::AuditLink;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
-use crate::store::postgres::prefetch::IN_TIME;
+use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::filters::any;
+use crate::store::service::filters::non_empty;
 
 queries! {
     LIST = [include_str!("audit/list.sql")];
@@ -45,9 +45,9 @@ queries! {
 pub struct OperationFilter {
     pub services: Vec<String>,
     /// Ran at this time or later.
-    pub since: Option<Bound>,
+    pub since: Option<TimeBound>,
     /// Ran at this time or earlier.
-    pub until: Option<Bound>,
+    pub until: Option<TimeBound>,
     /// Matches the actor or the OS user of whoever planned or applied it.
     pub actor: Option<Glob>,
     pub actions: Vec<String>,
@@ -63,7 +63,7 @@ pub struct OperationFilter {
 
 /// An operation as it was recorded.
 #[derive(Clone, Debug, FromRow)]
-pub struct Operation {
+pub struct AuditedOperation {
     pub operation_id: Uuid,
     pub action: String,
     /// The service's schema.
@@ -111,7 +111,7 @@ pub struct Operation {
     pub applied_by_role: Option<String>,
 }
 
-impl Operation {
+impl AuditedOperation {
     /// When it began to make changes, or when it was planned if it hasn't yet.
     pub fn ran_at(&self) -> Instant {
         self.applied_at.unwrap_or(self.started_at)
@@ -130,21 +130,21 @@ pub async fn list(
     order: TimeOrder,
     after: Option<(Instant, Uuid)>,
     limit: i64,
-) -> Result<Vec<Operation>> {
+) -> Result<Vec<AuditedOperation>> {
     tx.capabilities().require_operator_schema()?;
 
     let list = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
-        .bind(any(filter.services.clone()))
-        .bind(filter.since.as_ref().map(|bound| bound.fix(tx.now())))
-        .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(non_empty(filter.services.clone()))
+        .bind(filter.since.as_ref().map(|bound| bound.resolve(tx.now())))
+        .bind(filter.until.as_ref().map(|bound| bound.resolve(tx.now())))
         .bind(filter.actor.as_ref().map(Glob::to_like))
-        .bind(any(filter.actions.clone()))
+        .bind(non_empty(filter.actions.clone()))
         .bind(filter.target)
         .bind(filter.ticket.as_ref().map(Glob::to_like))
-        .bind(any(filter.states.clone()))
+        .bind(non_empty(filter.states.clone()))
         .bind(order == TimeOrder::Newest)
         .bind(filter.idle)
         .bind(filter.fair_to_actors);
@@ -153,7 +153,7 @@ pub async fn list(
 }
 
 #[derive(Clone, Debug)]
-pub struct Item {
+pub struct AuditedItem {
     /// The id as it was given.
     pub named: String,
     pub source_table: Option<String>,
@@ -171,7 +171,7 @@ pub struct Item {
     pub after: Option<Value>,
 }
 
-impl FromRow<'_, PgRow> for Item {
+impl FromRow<'_, PgRow> for AuditedItem {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let json = |name: &str| {
             row.try_get::<Option<Json<Value>>, _>(name)
@@ -201,18 +201,18 @@ pub async fn items(
     limit: i64,
     bodies: bool,
     results: &[String],
-) -> Result<Vec<Item>> {
+) -> Result<Vec<AuditedItem>> {
     let items = statement(ITEMS)
         .bind(operation)
         .bind(limit)
         .bind(bodies)
-        .bind(any(results.to_vec()));
+        .bind(non_empty(results.to_vec()));
     tx.rows("read the operation's items", items).await
 }
 
 /// A record of the chain.
 #[derive(Clone, Debug, FromRow)]
-pub struct Record {
+pub struct AuditRecord {
     pub sequence: i64,
     pub recorded_at: Instant,
     pub operation_id: Uuid,
@@ -222,9 +222,9 @@ pub struct Record {
     pub hash: Vec<u8>,
 }
 
-impl Record {
-    pub fn link(&self) -> Link<'_> {
-        Link {
+impl AuditRecord {
+    pub fn link(&self) -> AuditLink<'_> {
+        AuditLink {
             sequence: self.sequence,
             body: &self.body,
             previous_hash: &self.previous_hash,
@@ -237,18 +237,18 @@ impl Record {
 pub async fn records(
     tx: &mut ReadTx<'_>,
     after: i64,
-    since: Option<&Bound>,
+    since: Option<&TimeBound>,
     limit: i64,
-) -> Result<Vec<Record>> {
+) -> Result<Vec<AuditRecord>> {
     tx.capabilities().require_operator_schema()?;
-    let since = since.map(|bound| bound.fix(tx.now()));
+    let since = since.map(|bound| bound.resolve(tx.now()));
     let records = statement(RECORDS).bind(after).bind(since).bind(limit);
     tx.rows("read the audit log", records).await
 }
 
 /// The expected and the actual end of the chain.
 #[derive(Clone, Debug, FromRow)]
-pub struct Head {
+pub struct ChainHead {
     /// The expected last record.
     pub sequence: i64,
     /// The expected hash of that record.
@@ -258,7 +258,7 @@ pub struct Head {
 }
 
 /// The head of the chain, or `None` if somebody deleted it.
-pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
+pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<ChainHead>> {
     tx.capabilities().require_approvals()?;
     tx.optional("read the head of the audit log", statement(HEAD))
         .await
@@ -266,7 +266,7 @@ pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
 
 /// An audit record that disagrees with the stored data.
 #[derive(Clone, Debug, FromRow)]
-pub struct Difference {
+pub struct AuditMismatch {
     pub sequence: i64,
     pub operation_id: Uuid,
     /// `columns`, `operation-missing`, `operation` or `items`.
@@ -284,7 +284,7 @@ pub async fn difference(
     first: i64,
     last: i64,
     verified_to: Option<i64>,
-) -> Result<Option<Difference>> {
+) -> Result<Option<AuditMismatch>> {
     let compare = statement(DIFFERENCES)
         .bind(first)
         .bind(last)
@@ -295,13 +295,13 @@ pub async fn difference(
 }
 
 /// The [`head`] of the chain and its last `count` records.
-pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Record>)>> {
+pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(ChainHead, Vec<AuditRecord>)>> {
     const DOING: &str = "read the end of the audit log";
 
     tx.capabilities().require_approvals()?;
     let [head, records] = tx.batch(DOING, end_queries(count)).await?;
     let records = read(DOING, &records)?;
-    let head: Option<Head> = read(DOING, &head)?.pop();
+    let head: Option<ChainHead> = read(DOING, &head)?.pop();
     Ok(head.map(|head| (head, records)))
 }
 
@@ -317,7 +317,7 @@ fn end_queries(count: i32) -> [Statement; 2] {
 pub async fn difference_at_end(
     tx: &mut ReadTx<'_>,
     count: i32,
-) -> Result<Option<Option<Difference>>> {
+) -> Result<Option<Option<AuditMismatch>>> {
     const DOING: &str = "compare the audit log with the operations";
 
     let [rows] = tx
@@ -340,7 +340,7 @@ fn difference_query(count: i32) -> Statement {
 
 /// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later
 /// statements to half a second.
-pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
+pub fn chain_end_queries(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     if !tx.capabilities().approvals {
         return Vec::new();
     }
@@ -349,7 +349,7 @@ pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     vec![
         head,
         records,
-        Statement::limit(IN_TIME),
+        Statement::set_timeout(OPTIONAL_QUERY_TIMEOUT),
         difference_query(count),
     ]
 }

@@ -5,49 +5,49 @@ use std::time::Duration;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::bulk::{self, Plan};
+use super::bulk::{self, SavedPlan};
 use super::operations;
-use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, ItemTally};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::failure::{failure, needs_approver};
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::service::read::require_service;
 use crate::store::service::schema::privileges;
 use crate::store::service::writes::wakeups;
 
 /// How an operation ended.
 #[derive(Clone, Debug)]
-pub struct Settled {
+pub struct OperationResult {
     pub operation_id: Uuid,
-    pub outcomes: Vec<Outcome>,
+    pub outcomes: Vec<ItemOutcome>,
 }
 
-impl Settled {
-    pub fn tally(&self) -> Tally {
-        Tally::of(&self.outcomes)
+impl OperationResult {
+    pub fn tally(&self) -> ItemTally {
+        ItemTally::from_outcomes(&self.outcomes)
     }
 }
 
 /// How to continue an operation after the work of its first transaction.
 #[derive(Clone, Debug)]
-pub enum Next<T> {
+pub enum TxDecision<T> {
     /// Its members are kept as a plan, for [`Store::chunk`].
-    Keep(T),
+    SavePlan(T),
     /// All items were handled in this transaction. Holds their ordinals and outcomes.
-    Done(Vec<i32>, Vec<Outcome>),
+    Done(Vec<i32>, Vec<ItemOutcome>),
     /// Nothing is kept.
-    Leave(T),
+    RollBack(T),
 }
 
 /// The result of an operation's first transaction.
 #[derive(Debug)]
-pub enum Begun<T> {
-    Planned(Plan, T),
-    Done(Settled),
-    /// No operation was recorded. Holds the value of [`Next::Leave`].
-    Left(T),
+pub enum TxResult<T> {
+    Planned(SavedPlan, T),
+    Done(OperationResult),
+    /// No operation was recorded. Holds the value of [`TxDecision::RollBack`].
+    RolledBack(T),
     /// The policy requires an approver for a change of this size, so it was rolled back. Holds the
     /// refusal.
     NeedsApprover(Error),
@@ -65,10 +65,10 @@ impl Store {
     /// written. If the connection is lost, the error (8) says whether the change was committed.
     pub async fn operate<T>(
         &mut self,
-        request: &Request,
-        mode: Mode,
-        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Next<T>>,
-    ) -> Result<Begun<T>> {
+        request: &OperationSpec,
+        mode: CommitMode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<TxDecision<T>>,
+    ) -> Result<TxResult<T>> {
         let attempt = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
             let next = work(tx).await?;
@@ -77,9 +77,13 @@ impl Store {
 
         match self.transact(request, mode, attempt).await {
             Ok(result) => Ok(result),
-            Err(Attempt::Work(error)) if needs_approver(&error) => Ok(Begun::NeedsApprover(error)),
-            Err(Attempt::Work(error))
-                if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) =>
+            Err(TxFailure::Work(error)) if needs_approver(&error) => {
+                Ok(TxResult::NeedsApprover(error))
+            }
+            Err(TxFailure::Work(error))
+                if mode == CommitMode::Apply
+                    && !request.named.is_empty()
+                    && leaves_record(&error) =>
             {
                 if self.record_failure(request, &error).await.is_err() {
                     let _ = self.rollback().await;
@@ -87,26 +91,29 @@ impl Store {
                 }
                 Err(error)
             }
-            Err(Attempt::Work(error) | Attempt::Commit(error)) => Err(error),
+            Err(TxFailure::Work(error) | TxFailure::Commit(error)) => Err(error),
         }
     }
 
     /// Like [`operate`](Self::operate), for `work` that always performs the whole operation.
     pub async fn mutate(
         &mut self,
-        request: &Request,
-        mode: Mode,
-        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
-    ) -> Result<Settled> {
+        request: &OperationSpec,
+        mode: CommitMode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<ItemOutcome>>,
+    ) -> Result<OperationResult> {
         let perform = async |tx: &mut AuditedTx<'_>| {
             let outcomes = work(tx).await?;
-            Ok(Next::<()>::Done(operations::places(&outcomes), outcomes))
+            Ok(TxDecision::<()>::Done(
+                operations::ordinals(&outcomes),
+                outcomes,
+            ))
         };
 
         match self.operate(request, mode, perform).await? {
-            Begun::Done(result) => Ok(result),
-            Begun::NeedsApprover(refusal) => Err(refusal),
-            Begun::Planned(..) | Begun::Left(()) => {
+            TxResult::Done(result) => Ok(result),
+            TxResult::NeedsApprover(refusal) => Err(refusal),
+            TxResult::Planned(..) | TxResult::RolledBack(()) => {
                 Err(Error::bug("an operation did not complete"))
             }
         }
@@ -114,40 +121,45 @@ impl Store {
 
     /// Starts a parent operation. It is committed as running, with an audit record, so that it is
     /// visible if it never finishes.
-    pub async fn begin_operation(&mut self, request: &Request) -> Result<()> {
+    pub async fn begin_operation(&mut self, request: &OperationSpec) -> Result<()> {
         let begin = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
             operations::append_audit(tx).await
         };
-        Ok(self.transact(request, Mode::Apply, begin).await?)
+        Ok(self.transact(request, CommitMode::Apply, begin).await?)
     }
 
     /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit
     /// record.
-    pub async fn end_operation(&mut self, request: &Request, outcomes: &[Outcome]) -> Result<()> {
+    pub async fn end_operation(
+        &mut self,
+        request: &OperationSpec,
+        outcomes: &[ItemOutcome],
+    ) -> Result<()> {
         let end = async |tx: &mut AuditedTx<'_>| operations::end(tx, outcomes).await;
-        Ok(self.transact(request, Mode::Apply, end).await?)
+        Ok(self.transact(request, CommitMode::Apply, end).await?)
     }
 
     /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work`
     /// must write any that is needed.
     pub(super) async fn transact<T>(
         &mut self,
-        request: &Request,
-        mode: Mode,
+        request: &OperationSpec,
+        mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
-    ) -> Result<T, Attempt> {
-        self.transact_with(Access::Write, request, mode, work).await
+    ) -> Result<T, TxFailure> {
+        self.transact_with(TxAccess::Write, request, mode, work)
+            .await
     }
 
     /// Like [`transact`](Self::transact), with a choice of isolation.
     pub(super) async fn transact_with<T>(
         &mut self,
-        access: Access,
-        request: &Request,
-        mode: Mode,
+        access: TxAccess,
+        request: &OperationSpec,
+        mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
-    ) -> Result<T, Attempt> {
+    ) -> Result<T, TxFailure> {
         match self.attempt(access, request, mode, work).await {
             Ok(TxEnd::Finished(value)) => Ok(value),
             Ok(TxEnd::InDoubt {
@@ -155,22 +167,22 @@ impl Store {
                 xid: Some(xid),
             }) => {
                 let error = self.explain_lost_commit(request, error, &xid).await;
-                Err(Attempt::Commit(error))
+                Err(TxFailure::Commit(error))
             }
-            Ok(TxEnd::InDoubt { error, xid: None }) => Err(Attempt::Work(error)),
+            Ok(TxEnd::InDoubt { error, xid: None }) => Err(TxFailure::Work(error)),
             Err(error) => {
                 // The rollback may fail too, if the connection is gone. The first error is the one
                 // to report.
                 let _ = self.rollback().await;
                 let error = self.with_missing_grants(request.action, error).await;
-                Err(Attempt::Work(error))
+                Err(TxFailure::Work(error))
             }
         }
     }
 
     /// Adds the missing grants to a permission error, as hints. A new release of the service's
     /// functions may need more than before.
-    async fn with_missing_grants(&mut self, action: Action, mut error: Error) -> Error {
+    async fn with_missing_grants(&mut self, action: ChangeAction, mut error: Error) -> Error {
         if error.status() != ExitStatus::Forbidden {
             return error;
         }
@@ -194,9 +206,9 @@ impl Store {
     /// Runs `work` in a transaction and ends it. After an error, the caller must roll back.
     async fn attempt<T>(
         &mut self,
-        access: Access,
-        request: &Request,
-        mode: Mode,
+        access: TxAccess,
+        request: &OperationSpec,
+        mode: CommitMode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<TxEnd<T>> {
         self.require_full_view()?;
@@ -208,7 +220,7 @@ impl Store {
         let read = self.begin(schema.as_deref(), access).await?;
         progress.changing(request.operation_id);
 
-        let mut tx = AuditedTx::of(read, request, mode);
+        let mut tx = AuditedTx::new(read, request, mode);
         tx.trust = trust;
         require_service(tx.capabilities(), schema.as_deref())?;
         tx.capabilities().require_approvals()?;
@@ -216,7 +228,7 @@ impl Store {
         let value = work(&mut tx).await?;
         tx.flush("finish the change").await?;
 
-        if tx.mode == Mode::DryRun {
+        if tx.mode == CommitMode::DryRun {
             sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")
                 .execute(&mut *tx.read.connection)
                 .await
@@ -247,14 +259,14 @@ impl Store {
     }
 
     /// Records a failed change in a separate transaction.
-    async fn record_failure(&mut self, request: &Request, error: &Error) -> Result<()> {
+    async fn record_failure(&mut self, request: &OperationSpec, error: &Error) -> Result<()> {
         let schema = self.scope().single()?.map(str::to_owned);
-        let read = self.begin(schema.as_deref(), Access::Write).await?;
-        let mut tx = AuditedTx::of(read, request, Mode::Apply);
+        let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
+        let mut tx = AuditedTx::new(read, request, CommitMode::Apply);
         operations::start(&mut tx, request).await?;
 
-        let failed = |named: &String| Outcome {
-            named: named.clone(),
+        let failed = |named: &String| ItemOutcome {
+            requested_id: named.clone(),
             target: None,
             result: ItemResult::Failed,
             code: Some("operation-failed".to_owned()),
@@ -262,7 +274,7 @@ impl Store {
             warnings: Vec::new(),
             after: Value::Null,
         };
-        let outcomes: Vec<Outcome> = request.named.iter().map(failed).collect();
+        let outcomes: Vec<ItemOutcome> = request.named.iter().map(failed).collect();
         operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
         operations::append_audit(&mut tx).await?;
 
@@ -279,7 +291,7 @@ impl Store {
     /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
     pub(super) async fn explain_lost_commit(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         error: Error,
         xid: &str,
     ) -> Error {
@@ -336,33 +348,33 @@ impl Store {
 /// Records what the work of an operation's first transaction decided.
 async fn record_next_step<T>(
     tx: &mut AuditedTx<'_>,
-    next: Next<T>,
-    mode: Mode,
-) -> Result<Begun<T>> {
+    next: TxDecision<T>,
+    mode: CommitMode,
+) -> Result<TxResult<T>> {
     match next {
-        Next::Keep(value) => {
-            let plan = bulk::keep(tx).await?;
+        TxDecision::SavePlan(value) => {
+            let plan = bulk::save_plan(tx).await?;
             if plan.members == 0 {
-                tx.keep_nothing();
-            } else if mode == Mode::Apply {
+                tx.make_dry_run();
+            } else if mode == CommitMode::Apply {
                 operations::append_audit(tx).await?;
             }
-            Ok(Begun::Planned(plan, value))
+            Ok(TxResult::Planned(plan, value))
         }
-        Next::Done(ordinals, outcomes) => {
+        TxDecision::Done(ordinals, outcomes) => {
             if outcomes.is_empty() {
-                tx.keep_nothing();
+                tx.make_dry_run();
             } else {
                 operations::conclude(tx, &ordinals, &outcomes).await?;
             }
-            Ok(Begun::Done(Settled {
+            Ok(TxResult::Done(OperationResult {
                 operation_id: tx.operation_id(),
                 outcomes,
             }))
         }
-        Next::Leave(value) => {
-            tx.keep_nothing();
-            Ok(Begun::Left(value))
+        TxDecision::RollBack(value) => {
+            tx.make_dry_run();
+            Ok(TxResult::RolledBack(value))
         }
     }
 }
@@ -392,17 +404,17 @@ impl CommitFailure {
 }
 
 /// How a transaction failed.
-pub(in crate::store) enum Attempt {
+pub(in crate::store) enum TxFailure {
     /// Before COMMIT: nothing was changed.
     Work(Error),
     /// COMMIT got no response. The error says what the server knows about the transaction.
     Commit(Error),
 }
 
-impl From<Attempt> for Error {
-    fn from(failure: Attempt) -> Self {
+impl From<TxFailure> for Error {
+    fn from(failure: TxFailure) -> Self {
         match failure {
-            Attempt::Work(error) | Attempt::Commit(error) => error,
+            TxFailure::Work(error) | TxFailure::Commit(error) => error,
         }
     }
 }

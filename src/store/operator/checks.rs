@@ -29,7 +29,7 @@ queries! {
 
 /// Parked rows that have not moved although their time has come.
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Overdue {
+pub struct OverdueRows {
     pub rows: i64,
     /// The earliest due time.
     pub until: Option<Instant>,
@@ -38,20 +38,20 @@ pub struct Overdue {
 }
 
 /// Counts the parked rows that are overdue by at least a minute.
-pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
+pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<OverdueRows> {
     require_readable_audit_log(tx)?;
-    let query = ask_parked_overdue(tx);
+    let query = parked_overdue_query(tx);
     single_row(tx, "look for parked rows that are overdue", query).await
 }
 
 /// The query of [`parked_overdue`], for prefetching.
-pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Statement {
+pub fn parked_overdue_query(tx: &ReadTx<'_>) -> Statement {
     service_query(tx, PARKED_OVERDUE)
 }
 
 /// An operation whose messages are still parked.
 #[derive(FromRow)]
-pub struct Parked {
+pub struct ParkingOperation {
     pub operation_id: Uuid,
     pub actor: String,
     pub reason: String,
@@ -60,7 +60,7 @@ pub struct Parked {
 }
 
 /// Lists the operations whose messages are still parked, latest first.
-pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<Parked>> {
+pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<ParkingOperation>> {
     require_readable_audit_log(tx)?;
     let query = statement(PARKED).bind(tx.service()).bind(limit);
     tx.rows("list the parked messages", query).await
@@ -68,7 +68,7 @@ pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<Parked>> {
 
 /// Operations that await approval, and those that bypassed it within the last day.
 #[derive(Clone, Debug, FromRow)]
-pub struct Approvals {
+pub struct ApprovalCounts {
     pub waiting: i64,
     /// When `first_waiting` was planned.
     pub since: Option<Instant>,
@@ -81,15 +81,15 @@ pub struct Approvals {
     pub broken_by: Option<String>,
 }
 
-pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
+pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<ApprovalCounts> {
     require_readable_audit_log(tx)?;
     tx.capabilities().require_approvals()?;
-    let query = ask_approvals(tx);
+    let query = approvals_query(tx);
     single_row(tx, "look for approvals", query).await
 }
 
 /// The query of [`approvals`], for prefetching.
-pub fn ask_approvals(tx: &ReadTx<'_>) -> Statement {
+pub fn approvals_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().approvals {
         service_query(tx, APPROVALS)
     } else {
@@ -99,7 +99,7 @@ pub fn ask_approvals(tx: &ReadTx<'_>) -> Statement {
 
 /// An unfinished bulk operation that nobody is working on.
 #[derive(Clone, Debug, FromRow)]
-pub struct Interrupted {
+pub struct InterruptedOperation {
     pub operation_id: Uuid,
     pub action: String,
     pub pending: i64,
@@ -108,14 +108,14 @@ pub struct Interrupted {
 }
 
 /// Returns nothing if this role may not read the audit log.
-pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
+pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<InterruptedOperation>> {
     const DOING: &str = "look for interrupted operations";
-    let [rows] = tx.batch(DOING, [ask_interrupted(tx)]).await?;
+    let [rows] = tx.batch(DOING, [interrupted_query(tx)]).await?;
     read(DOING, &rows)
 }
 
 /// The query of [`interrupted`], for prefetching.
-pub fn ask_interrupted(tx: &ReadTx<'_>) -> Statement {
+pub fn interrupted_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().approvals {
         service_query(tx, INTERRUPTED)
     } else {
@@ -155,12 +155,12 @@ pub struct Acknowledgement {
 /// The latest acknowledgement of each check. Empty if this role may not read the audit log.
 pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
     const DOING: &str = "look for acknowledgements";
-    let [latest] = tx.batch(DOING, [ask_acknowledged(tx)]).await?;
+    let [latest] = tx.batch(DOING, [acknowledged_query(tx)]).await?;
     read(DOING, &latest)
 }
 
 /// The query of [`acknowledged`], for prefetching.
-pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Statement {
+pub fn acknowledged_query(tx: &ReadTx<'_>) -> Statement {
     service_query(tx, ACKNOWLEDGED)
 }
 

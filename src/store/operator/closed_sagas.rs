@@ -9,14 +9,14 @@ use super::repairs;
 use crate::base::ids::parse_uuid;
 use crate::domain::saga::closed::{MessageSaga, MessageSagas};
 use crate::domain::saga::library::ABANDONED;
-use crate::domain::saga::repair::Repair;
-use crate::domain::saga::{Definition, Messages, Standing};
+use crate::domain::saga::repair::SagaRepair;
+use crate::domain::saga::{SagaDefinition, SagaMessageMatch, SagaStatus};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::configured::unanswered;
+use crate::store::service::configured::query_failure;
 use crate::store::service::sagas;
-use crate::store::service::sagas::library::{self, Owner};
+use crate::store::service::sagas::library::{self, OwningSaga};
 
 queries! {
     // The text at a path in the metadata of dead letters. Those without one are omitted.
@@ -33,8 +33,8 @@ queries! {
 
 /// Which sagas to look for.
 #[derive(Clone, Copy)]
-pub struct Sought<'d> {
-    pub configured: &'d [Definition],
+pub struct SagaLookup<'d> {
+    pub configured: &'d [SagaDefinition],
     /// Also look for the library's sagas that are not configured.
     pub library: bool,
     /// Report a kind of saga whose query fails as unknown, instead of failing.
@@ -43,10 +43,10 @@ pub struct Sought<'d> {
 
 /// Maps dead letters, each given with its stream, to their sagas. Those without a saga are omitted.
 ///
-/// If a configured query fails, [`unanswered`] describes the error.
-pub async fn of_letters(
+/// If a configured query fails, [`query_failure`] describes the error.
+pub async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
-    sought: Sought<'_>,
+    sought: SagaLookup<'_>,
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let mut by_letter: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
@@ -56,7 +56,12 @@ pub async fn of_letters(
         return Ok(by_letter);
     }
 
-    let owners = if sought.library || sought.configured.iter().any(Definition::is_of_library) {
+    let owners = if sought.library
+        || sought
+            .configured
+            .iter()
+            .any(SagaDefinition::is_library_saga)
+    {
         library_owners(tx, letters).await?
     } else {
         Ok(SagaOwners::new())
@@ -78,7 +83,7 @@ pub async fn of_letters(
 
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let statuses = match &owners {
-            Err(error) if definition.is_of_library() => {
+            Err(error) if definition.is_library_saga() => {
                 Err(Error::new(error.status(), error.with_causes()))
             }
             _ => read_statuses(tx, definition, &distinct_ids(&saga_ids)).await?,
@@ -86,7 +91,7 @@ pub async fn of_letters(
         let statuses = match statuses {
             Err(error) if !sought.may_be_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
-                return Err(unanswered(
+                return Err(query_failure(
                     error,
                     unknown,
                     &format!("[saga.{}]", definition.name),
@@ -107,7 +112,7 @@ pub async fn of_letters(
             let saga = MessageSaga {
                 saga: definition.name.clone(),
                 saga_id,
-                standing,
+                status: standing,
             };
             by_letter.entry(letter).or_default().configured.push(saga);
         }
@@ -126,19 +131,21 @@ fn with_streams(letters: &[(Uuid, Option<Uuid>)]) -> impl Iterator<Item = (Uuid,
 /// Pairs dead letters with the id of the saga that each may belong to.
 async fn saga_ids(
     tx: &mut ReadTx<'_>,
-    messages: &Messages,
+    messages: &SagaMessageMatch,
     owners: &Result<SagaOwners>,
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<Vec<(Uuid, String)>> {
     match (messages, owners) {
-        (Messages::Metadata(path), _) => metadata_texts(tx, letters, path).await,
-        (Messages::Items, Ok(owners)) => Ok(with_streams(letters)
+        (SagaMessageMatch::Metadata(path), _) => metadata_texts(tx, letters, path).await,
+        (SagaMessageMatch::Items, Ok(owners)) => Ok(with_streams(letters)
             .filter_map(|(letter, stream)| Some((letter, owners.get(&stream)?.saga_id.clone())))
             .collect()),
         // Without the owners, any of the streams may be an item's, so they are all unknown.
-        (Messages::Items, Err(_)) | (Messages::Stream, _) => Ok(with_streams(letters)
-            .map(|(letter, stream)| (letter, stream.to_string()))
-            .collect()),
+        (SagaMessageMatch::Items, Err(_)) | (SagaMessageMatch::Stream, _) => {
+            Ok(with_streams(letters)
+                .map(|(letter, stream)| (letter, stream.to_string()))
+                .collect())
+        }
     }
 }
 
@@ -150,14 +157,14 @@ fn distinct_ids(saga_ids: &[(Uuid, String)]) -> Vec<String> {
 }
 
 /// The library's sagas, by stream.
-type SagaOwners = BTreeMap<Uuid, Owner>;
+type SagaOwners = BTreeMap<Uuid, OwningSaga>;
 
 async fn library_owners(
     tx: &mut ReadTx<'_>,
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<Result<SagaOwners>> {
     let streams = letters.iter().filter_map(|(_, stream)| *stream).collect();
-    let owners = library::with_tables(tx, Some(library::QUICK), async |tx, tables| {
+    let owners = library::with_tables(tx, Some(library::QUICK_TIMEOUT), async |tx, tables| {
         tables.owners(tx, streams).await
     })
     .await?;
@@ -173,7 +180,7 @@ async fn library_owners(
 /// A warning if the stream's saga has ended or was abandoned, unless that saga is configured.
 fn library_warning(
     owners: &Result<SagaOwners>,
-    configured: &[Definition],
+    configured: &[SagaDefinition],
     stream: Uuid,
 ) -> Option<String> {
     let owner = match owners {
@@ -185,7 +192,7 @@ fn library_warning(
             ));
         }
     };
-    let Owner { name, saga_id, .. } = owner;
+    let OwningSaga { name, saga_id, .. } = owner;
     if configured.iter().any(|definition| definition.name == *name) {
         return None;
     }
@@ -197,7 +204,7 @@ fn library_warning(
         ));
     }
 
-    let terminal_states = Definition::of_library(name.clone()).terminal;
+    let terminal_states = SagaDefinition::for_library(name.clone()).terminal;
     if !terminal_states.iter().any(|terminal| terminal == state) {
         return None;
     }
@@ -227,10 +234,10 @@ async fn metadata_texts(
         .collect())
 }
 
-type SagaStatuses = BTreeMap<String, Standing>;
+type SagaStatuses = BTreeMap<String, SagaStatus>;
 
 /// Tries the id as written, then in PostgreSQL's UUID format.
-fn find_status(statuses: &SagaStatuses, saga_id: &str) -> Option<Standing> {
+fn find_status(statuses: &SagaStatuses, saga_id: &str) -> Option<SagaStatus> {
     let canonical = || {
         parse_uuid(saga_id)
             .ok()
@@ -242,7 +249,7 @@ fn find_status(statuses: &SagaStatuses, saga_id: &str) -> Option<Standing> {
 /// The states of these sagas. The inner error comes from the configured query.
 async fn read_statuses(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     ids: &[String],
 ) -> Result<Result<SagaStatuses>> {
     let sagas = match sagas::find_in_savepoint(tx, definition, ids).await? {
@@ -252,7 +259,7 @@ async fn read_statuses(
     let mut statuses: SagaStatuses = sagas
         .into_iter()
         .map(|saga| {
-            let status = definition.standing(&saga);
+            let status = definition.status(&saga);
             (saga.saga_id, status)
         })
         .collect();
@@ -260,13 +267,13 @@ async fn read_statuses(
     // The service may not know yet that one of our repairs has held the saga's messages in order to
     // compensate it.
     let ids: Vec<String> = statuses.keys().cloned().collect();
-    for repair in repairs::of_sagas(tx, &definition.name, Some(&ids)).await? {
-        let compensating = repair.repair == Repair::Compensate && repair.state.is_open();
+    for repair in repairs::for_sagas(tx, &definition.name, Some(&ids)).await? {
+        let compensating = repair.repair == SagaRepair::Compensate && repair.state.is_open();
         if let Some(status) = statuses.get_mut(&repair.saga_id)
             && compensating
             && status.terminal() != Some(true)
         {
-            *status = Standing::Compensating;
+            *status = SagaStatus::Compensating;
         }
     }
 

@@ -24,7 +24,7 @@ queries! {
 
 /// What is left of a purged stream.
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Leftovers {
+pub struct StreamLeftovers {
     pub stream_id: Uuid,
     pub dead_letters: i64,
     /// The items of the audit log that have a copy of a row.
@@ -33,7 +33,10 @@ pub struct Leftovers {
 
 /// Counts the leftovers of those of `streams` that were purged. Without `streams`, finds all purged
 /// streams that have any.
-pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<Vec<Leftovers>> {
+pub async fn leftovers(
+    tx: &mut ReadTx<'_>,
+    streams: Option<&[Uuid]>,
+) -> Result<Vec<StreamLeftovers>> {
     if !tx.capabilities().table(PURGE_MARKERS) {
         return Ok(Vec::new());
     }

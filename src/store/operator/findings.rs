@@ -13,18 +13,18 @@ use uuid::Uuid;
 
 use super::column;
 use crate::base::instant::Instant;
-use crate::base::time_bound::Bound;
-use crate::domain::finding::{Finding, FindingChange};
-use crate::domain::invariant::{Invariant, Verdict, Violation};
+use crate::base::time_bound::TimeBound;
+use crate::domain::finding::{FindingChange, InvariantFinding};
+use crate::domain::invariant::{Invariant, InvariantVerdict, Violation};
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::failure;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns, read};
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::filters::any;
+use crate::store::service::filters::non_empty;
 
 queries! {
     // Keeps other checks from writing an invariant's findings until this transaction ends.
@@ -81,7 +81,7 @@ queries! {
 #[derive(Clone, Debug)]
 pub struct InvariantCheck<'c> {
     pub invariant: &'c Invariant,
-    pub verdict: Verdict,
+    pub verdict: InvariantVerdict,
     pub violations: &'c [Violation],
     /// Whether `violations` is the full list.
     pub complete: bool,
@@ -113,7 +113,7 @@ impl Store {
         check: &InvariantCheck<'_>,
     ) -> Result<Vec<RecordedFinding>> {
         self.require_full_view()?;
-        let mut tx = self.begin(Some(service), Access::Write).await?;
+        let mut tx = self.begin(Some(service), TxAccess::Write).await?;
         let recorded = match record(&mut tx, service, check).await {
             Ok(recorded) => recorded,
             Err(error) => {
@@ -159,7 +159,7 @@ async fn record(
         .bind(check.error.map(str::to_owned));
     tx.raw_rows("record the check", run).await?;
 
-    if check.verdict == Verdict::Unknown {
+    if check.verdict == InvariantVerdict::Unknown {
         return Ok(Vec::new());
     }
 
@@ -191,9 +191,9 @@ pub struct FindingFilter {
     /// Saga names or ids.
     pub sagas: Vec<String>,
     /// First seen since then.
-    pub since: Option<Bound>,
+    pub since: Option<TimeBound>,
     /// First seen before then.
-    pub until: Option<Bound>,
+    pub until: Option<TimeBound>,
 }
 
 #[derive(FromRow)]
@@ -220,7 +220,7 @@ struct FindingRow {
     needs_approval: bool,
 }
 
-impl From<FindingRow> for Finding {
+impl From<FindingRow> for InvariantFinding {
     fn from(row: FindingRow) -> Self {
         Self {
             finding_id: row.finding_id,
@@ -254,39 +254,39 @@ pub async fn list(
     order: TimeOrder,
     after: Option<(Instant, Uuid)>,
     limit: i64,
-) -> Result<Vec<Finding>> {
+) -> Result<Vec<InvariantFinding>> {
     tx.capabilities().require_findings()?;
     let list = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
-        .bind(any(filter.services.clone()))
-        .bind(any(filter.invariants.clone()))
-        .bind(any(filter.states.clone()))
-        .bind(any(filter.severities.clone()))
-        .bind(any(filter.sagas.clone()))
-        .bind(filter.since.as_ref().map(|bound| bound.fix(tx.now())))
-        .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(non_empty(filter.services.clone()))
+        .bind(non_empty(filter.invariants.clone()))
+        .bind(non_empty(filter.states.clone()))
+        .bind(non_empty(filter.severities.clone()))
+        .bind(non_empty(filter.sagas.clone()))
+        .bind(filter.since.as_ref().map(|bound| bound.resolve(tx.now())))
+        .bind(filter.until.as_ref().map(|bound| bound.resolve(tx.now())))
         .bind(order == TimeOrder::Newest);
     let rows: Vec<FindingRow> = tx.rows("list the findings", list).await?;
 
-    Ok(rows.into_iter().map(Finding::from).collect())
+    Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
 
 /// Looks up findings by id, key or saga.
-pub async fn named(
+pub async fn look_up(
     tx: &mut ReadTx<'_>,
     services: &[String],
     ids: &[Uuid],
     keys: &[String],
-) -> Result<Vec<Finding>> {
+) -> Result<Vec<InvariantFinding>> {
     tx.capabilities().require_findings()?;
     let find = statement(NAMED)
-        .bind(any(services.to_vec()))
+        .bind(non_empty(services.to_vec()))
         .bind(ids.to_vec())
         .bind(keys.to_vec());
     let rows: Vec<FindingRow> = tx.rows("look up the findings", find).await?;
-    Ok(rows.into_iter().map(Finding::from).collect())
+    Ok(rows.into_iter().map(InvariantFinding::from).collect())
 }
 
 /// The history of these findings, oldest first.
@@ -306,17 +306,17 @@ columns!(FindingChange {
 });
 
 /// A saga's findings and their history. Empty if our schema has no findings table.
-pub async fn of_saga(
+pub async fn for_saga(
     tx: &mut ReadTx<'_>,
     saga: &str,
     saga_id: &str,
-) -> Result<(Vec<Finding>, Vec<FindingChange>)> {
+) -> Result<(Vec<InvariantFinding>, Vec<FindingChange>)> {
     if !tx.capabilities().findings {
         return Ok((Vec::new(), Vec::new()));
     }
 
     let service = tx.capabilities().service.clone();
-    let mut found = named(tx, &[service], &[], &[saga_id.to_owned()]).await?;
+    let mut found = look_up(tx, &[service], &[], &[saga_id.to_owned()]).await?;
     // Two kinds of saga may have the same ids.
     found.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
 
@@ -351,12 +351,12 @@ pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
     if !tx.capabilities().findings {
         return Ok(Vec::new());
     }
-    let [checks] = tx.batch(DOING, [ask_last_checks(tx)]).await?;
+    let [checks] = tx.batch(DOING, [last_checks_query(tx)]).await?;
     read(DOING, &checks)
 }
 
 /// The query of [`last_checks`], for prefetching.
-pub fn ask_last_checks(tx: &ReadTx<'_>) -> Statement {
+pub fn last_checks_query(tx: &ReadTx<'_>) -> Statement {
     if !tx.capabilities().findings {
         return statement(NOTHING);
     }
@@ -373,7 +373,7 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
 /// the resolved ids.
 pub async fn resolve(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Finding)],
+    items: &[(i32, &InvariantFinding)],
     evidence: &str,
 ) -> Result<BTreeSet<Uuid>> {
     let ids = column(items, |(_, finding)| finding.finding_id);
@@ -397,7 +397,7 @@ pub async fn resolve(
 }
 
 /// Drops the violations whose findings a person has resolved.
-pub fn unsettled(mut violations: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
+pub fn unresolved(mut violations: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
     violations.retain(|violation| {
         !recorded
             .iter()

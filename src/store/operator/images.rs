@@ -31,7 +31,7 @@ queries! {
 }
 
 /// Records the complete rows as the before-images of items `ordinals`.
-pub async fn of_work_rows(
+pub async fn save_work_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     ordinals: &[i32],
@@ -40,7 +40,7 @@ pub async fn of_work_rows(
     let is_split = table == WorkTable::Inbox && tx.capabilities().split_inbox();
     let sql = if is_split { INBOX } else { WORK_ROWS };
     let record = statement(sql)
-        .on(table.wh_name())
+        .for_table(table.wh_name())
         .bind(tx.operation_id())
         .bind(ordinals.to_vec())
         .bind(ids.to_vec())
@@ -53,7 +53,10 @@ pub async fn of_work_rows(
 
 /// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a
 /// source table name.
-pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
+pub async fn save_dead_letters(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, Uuid, String)],
+) -> Result<()> {
     let record = statement(DEAD_LETTERS)
         .bind(tx.operation_id())
         .bind(column(items, |&(ordinal, ..)| ordinal))

@@ -2,7 +2,7 @@
 
 use sqlx::types::Json;
 
-use crate::domain::alert::Posted;
+use crate::domain::alert::PostedAlerts;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
@@ -19,8 +19,8 @@ impl Store {
     pub async fn notification_state(
         &mut self,
         job: &str,
-        posted: Option<&Posted>,
-    ) -> Result<Posted> {
+        posted: Option<&PostedAlerts>,
+    ) -> Result<PostedAlerts> {
         let store = statement(STATE)
             .bind(job.to_owned())
             .bind(posted.cloned().map(Json));

@@ -5,9 +5,9 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::column;
-use crate::domain::change::{ItemResult, Outcome, Tally};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::change::{AuditedTx, Request};
+use crate::store::postgres::change::{AuditedTx, OperationSpec};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
@@ -53,13 +53,13 @@ const GETTING_XID: &str = "get the transaction id";
 impl AuditedTx<'_> {
     /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit
     /// chain.
-    pub(super) async fn learn_xid(&mut self) -> Result<()> {
+    pub(super) async fn fetch_xid(&mut self) -> Result<()> {
         self.xid = Some(transaction_id(self).await?);
         Ok(())
     }
 }
 
-pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -> Result<()> {
+pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &OperationSpec) -> Result<()> {
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
     let era = if service.is_empty() {
@@ -70,7 +70,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
 
     let start = statement(START)
         .bind(request.operation_id)
-        .bind(request.actor.within)
+        .bind(request.actor.parent_operation)
         .bind(request.action.name())
         .bind(service)
         .bind(request.actor.name.clone())
@@ -97,9 +97,9 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
 pub(super) async fn conclude(
     tx: &mut AuditedTx<'_>,
     ordinals: &[i32],
-    outcomes: &[Outcome],
+    outcomes: &[ItemOutcome],
 ) -> Result<()> {
-    let tally = Tally::of(outcomes);
+    let tally = ItemTally::from_outcomes(outcomes);
     let state = if tally.done + tally.pending == 0 {
         "refused"
     } else {
@@ -118,23 +118,23 @@ pub(super) async fn conclude(
 /// Writes the outcomes of all items, the totals and the resolved options.
 pub(in crate::store) async fn settle(
     tx: &mut AuditedTx<'_>,
-    outcomes: &[Outcome],
+    outcomes: &[ItemOutcome],
     state: &'static str,
     error: Option<&str>,
 ) -> Result<()> {
-    settle_items(tx, &places(outcomes), outcomes).await?;
-    let totals = totals_statement(tx, Tally::of(outcomes), state, error);
+    settle_items(tx, &ordinals(outcomes), outcomes).await?;
+    let totals = totals_statement(tx, ItemTally::from_outcomes(outcomes), state, error);
     write_totals(tx, totals).await
 }
 
 /// The ordinals of items that were named explicitly.
-pub(super) fn places(outcomes: &[Outcome]) -> Vec<i32> {
+pub(super) fn ordinals(outcomes: &[ItemOutcome]) -> Vec<i32> {
     (0..).take(outcomes.len()).collect()
 }
 
 fn totals_statement(
     tx: &AuditedTx<'_>,
-    tally: Tally,
+    tally: ItemTally,
     state: &'static str,
     error: Option<&str>,
 ) -> Statement {
@@ -159,17 +159,17 @@ async fn write_totals(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
 }
 
 #[derive(Clone, Copy, Debug, Default, FromRow)]
-pub(super) struct Totals {
+pub(super) struct OperationTotals {
     pub done: i64,
     pub skipped: i64,
     pub failed: i64,
     pub pending: i64,
 }
 
-impl Totals {
-    pub(super) fn tally(&self) -> Tally {
+impl OperationTotals {
+    pub(super) fn tally(&self) -> ItemTally {
         let count = |count: i64| u64::try_from(count).unwrap_or_default();
-        Tally {
+        ItemTally {
             done: count(self.done),
             skipped: count(self.skipped),
             failed: count(self.failed),
@@ -182,9 +182,9 @@ impl Totals {
 pub(super) async fn settle_items(
     tx: &mut AuditedTx<'_>,
     ordinals: &[i32],
-    outcomes: &[Outcome],
+    outcomes: &[ItemOutcome],
 ) -> Result<()> {
-    let (ordinals, outcomes): (Vec<i32>, Vec<&Outcome>) = ordinals
+    let (ordinals, outcomes): (Vec<i32>, Vec<&ItemOutcome>) = ordinals
         .iter()
         .copied()
         .zip(outcomes)
@@ -198,7 +198,7 @@ pub(super) async fn settle_items(
     let settle = statement(SETTLE_ITEMS)
         .bind(tx.operation_id())
         .bind(ordinals)
-        .bind(column(&outcomes, |outcome| outcome.named.clone()))
+        .bind(column(&outcomes, |outcome| outcome.requested_id.clone()))
         .bind(column(&outcomes, |outcome| source_table(outcome)))
         .bind(column(&targets, |&target| Some(target?.message_id)))
         .bind(column(&targets, |&target| target?.dead_letter_id))
@@ -217,7 +217,7 @@ pub(super) async fn settle_items(
     Ok(())
 }
 
-fn source_table(outcome: &Outcome) -> Option<String> {
+fn source_table(outcome: &ItemOutcome) -> Option<String> {
     outcome
         .target
         .as_ref()
@@ -226,13 +226,16 @@ fn source_table(outcome: &Outcome) -> Option<String> {
 
 /// Fully records done items, with their dead letters as before-images. Call this before changing
 /// the dead letters. A missing one is a bug (70).
-pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]) -> Result<()> {
+pub async fn record_done(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, Uuid, &ItemOutcome)],
+) -> Result<()> {
     let outcomes = column(items, |&(.., outcome)| outcome);
     let record = statement(RECORD_DONE)
         .bind(tx.operation_id())
         .bind(column(items, |&(ordinal, ..)| ordinal))
         .bind(column(items, |&(_, id, _)| id))
-        .bind(column(&outcomes, |outcome| outcome.named.clone()))
+        .bind(column(&outcomes, |outcome| outcome.requested_id.clone()))
         .bind(column(&outcomes, |outcome| source_table(outcome)))
         .bind(column(&outcomes, |outcome| outcome.message.clone()))
         .bind(column(&outcomes, |outcome| Json(&outcome.after)))
@@ -253,7 +256,7 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
 }
 
 /// Ends an operation that was committed as running, with its audit record.
-pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) -> Result<()> {
+pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[ItemOutcome]) -> Result<()> {
     let failed = outcomes
         .iter()
         .any(|outcome| outcome.result == ItemResult::Failed);
@@ -316,7 +319,10 @@ pub(super) fn audit_failure(tx: &AuditedTx<'_>, error: Error) -> Error {
     match error.status() {
         ExitStatus::Failed | ExitStatus::Bug => Error::new(
             ExitStatus::Audit,
-            format!("the audit record could not be written; {}", tx.lost()),
+            format!(
+                "the audit record could not be written; {}",
+                tx.rollback_summary()
+            ),
         )
         .because(error),
         _ => error,

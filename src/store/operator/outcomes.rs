@@ -12,12 +12,12 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::incarnation::NEVER_RAN;
-use crate::domain::outcome::{Evidence, Fate, OutcomeEvidence};
+use crate::domain::outcome::{FateEvidence, MessageFate, OutcomeEvidence};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::health::invariants::RECEPTORS;
 use crate::store::service::service_settings;
 
@@ -37,8 +37,8 @@ queries! {
 pub struct ItemFate {
     pub ordinal: i32,
     pub message_id: Uuid,
-    pub fate: Fate,
-    pub evidence: Option<Evidence>,
+    pub fate: MessageFate,
+    pub evidence: Option<FateEvidence>,
     /// The message's newest dead letter since the operation.
     pub dead_letter_id: Option<Uuid>,
     /// The number of its dead letters since the operation.
@@ -103,7 +103,7 @@ struct HandledType {
 }
 
 /// The fates of an operation's done items in order, optionally only those below ordinal `below`.
-pub async fn of_operation(
+pub async fn item_fates(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     below: Option<i32>,
@@ -112,7 +112,12 @@ pub async fn of_operation(
 
     tx.capabilities().require_dead_letters()?;
 
-    let query = |sql| statement(sql).bind(operation).bind(below).bind(ERROR_TEXT);
+    let query = |sql| {
+        statement(sql)
+            .bind(operation)
+            .bind(below)
+            .bind(ERROR_TEXT_LENGTH)
+    };
     let items: Vec<ReleasedItem> = tx.rows(DOING, query(ITEMS)).await?;
     let mut rows: BTreeMap<i32, WorkRowTrace> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {
@@ -159,11 +164,11 @@ fn item_fate(
     let by_recovery = linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
     let evidence = if row.as_ref().is_some_and(|row| row.evident) && !by_recovery {
         match item.source_table.as_deref() {
-            Some("perspective") => Some(Evidence::Cursor),
-            _ => Some(Evidence::Event),
+            Some("perspective") => Some(FateEvidence::Cursor),
+            _ => Some(FateEvidence::Event),
         }
     } else if handled.contains(&item.message_id) {
-        Some(Evidence::Receptor)
+        Some(FateEvidence::Receptor)
     } else {
         None
     };
@@ -177,9 +182,9 @@ fn item_fate(
     };
     let recovering = linked_status == Some(RecoveryStatus::RECOVERING);
     let observed = OutcomeEvidence {
-        asked,
+        requested_recovery: asked,
         dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !recovering,
-        is_there: row.as_ref().is_some_and(|row| row.is_there),
+        has_work_row: row.as_ref().is_some_and(|row| row.is_there),
         waits: row.as_ref().is_some_and(|row| row.waits),
         failed: row.as_ref().is_some_and(|row| row.has_failed_since(&item)),
         evidence,

@@ -10,15 +10,15 @@ use uuid::Uuid;
 use super::bulk::{self, Attribution};
 use super::operations;
 use crate::base::instant::Instant;
-use crate::domain::change::{ItemResult, Outcome};
-use crate::domain::saga::call::{Call, Callee};
-use crate::domain::saga::repair::{self, Key, RecordedRepair, State};
-use crate::domain::saga::{Definition, Saga};
+use crate::domain::change::{ItemOutcome, ItemResult};
+use crate::domain::saga::call::{SagaCall, SagaCallee};
+use crate::domain::saga::repair::{self, RecordedRepair, RepairKey, RepairState};
+use crate::domain::saga::{Saga, SagaDefinition};
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::{ReadTx, columns};
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::statement;
 use crate::store::service::{configured, sagas};
 
@@ -102,15 +102,16 @@ impl RepairRow {
     fn parse(self) -> Result<RecordedRepair> {
         let unknown = |word: &str| Error::schema(format!("unknown repair '{word}'"));
         Ok(RecordedRepair {
-            repair: repair::Repair::named(&self.action).ok_or_else(|| unknown(&self.action))?,
-            state: State::ALL
+            repair: repair::SagaRepair::from_name(&self.action)
+                .ok_or_else(|| unknown(&self.action))?,
+            state: RepairState::ALL
                 .into_iter()
                 .find(|state| state.name() == self.state)
                 .ok_or_else(|| unknown(&self.state))?,
             key: self.repair_key,
             saga_id: self.saga_id,
             invariant: self.invariant,
-            outside: self.outside,
+            may_have_effect: self.outside,
             undone: self.undone,
             remains: self.remains,
             why: self.why,
@@ -127,7 +128,7 @@ impl RepairRow {
 ///
 /// Empty if our schema has no repairs table. Fails with schema (7) on a repair from a newer
 /// program.
-pub async fn of_sagas(
+pub async fn for_sagas(
     tx: &mut ReadTx<'_>,
     saga: &str,
     ids: Option<&[String]>,
@@ -147,7 +148,7 @@ pub async fn of_sagas(
 
 /// An operation that holds messages for a repair.
 #[derive(Clone, Debug, FromRow)]
-pub struct Holding {
+pub struct RepairHold {
     pub operation_id: Uuid,
     /// `promote`, `park` or `hold`.
     pub action: String,
@@ -156,17 +157,17 @@ pub struct Holding {
 }
 
 /// The holds of a repair attempt that are still in place, newest first.
-pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
+pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<RepairHold>> {
     let query = statement(HELD).bind(operation);
     tx.rows("look up the repair's holds", query).await
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct RepairAttempt<'b> {
-    pub key: &'b Key,
+    pub key: &'b RepairKey,
     /// The saga as it was when the repair was decided.
     pub saga: &'b Saga,
-    pub definition: &'b Definition,
+    pub definition: &'b SagaDefinition,
     /// The record of an earlier attempt.
     pub before: Option<&'b RecordedRepair>,
     /// Who runs the repair, if it was planned and approved. `None` if its operation has already
@@ -176,14 +177,14 @@ pub struct RepairAttempt<'b> {
 
 /// Why a repair was not started. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
+pub struct RepairRefusal {
     /// Stable, kebab-case.
     pub code: &'static str,
     /// The reason, as a sentence fragment.
     pub why: String,
 }
 
-impl Refusal {
+impl RepairRefusal {
     pub fn new(code: &'static str, why: impl Into<String>) -> Self {
         Self {
             code,
@@ -197,12 +198,12 @@ impl Store {
     /// session was first.
     pub async fn start_repair(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attempt: RepairAttempt<'_>,
-    ) -> Result<Option<Refusal>> {
+    ) -> Result<Option<RepairRefusal>> {
         let Some(attribution) = attempt.planned else {
             let start = async |tx: &mut AuditedTx<'_>| start(tx, attempt).await;
-            return Ok(self.transact(request, Mode::Apply, start).await?);
+            return Ok(self.transact(request, CommitMode::Apply, start).await?);
         };
 
         // Roll back on a refusal, so that the approval is not consumed.
@@ -220,12 +221,12 @@ impl Store {
     /// they cause a conflict (6). A failure changes nothing.
     pub async fn make_repair(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attempt: RepairAttempt<'_>,
-        call: &Call,
-    ) -> Result<Result<(), Refusal>> {
+        call: &SagaCall,
+    ) -> Result<Result<(), RepairRefusal>> {
         let key = attempt.key.id();
-        let outside = matches!(call.what, Callee::Command(_));
+        let outside = matches!(call.callee, SagaCallee::Command(_));
         let make = async |tx: &mut AuditedTx<'_>| {
             if attempt.planned.is_some() {
                 // A cancellation either comes first and stops the repair, or waits and finds its
@@ -242,34 +243,34 @@ impl Store {
                 .bind(tx.operation_id())
                 .bind(outside);
             if tx.execute("record the repair", go_ahead).await? == 0 {
-                return Ok(Err(Refusal::new(
+                return Ok(Err(RepairRefusal::new(
                     "locked",
                     "another session has taken over the repair",
                 )));
             }
 
-            let Callee::Sql(sql) = &call.what else {
+            let SagaCallee::Sql(sql) = &call.callee else {
                 return Ok(Ok(()));
             };
 
             let version = attempt.saga.version.as_deref().unwrap_or_default();
             let key_text = key.to_string();
             let parameters = [attempt.key.saga_id.as_str(), &key_text, version];
-            configured::effect(tx, sql, &parameters, call.timeout).await?;
+            configured::run_repair(tx, sql, &parameters, call.timeout).await?;
             Ok(Ok(()))
         };
 
         Ok(self
-            .transact_with(Access::Fenced, request, Mode::Apply, make)
+            .transact_with(TxAccess::Fenced, request, CommitMode::Apply, make)
             .await?)
     }
 
     /// Ends a repair attempt that had no effect, leaving the repair in `state`.
-    pub async fn let_go_of_repair(
+    pub async fn abandon_repair(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         key: Uuid,
-        state: State,
+        state: RepairState,
         why: &str,
     ) -> Result<()> {
         let abandon = async |tx: &mut AuditedTx<'_>| {
@@ -282,7 +283,7 @@ impl Store {
                 .await
         };
 
-        self.transact(request, Mode::Apply, abandon).await?;
+        self.transact(request, CommitMode::Apply, abandon).await?;
         Ok(())
     }
 
@@ -293,10 +294,10 @@ impl Store {
     /// answers go into the audit record itself, which is never pruned.
     pub async fn end_repair(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         key: Uuid,
-        result: Option<(&repair::Result, Uuid)>,
-        outcome: &Outcome,
+        result: Option<(&repair::RepairResult, Uuid)>,
+        outcome: &ItemOutcome,
         attribution: &Attribution,
         planned: bool,
     ) -> Result<()> {
@@ -320,7 +321,7 @@ impl Store {
             operations::settle(tx, std::slice::from_ref(outcome), state, None).await?;
             bulk::append_audit(tx, attribution).await
         };
-        Ok(self.transact(request, Mode::Apply, end).await?)
+        Ok(self.transact(request, CommitMode::Apply, end).await?)
     }
 }
 
@@ -328,7 +329,7 @@ impl Store {
 async fn record_result(
     tx: &mut AuditedTx<'_>,
     key: Uuid,
-    result: Option<(&repair::Result, Uuid)>,
+    result: Option<(&repair::RepairResult, Uuid)>,
 ) -> Result<()> {
     let Some((result, attempted_by)) = result else {
         return Ok(());
@@ -347,7 +348,7 @@ async fn record_result(
 }
 
 /// Fails with conflict (6) if the operation is a repair that may have taken effect.
-pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &Request) -> Result<()> {
+pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &OperationSpec) -> Result<()> {
     let id = request.operation_id;
     if !request.action.is_repair() {
         return Ok(());
@@ -371,13 +372,16 @@ pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &Request) -> Result
 }
 
 /// Records that a repair begins, or says why it does not.
-async fn start(tx: &mut AuditedTx<'_>, attempt: RepairAttempt<'_>) -> Result<Option<Refusal>> {
+async fn start(
+    tx: &mut AuditedTx<'_>,
+    attempt: RepairAttempt<'_>,
+) -> Result<Option<RepairRefusal>> {
     tx.capabilities().require_repairs()?;
     if let Some(refusal) = refuse_if_changed(tx, attempt).await? {
         return Ok(Some(refusal));
     }
 
-    let Key {
+    let RepairKey {
         service,
         saga,
         saga_id,
@@ -398,7 +402,7 @@ async fn start(tx: &mut AuditedTx<'_>, attempt: RepairAttempt<'_>) -> Result<Opt
     let started: Vec<Uuid> = tx.ids("record the repair", start).await?;
 
     if started.is_empty() {
-        return Ok(Some(Refusal::new(
+        return Ok(Some(RepairRefusal::new(
             "locked",
             "another session started repairing it first",
         )));
@@ -410,7 +414,7 @@ async fn start(tx: &mut AuditedTx<'_>, attempt: RepairAttempt<'_>) -> Result<Opt
 async fn refuse_if_changed(
     tx: &mut AuditedTx<'_>,
     attempt: RepairAttempt<'_>,
-) -> Result<Option<Refusal>> {
+) -> Result<Option<RepairRefusal>> {
     let ids = [attempt.saga.saga_id.clone()];
     let found = sagas::find_in_savepoint(tx, attempt.definition, &ids).await??;
 
@@ -421,7 +425,7 @@ async fn refuse_if_changed(
                 "the saga.{} query returned more than one row for it",
                 attempt.definition.name
             );
-            return Ok(Some(Refusal::new("ambiguous", why)));
+            return Ok(Some(RepairRefusal::new("ambiguous", why)));
         }
         [current] if current.revision() == attempt.saga.revision() => return Ok(None),
         [current] => match (&attempt.saga.version, &current.version) {
@@ -432,5 +436,5 @@ async fn refuse_if_changed(
         },
     };
 
-    Ok(Some(Refusal::new("moved", why)))
+    Ok(Some(RepairRefusal::new("moved", why)))
 }

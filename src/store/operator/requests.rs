@@ -10,11 +10,11 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::base::text::counted;
-use crate::domain::request::{Reply, Submission};
+use crate::domain::request::{RunnerReply, RunnerSubmission};
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
@@ -81,7 +81,7 @@ queries! {
 }
 
 #[derive(Clone, Debug, Default, FromRow)]
-pub struct Runners {
+pub struct RunnerSummary {
     pub alive: i64,
     /// `None` if no runner has ever registered.
     pub seen_at: Option<Instant>,
@@ -90,7 +90,7 @@ pub struct Runners {
     pub waiting: i64,
 }
 
-impl Runners {
+impl RunnerSummary {
     /// A summary, such as `2 runners are alive, 1 request is waiting`.
     pub fn sentence(&self, now: Instant) -> String {
         let runners = match (self.alive, self.seen_at) {
@@ -108,17 +108,17 @@ impl Runners {
 }
 
 #[derive(FromRow)]
-pub struct Status {
+pub struct RequestStatus {
     /// `waiting`, `running`, `finished`, `cancelled` or `expired`.
     pub state: String,
     /// Whether it is still waiting after its expiry time.
     pub is_overdue: bool,
     /// Whether it ends with its current runner.
     pub is_abandoned: bool,
-    pub outcome: Option<Json<Reply>>,
+    pub outcome: Option<Json<RunnerReply>>,
 }
 
-impl Status {
+impl RequestStatus {
     /// Why the request has no operation.
     pub fn describe(&self) -> String {
         let error = self.outcome.as_ref().and_then(|reply| reply.error.clone());
@@ -132,7 +132,7 @@ impl Status {
     }
 }
 
-pub struct Runner {
+pub struct RunnerRegistration {
     pub id: Uuid,
     pub service: String,
     pub host: String,
@@ -143,7 +143,7 @@ pub struct Runner {
 
 /// A request that a runner has claimed.
 #[derive(FromRow)]
-pub struct Claimed {
+pub struct ClaimedRequest {
     pub request_id: Uuid,
     /// The operation that it starts or continues.
     pub operation_id: Uuid,
@@ -155,7 +155,7 @@ pub struct Claimed {
 }
 
 /// The query of [`runners`], for prefetching.
-pub fn ask_runners(tx: &ReadTx<'_>) -> Statement {
+pub fn runners_query(tx: &ReadTx<'_>) -> Statement {
     if tx.capabilities().requests_readable {
         statement(RUNNERS).bind(tx.service())
     } else {
@@ -164,13 +164,13 @@ pub fn ask_runners(tx: &ReadTx<'_>) -> Statement {
 }
 
 /// Finds no runners if the schema is too old to have any.
-pub async fn runners(tx: &mut ReadTx<'_>) -> Result<Runners> {
-    let query = ask_runners(tx);
+pub async fn runners(tx: &mut ReadTx<'_>) -> Result<RunnerSummary> {
+    let query = runners_query(tx);
     let runners = tx.optional("look for runners", query).await?;
     Ok(runners.unwrap_or_default())
 }
 
-pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<Status>> {
+pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<RequestStatus>> {
     if !tx.capabilities().requests_readable {
         return Ok(None);
     }
@@ -183,7 +183,7 @@ impl Store {
     pub async fn submit_request(
         &mut self,
         service: &str,
-        submission: Submission,
+        submission: RunnerSubmission,
     ) -> Result<Option<Uuid>> {
         let submit = statement(SUBMIT)
             .bind(service.to_owned())
@@ -211,10 +211,10 @@ impl Store {
     /// `running`.
     pub async fn poll_requests(
         &mut self,
-        runner: &Runner,
+        runner: &RunnerRegistration,
         running: Vec<Uuid>,
         capacity: usize,
-    ) -> Result<Vec<Claimed>> {
+    ) -> Result<Vec<ClaimedRequest>> {
         let poll = statement(POLL)
             .bind(runner.id)
             .bind(runner.service.clone())
@@ -231,7 +231,7 @@ impl Store {
         &mut self,
         request: Uuid,
         runner: Uuid,
-        reply: Reply,
+        reply: RunnerReply,
     ) -> Result<()> {
         let finish = statement(FINISH)
             .bind(request)
@@ -262,7 +262,7 @@ impl Store {
         T: for<'r> FromRow<'r, PgRow>,
     {
         let write = async {
-            let mut tx = self.begin(None, Access::Write).await?;
+            let mut tx = self.begin(None, TxAccess::Write).await?;
             tx.capabilities().require_operator_schema()?;
             let rows = tx.rows(doing, statement).await?;
             tx.control(doing, "COMMIT").await?;

@@ -45,7 +45,7 @@ pub type PartKey = (Uuid, Option<i32>);
 
 /// A part of an operation that has images of rows.
 #[derive(Clone, Debug, FromRow)]
-pub struct Part {
+pub struct OperationPart {
     pub operation_id: Uuid,
     /// The chunk; `None` where one transaction did it all.
     pub chunk: Option<i32>,
@@ -56,7 +56,7 @@ pub struct Part {
     pub stays: Option<String>,
 }
 
-impl Part {
+impl OperationPart {
     pub fn key(&self) -> PartKey {
         (self.operation_id, self.chunk)
     }
@@ -77,7 +77,7 @@ pub struct PrunedPart {
 
 /// A summary of the prunes that affected an operation.
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Pruned {
+pub struct PruneSummary {
     /// The operation that pruned last.
     pub pruned_by: Uuid,
     pub pruned_at: Instant,
@@ -85,7 +85,7 @@ pub struct Pruned {
     pub images: i64,
 }
 
-impl std::fmt::Display for Pruned {
+impl std::fmt::Display for PruneSummary {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
@@ -98,7 +98,7 @@ impl std::fmt::Display for Pruned {
 
 /// The parts that still have images, from operations that ended at least `older_than` ago, oldest
 /// first.
-pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
+pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<OperationPart>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
     let find = statement(PARTS)
@@ -158,13 +158,13 @@ pub async fn prune(
 }
 
 /// Returns `None` if nothing was pruned, or if our schema predates pruning.
-pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Pruned>> {
-    tx.optional("check what was pruned", ask_pruned(tx, operation))
+pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<PruneSummary>> {
+    tx.optional("check what was pruned", pruned_query(tx, operation))
         .await
 }
 
 /// The query behind [`pruned`], for prefetching.
-pub fn ask_pruned(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
+pub fn pruned_query(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
     let sql = if tx.capabilities().operator_retention {
         PRUNED
     } else {

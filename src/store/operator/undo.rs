@@ -13,7 +13,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::writes::undo::{about, ordinals};
+use crate::store::service::writes::undo::{items_query, ordinals};
 
 queries! {
     ITEMS = [include_str!("undo/items.sql")];
@@ -98,12 +98,12 @@ pub async fn done(
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    let query = ask_done(operation, ids, by_message);
+    let query = done_query(operation, ids, by_message);
     tx.rows("read the operation's changes", query).await
 }
 
 /// The query behind [`done`], for prefetching.
-pub fn ask_done(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
+pub fn done_query(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
     statement(ITEMS).bind(operation).bind(ids).bind(by_message)
 }
 
@@ -136,7 +136,7 @@ pub async fn last_change(
 }
 
 /// The query behind [`requeued_since`], for prefetching.
-pub fn ask_requeued_since(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
+pub fn requeued_since_query(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
     statement(REQUEUED_SINCE)
         .bind(operation)
         .bind(Vec::from_iter(streams.iter().copied()))
@@ -153,7 +153,7 @@ pub async fn requeued_since(
         return Ok(BTreeMap::new());
     }
 
-    let query = ask_requeued_since(operation, streams);
+    let query = requeued_since_query(operation, streams);
     let found: Vec<(Uuid, Uuid)> = tx
         .rows("look for later changes to the streams", query)
         .await?;
@@ -170,7 +170,7 @@ pub async fn events_added(
         return Ok(BTreeSet::new());
     }
 
-    let find = about(EVENTS_ADDED, operation, items);
+    let find = items_query(EVENTS_ADDED, operation, items);
     ordinals(tx, "check for events that will remain", find).await
 }
 
@@ -180,7 +180,7 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
         return Ok(BTreeSet::new());
     }
 
-    let find = about(REWINDS, operation, items);
+    let find = items_query(REWINDS, operation, items);
     ordinals(tx, "look for projections that will rewind", find).await
 }
 

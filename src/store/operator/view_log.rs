@@ -7,8 +7,8 @@ use sqlx::types::Json;
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
+use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::statement;
 use crate::store::service::schema::capabilities::older_schema;
 
@@ -26,10 +26,10 @@ struct ViewRecorded {
 impl Store {
     /// Records a view of a number of messages (`None` if unknown), if the policy requires it. Fails
     /// with schema (7) if the policy cannot be consulted.
-    pub async fn record_look(
+    pub async fn record_view(
         &mut self,
         service: &str,
-        request: &Request,
+        request: &OperationSpec,
         messages: Option<u64>,
     ) -> Result<()> {
         let result = self.try_to_record(service, request, messages).await;
@@ -45,18 +45,18 @@ impl Store {
     async fn try_to_record(
         &mut self,
         service: &str,
-        request: &Request,
+        request: &OperationSpec,
         messages: Option<u64>,
     ) -> Result<()> {
         // With a single service, take its name from the scope. If dead letters are shared,
         // `service` may name another schema.
-        let schema = if self.scope().several() {
+        let schema = if self.scope().covers_several() {
             Some(service.to_owned())
         } else {
             self.scope().single()?.map(str::to_owned)
         };
-        let read = self.begin(schema.as_deref(), Access::Write).await?;
-        let mut tx = AuditedTx::of(read, request, Mode::Apply);
+        let read = self.begin(schema.as_deref(), TxAccess::Write).await?;
+        let mut tx = AuditedTx::new(read, request, CommitMode::Apply);
 
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
@@ -74,10 +74,10 @@ impl Store {
             "" => (service, ""),
             chosen => (chosen, capabilities.era()),
         };
-        let Request { actor, .. } = request;
+        let OperationSpec { actor, .. } = request;
         let view = json!({
             "operation_id": request.operation_id,
-            "parent_id": actor.within,
+            "parent_id": actor.parent_operation,
             "service": service,
             "era": era,
             "environment": actor.environment,

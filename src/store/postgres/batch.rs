@@ -9,7 +9,7 @@ use sqlx::{AssertSqlSafe, Either, Executor};
 use tracing::debug;
 
 use super::read::ReadTx;
-use super::statement::{Bound, Statement, Wire};
+use super::statement::{BoundStatement, Statement, WireStatement};
 use crate::error::Result;
 
 /// Settings, savepoints and notifications that have not been sent yet. They go with the next
@@ -17,14 +17,14 @@ use crate::error::Result;
 ///
 /// Nothing that can fail belongs here, because its error would be blamed on another statement.
 #[derive(Default)]
-pub(in crate::store) struct Queue {
+pub(in crate::store) struct CommandQueue {
     commands: Vec<String>,
     /// Whether a command has to run before the next statement, even if that takes a trip of its
     /// own.
     is_urgent: bool,
 }
 
-impl Queue {
+impl CommandQueue {
     pub fn starting_with(command: String) -> Self {
         Self {
             commands: vec![command],
@@ -47,7 +47,7 @@ impl Queue {
 
 /// The result of one statement.
 #[derive(Default)]
-pub(super) struct Reply {
+pub(super) struct StatementReply {
     pub rows: Vec<PgRow>,
     pub changed: u64,
 }
@@ -71,8 +71,8 @@ impl ReadTx<'_> {
         &mut self,
         doing: &str,
         statements: Vec<Statement>,
-    ) -> Result<Vec<Reply>> {
-        if let Some(replies) = self.foreseen(doing, &statements) {
+    ) -> Result<Vec<StatementReply>> {
+        if let Some(replies) = self.take_prefetched(doing, &statements) {
             return replies;
         }
 
@@ -104,20 +104,23 @@ impl ReadTx<'_> {
         statement: Statement,
     ) -> Result<()> {
         match self.wire(statement.clone()) {
-            Wire::Text(text) => self.queue.push(text),
-            Wire::Bound(_) => {
+            WireStatement::Text(text) => self.queue.push(text),
+            WireStatement::Bound(_) => {
                 self.run(doing, vec![statement]).await?;
             }
         }
         Ok(())
     }
 
-    pub(super) fn wire(&self, statement: Statement) -> Wire {
+    pub(super) fn wire(&self, statement: Statement) -> WireStatement {
         statement.into_wire(self.fit, &self.capabilities)
     }
 
     /// Returns the replies to the statements that completed, and the error of the next, if any.
-    pub(super) async fn send(&mut self, wires: Vec<Wire>) -> (Vec<Reply>, Option<sqlx::Error>) {
+    pub(super) async fn send(
+        &mut self,
+        wires: Vec<WireStatement>,
+    ) -> (Vec<StatementReply>, Option<sqlx::Error>) {
         let mut replies = Vec::new();
         let failed = self.send_until_failure(wires, &mut replies).await.err();
         (replies, failed)
@@ -125,14 +128,14 @@ impl ReadTx<'_> {
 
     async fn send_until_failure(
         &mut self,
-        wires: Vec<Wire>,
-        replies: &mut Vec<Reply>,
+        wires: Vec<WireStatement>,
+        replies: &mut Vec<StatementReply>,
     ) -> sqlx::Result<()> {
         let mut texts = Vec::new();
         for wire in wires {
             match wire {
-                Wire::Text(text) => texts.push(text),
-                Wire::Bound(bound) => {
+                WireStatement::Text(text) => texts.push(text),
+                WireStatement::Bound(bound) => {
                     self.send_texts(&std::mem::take(&mut texts), replies)
                         .await?;
                     replies.push(self.send_bound(bound).await?);
@@ -144,7 +147,11 @@ impl ReadTx<'_> {
     }
 
     /// Sends the queue and `texts` as one message, unless there is nothing that has to be sent now.
-    async fn send_texts(&mut self, texts: &[String], replies: &mut Vec<Reply>) -> sqlx::Result<()> {
+    async fn send_texts(
+        &mut self,
+        texts: &[String],
+        replies: &mut Vec<StatementReply>,
+    ) -> sqlx::Result<()> {
         let mut received = Vec::new();
         let mut outcome = Ok(());
         if self.queue.is_urgent || texts.iter().any(|text| !text.is_empty()) {
@@ -167,7 +174,7 @@ impl ReadTx<'_> {
         let mut received = received.into_iter();
         let reply_to = |text: &String| {
             if text.is_empty() {
-                Some(Reply::default())
+                Some(StatementReply::default())
             } else {
                 received.next()
             }
@@ -176,7 +183,7 @@ impl ReadTx<'_> {
         outcome
     }
 
-    async fn send_bound(&mut self, bound: Bound) -> sqlx::Result<Reply> {
+    async fn send_bound(&mut self, bound: BoundStatement) -> sqlx::Result<StatementReply> {
         let mut received = Vec::new();
         let results = self.connection.fetch_many(bound.into_query()?);
         receive(results, &mut received).await?;
@@ -192,11 +199,11 @@ impl ReadTx<'_> {
     pub(in crate::store) async fn control(&mut self, doing: &str, commands: &str) -> Result<()> {
         // Rolling back to a savepoint makes the transaction usable again.
         self.broken = false;
-        self.send_or_abort(doing, vec![Wire::Text(commands.to_owned())])
+        self.send_or_abort(doing, vec![WireStatement::Text(commands.to_owned())])
             .await
     }
 
-    async fn send_or_abort(&mut self, doing: &str, wires: Vec<Wire>) -> Result<()> {
+    async fn send_or_abort(&mut self, doing: &str, wires: Vec<WireStatement>) -> Result<()> {
         let (_, failed) = self.send(wires).await;
         match failed {
             Some(error) => Err(self.abort_with(doing, error)),
@@ -207,13 +214,13 @@ impl ReadTx<'_> {
 
 type Results<'c> = BoxStream<'c, sqlx::Result<Either<PgQueryResult, PgRow>>>;
 
-async fn receive(mut results: Results<'_>, replies: &mut Vec<Reply>) -> sqlx::Result<()> {
+async fn receive(mut results: Results<'_>, replies: &mut Vec<StatementReply>) -> sqlx::Result<()> {
     let mut rows = Vec::new();
     while let Some(result) = results.try_next().await? {
         match result {
             Either::Right(row) => rows.push(row),
             Either::Left(done) => {
-                replies.push(Reply {
+                replies.push(StatementReply {
                     rows: std::mem::take(&mut rows),
                     changed: done.rows_affected(),
                 });

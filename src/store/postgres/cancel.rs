@@ -5,7 +5,7 @@ use std::time::Duration;
 use sqlx::Connection;
 
 use super::connect;
-use super::progress::{Backend, Progress};
+use super::progress::{Backend, ConnectionProgress};
 use super::statement::bare;
 use crate::base::instant::Instant;
 
@@ -23,14 +23,15 @@ queries! {
 /// A backend is cancelled only if it is still in our transaction, because behind a pooler it may
 /// serve another client by now. This is best effort: if the server is unreachable, it notices the
 /// closed connection by itself.
-pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) {
+pub async fn cancel(progress: &ConnectionProgress, limit: Duration, backends: &[Backend]) {
     let Some(server) = progress.server() else {
         return;
     };
     if backends.is_empty() {
         return;
     }
-    let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else {
+    let Ok(connect::OpenConnection { mut connection, .. }) = connect::open(&server, limit).await
+    else {
         return;
     };
 

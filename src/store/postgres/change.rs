@@ -7,14 +7,14 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::read::ReadTx;
-use super::session::Trust;
+use super::session::SchemaTrust;
 use super::statement::Statement;
-use crate::domain::change::{Action, Actor};
+use crate::domain::change::{Actor, ChangeAction};
 use crate::error::{ExitStatus, Result};
 
 /// Whether a change is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum CommitMode {
     /// Committed, with its record.
     Apply,
     /// The same statements, rolled back; no record.
@@ -23,10 +23,10 @@ pub enum Mode {
 
 /// What is recorded about an operation besides its items.
 #[derive(Clone, Debug)]
-pub struct Request {
+pub struct OperationSpec {
     /// A UUIDv7, so that operations sort by time.
     pub operation_id: Uuid,
-    pub action: Action,
+    pub action: ChangeAction,
     pub actor: Actor,
     pub reason: String,
     pub ticket: Option<String>,
@@ -57,7 +57,7 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) parameters_recorded: bool,
     /// How many savepoints [`attempt`](Self::attempt) has set.
     attempts: u32,
-    pub(in crate::store) mode: Mode,
+    pub(in crate::store) mode: CommitMode,
     /// The ordinal of the first item of this transaction's chunk, which identifies the chunk.
     chunk: Option<i32>,
     /// The ordinals of items that are already fully recorded.
@@ -65,7 +65,7 @@ pub struct AuditedTx<'c> {
     /// The server's transaction id, used to look up the result of a lost commit. Set once there is
     /// something to commit.
     pub(in crate::store) xid: Option<String>,
-    pub(in crate::store) trust: Trust,
+    pub(in crate::store) trust: SchemaTrust,
 }
 
 impl<'c> Deref for AuditedTx<'c> {
@@ -83,9 +83,13 @@ impl<'c> DerefMut for AuditedTx<'c> {
 }
 
 impl<'c> AuditedTx<'c> {
-    /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the
+    /// Pass `CommitMode::Apply` also if the caller manages the transaction and commits it with the
     /// record.
-    pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
+    pub(in crate::store) fn new(
+        read: ReadTx<'c>,
+        request: &OperationSpec,
+        mode: CommitMode,
+    ) -> Self {
         Self {
             read,
             operation_id: request.operation_id,
@@ -96,7 +100,7 @@ impl<'c> AuditedTx<'c> {
             chunk: None,
             recorded: BTreeSet::new(),
             xid: None,
-            trust: Trust::default(),
+            trust: SchemaTrust::default(),
         }
     }
 
@@ -137,11 +141,11 @@ impl<'c> AuditedTx<'c> {
     /// Whether the transaction will be rolled back, in which case the ids it generates refer to
     /// nothing.
     pub fn is_dry_run(&self) -> bool {
-        self.mode == Mode::DryRun
+        self.mode == CommitMode::DryRun
     }
 
     /// Says what an error in this transaction undoes. Earlier chunks of its operation stay done.
-    pub fn lost(&self) -> &'static str {
+    pub fn rollback_summary(&self) -> &'static str {
         if self.chunk().is_some() {
             "the current chunk was not applied"
         } else {
@@ -150,8 +154,8 @@ impl<'c> AuditedTx<'c> {
     }
 
     /// Turns the transaction into a dry run.
-    pub(in crate::store) fn keep_nothing(&mut self) {
-        self.mode = Mode::DryRun;
+    pub(in crate::store) fn make_dry_run(&mut self) {
+        self.mode = CommitMode::DryRun;
     }
 
     /// Runs a statement and returns the number of rows it changed.

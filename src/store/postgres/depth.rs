@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::notes::Notes;
+use super::notes::SharedNotes;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Depth {
+pub enum ReadDepth {
     #[default]
     Complete,
     /// A scan of a very large table reads at most about this many rows.
@@ -17,15 +17,15 @@ pub enum Depth {
 
 /// The depth of a store. Each transaction gets a copy with cuts of its own.
 #[derive(Clone, Debug, Default)]
-pub(in crate::store) struct Bounds {
-    pub depth: Depth,
+pub(in crate::store) struct ScanBounds {
+    pub depth: ReadDepth,
     /// Where scans stop, by column.
-    pub cuts: BTreeMap<&'static str, Cut>,
-    left_out: Notes,
+    pub cuts: BTreeMap<&'static str, ScanCutoff>,
+    left_out: SharedNotes,
 }
 
-impl Bounds {
-    pub fn new(depth: Depth) -> Self {
+impl ScanBounds {
+    pub fn new(depth: ReadDepth) -> Self {
         Self {
             depth,
             ..Self::default()
@@ -44,7 +44,7 @@ impl Bounds {
 /// Restricts a scan to the ids on one side of an edge. Look-ups in the same statement still see the
 /// whole table.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::store) struct Cut {
+pub(in crate::store) struct ScanCutoff {
     pub column: &'static str,
     pub operator: &'static str,
     pub edge: Uuid,

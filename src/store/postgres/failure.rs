@@ -6,7 +6,7 @@ use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::command;
 
 /// The service's function that tells whether an instance is alive (facts §1.7).
-pub const RULE: &str = "wh_instance_is_live";
+pub const LIVENESS_FUNCTION: &str = "wh_instance_is_live";
 
 const NEEDS_APPROVER: &str = "WB001";
 
@@ -21,10 +21,10 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
 
     // This function is called inside other queries, whose descriptions would hide that the liveness
     // check failed.
-    let failed_in_liveness_check = database.message().contains(RULE)
+    let failed_in_liveness_check = database.message().contains(LIVENESS_FUNCTION)
         || database
             .r#where()
-            .is_some_and(|context| context.contains(RULE));
+            .is_some_and(|context| context.contains(LIVENESS_FUNCTION));
     let doing = if failed_in_liveness_check {
         "call the service's wh_instance_is_live function to find live instances"
     } else {
@@ -47,7 +47,7 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
         failure = failure.hint(format!("PostgreSQL suggests: {hint}"));
     }
 
-    failure.because(Refusal {
+    failure.because(ServerError {
         code: database.code().to_owned(),
         message: database.message().to_owned(),
     })
@@ -90,7 +90,7 @@ fn with_privilege_hints(failure: Error, database: &PgDatabaseError) -> Error {
 /// The server's error, without the source location that the driver adds.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-pub struct Refusal {
+pub struct ServerError {
     /// SQLSTATE.
     pub code: String,
     message: String,
@@ -99,7 +99,7 @@ pub struct Refusal {
 /// Whether our schema refused a change because it needs an approver.
 pub fn needs_approver(error: &Error) -> bool {
     let refusal =
-        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<Refusal>());
+        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<ServerError>());
     refusal.is_some_and(|refusal| refusal.code == NEEDS_APPROVER)
 }
 
@@ -157,7 +157,7 @@ pub(in crate::store) fn is_invalid_text(error: &Error) -> bool {
         std::iter::successors(std::error::Error::source(error), |cause| cause.source());
     causes.any(|cause| {
         let code = cause
-            .downcast_ref::<Refusal>()
+            .downcast_ref::<ServerError>()
             .map(|refusal| refusal.code.as_str());
         code == Some(CHARACTER_NOT_IN_REPERTOIRE) || cause.is::<std::str::Utf8Error>()
     })

@@ -54,9 +54,9 @@ impl From<LossyText> for String {
 
 /// JSON of any depth. If it nests too deeply for the parser, its lower levels become strings with
 /// their JSON text.
-pub(in crate::store) struct AnyDepth(pub Value);
+pub(in crate::store) struct DeepJson(pub Value);
 
-impl Type<Postgres> for AnyDepth {
+impl Type<Postgres> for DeepJson {
     fn type_info() -> PgTypeInfo {
         <Value as Type<Postgres>>::type_info()
     }
@@ -66,7 +66,7 @@ impl Type<Postgres> for AnyDepth {
     }
 }
 
-impl Decode<'_, Postgres> for AnyDepth {
+impl Decode<'_, Postgres> for DeepJson {
     fn decode(value: PgValueRef<'_>) -> Result<Self, BoxDynError> {
         // Binary jsonb starts with a version byte.
         let has_version =

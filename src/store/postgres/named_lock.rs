@@ -45,7 +45,7 @@ pub struct NamedLock {
     connection: PgConnection,
 }
 
-pub enum Attempt {
+pub enum LockAttempt {
     Held(NamedLock),
     /// Another process holds the lock with this name, so no lock was acquired.
     Taken(String),
@@ -56,13 +56,13 @@ impl Store {
     ///
     /// Names are per database and shared by all of our processes. If the target has several
     /// servers, the store sticks to the one that holds the locks.
-    pub async fn try_lock(&mut self, names: &[String]) -> Result<Attempt> {
+    pub async fn try_lock(&mut self, names: &[String]) -> Result<LockAttempt> {
         let lock_failure = |error| failure("acquire the named lock", error);
-        let connect::Opened {
+        let connect::OpenConnection {
             mut connection,
             target,
         } = connect::open(self.target(), self.limits().connect).await?;
-        self.stay_on(target);
+        self.pin_to_server(target);
 
         // The level is explicit because a default of repeatable read would hold a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
@@ -87,11 +87,11 @@ impl Store {
                 .map_err(lock_failure)?;
             let held: bool = row.try_get("held").map_err(lock_failure)?;
             if !held {
-                return Ok(Attempt::Taken(name));
+                return Ok(LockAttempt::Taken(name));
             }
         }
 
-        Ok(Attempt::Held(NamedLock { connection }))
+        Ok(LockAttempt::Held(NamedLock { connection }))
     }
 }
 

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// A set of texts. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub(in crate::store) struct Notes(Arc<Mutex<BTreeSet<String>>>);
+pub(in crate::store) struct SharedNotes(Arc<Mutex<BTreeSet<String>>>);
 
-impl Notes {
+impl SharedNotes {
     pub fn insert(&self, note: String) {
         self.0
             .lock()

@@ -9,36 +9,36 @@ use std::time::Duration;
 
 use sqlx::postgres::PgRow;
 
-use super::batch::Reply;
+use super::batch::StatementReply;
 use super::failure::failure;
 use super::read::ReadTx;
-use super::statement::{Statement, Wire};
+use super::statement::{Statement, WireStatement};
 use crate::error::{ExitStatus, Result};
 
 /// The timeout for queries whose result is useful but optional.
-pub(in crate::store) const IN_TIME: Duration = Duration::from_millis(500);
+pub(in crate::store) const OPTIONAL_QUERY_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Ends the savepoint `within`, and with it the timeouts and failures since it was set.
 pub(in crate::store) const LEAVE_SAVEPOINT: &str =
     "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
 
-type StatementResult = Result<Reply, sqlx::Error>;
+type StatementResult = Result<StatementReply, sqlx::Error>;
 
 /// Prefetched results that have not been used yet, keyed by statement text.
 #[derive(Default)]
-pub(in crate::store) struct Answers(BTreeMap<String, StatementResult>);
+pub(in crate::store) struct PrefetchedResults(BTreeMap<String, StatementResult>);
 
 impl ReadTx<'_> {
     /// Prefetches the results of `statements`. A failure is reported when its result is requested,
     /// and does not abort the transaction. Statements with bound arguments are left for later,
     /// because they can't share a round trip.
-    pub async fn foresee(&mut self, statements: Vec<Statement>) {
-        let mut seen: BTreeSet<String> = self.answers.0.keys().cloned().collect();
+    pub async fn prefetch(&mut self, statements: Vec<Statement>) {
+        let mut seen: BTreeSet<String> = self.prefetched.0.keys().cloned().collect();
         let mut to_send = Vec::new();
         let mut texts = Vec::new();
         for statement in statements {
             if let Some(text) = self.text_of(&statement)
-                && (statement.sets() || seen.insert(text.clone()))
+                && (statement.changes_setting() || seen.insert(text.clone()))
             {
                 to_send.push(statement);
                 texts.push(text);
@@ -47,8 +47,8 @@ impl ReadTx<'_> {
 
         let results = self.run_isolated(&to_send, None).await;
         for ((statement, text), result) in to_send.iter().zip(texts).zip(results) {
-            if statement.asks() {
-                self.answers.0.insert(text, result);
+            if statement.returns_result() {
+                self.prefetched.0.insert(text, result);
             }
         }
     }
@@ -56,7 +56,7 @@ impl ReadTx<'_> {
     /// Drops the prefetched results. What was read before a lock or a change says nothing about the
     /// time after it.
     pub(in crate::store) fn forget_prefetched(&mut self) {
-        self.answers.0.clear();
+        self.prefetched.0.clear();
     }
 
     fn text_of(&self, statement: &Statement) -> Option<String> {
@@ -65,7 +65,7 @@ impl ReadTx<'_> {
 
     /// Takes the prefetched results of `statements`, provided that all of them were prefetched.
     fn take_results(&mut self, statements: &[Statement]) -> Option<Vec<StatementResult>> {
-        if self.answers.0.is_empty() || !statements.iter().any(Statement::asks) {
+        if self.prefetched.0.is_empty() || !statements.iter().any(Statement::returns_result) {
             return None;
         }
 
@@ -73,27 +73,31 @@ impl ReadTx<'_> {
             .iter()
             .map(|statement| self.text_of(statement))
             .collect::<Option<_>>()?;
-        let all_prefetched = statements
-            .iter()
-            .zip(&texts)
-            .all(|(statement, text)| !statement.asks() || self.answers.0.contains_key(text));
+        let all_prefetched = statements.iter().zip(&texts).all(|(statement, text)| {
+            !statement.returns_result() || self.prefetched.0.contains_key(text)
+        });
         if !all_prefetched {
             return None;
         }
 
         let results = texts
             .iter()
-            .map(|text| self.answers.0.remove(text).unwrap_or(Ok(Reply::default())))
+            .map(|text| {
+                self.prefetched
+                    .0
+                    .remove(text)
+                    .unwrap_or(Ok(StatementReply::default()))
+            })
             .collect();
         Some(results)
     }
 
     /// Like [`take_results`](Self::take_results), but the first failure fails all.
-    pub(super) fn foreseen(
+    pub(super) fn take_prefetched(
         &mut self,
         doing: &str,
         statements: &[Statement],
-    ) -> Option<Result<Vec<Reply>>> {
+    ) -> Option<Result<Vec<StatementReply>>> {
         let replies = self
             .take_results(statements)?
             .into_iter()
@@ -116,7 +120,7 @@ impl ReadTx<'_> {
         let results = match self.take_results(&statements) {
             Some(results) => results,
             None => {
-                self.run_isolated(&statements, Some(limit.unwrap_or(IN_TIME)))
+                self.run_isolated(&statements, Some(limit.unwrap_or(OPTIONAL_QUERY_TIMEOUT)))
                     .await
             }
         };
@@ -141,8 +145,11 @@ impl ReadTx<'_> {
         statements: &[Statement],
         limit: Option<Duration>,
     ) -> Vec<StatementResult> {
-        if !statements.iter().any(Statement::asks) {
-            return statements.iter().map(|_| Ok(Reply::default())).collect();
+        if !statements.iter().any(Statement::returns_result) {
+            return statements
+                .iter()
+                .map(|_| Ok(StatementReply::default()))
+                .collect();
         }
 
         let mut results: Vec<StatementResult> = Vec::new();
@@ -150,18 +157,18 @@ impl ReadTx<'_> {
         loop {
             let (done, pending) = statements.split_at(results.len());
 
-            let mut message = vec![Wire::Text(begin.to_owned())];
+            let mut message = vec![WireStatement::Text(begin.to_owned())];
             if let Some(limit) = limit {
-                message.push(self.wire(Statement::limit(limit)));
+                message.push(self.wire(Statement::set_timeout(limit)));
             }
             // Rolling back to the savepoint discarded the earlier settings.
-            for setting in done.iter().filter(|statement| statement.sets()) {
+            for setting in done.iter().filter(|statement| statement.changes_setting()) {
                 message.push(self.wire(setting.clone()));
             }
 
             let first = message.len();
             message.extend(pending.iter().map(|statement| self.wire(statement.clone())));
-            message.push(Wire::Text(LEAVE_SAVEPOINT.to_owned()));
+            message.push(WireStatement::Text(LEAVE_SAVEPOINT.to_owned()));
 
             let (replies, failed) = self.send(message).await;
             // A failure outside the statements aborts the transaction, and so does a lost

@@ -7,7 +7,7 @@ use uuid::Uuid;
 use crate::settings::ConnectTarget;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Phase {
+pub enum TxPhase {
     /// No transaction.
     #[default]
     Idle,
@@ -19,7 +19,7 @@ pub enum Phase {
 
 /// Work that spans several transactions, and so may be only partly committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unfinished {
+pub enum UnfinishedWork {
     /// An operation of many items.
     Items(Uuid),
     /// The repair of a saga.
@@ -30,17 +30,17 @@ pub enum Unfinished {
 
 /// The state of the running transaction, shared with the interrupt handler.
 #[derive(Clone, Debug, Default)]
-pub struct Progress(Arc<Mutex<ProgressState>>);
+pub struct ConnectionProgress(Arc<Mutex<ProgressState>>);
 
 #[derive(Clone, Debug, Default)]
 struct ProgressState {
-    phase: Phase,
+    phase: TxPhase,
     backend: Option<Backend>,
     operation: Option<Uuid>,
-    unfinished: Option<Unfinished>,
+    unfinished: Option<UnfinishedWork>,
     server: Option<ConnectTarget>,
     /// The command's other connections.
-    others: Vec<Progress>,
+    others: Vec<ConnectionProgress>,
 }
 
 /// Identifies a backend's transaction, so that a pooler cannot make us cancel somebody else's.
@@ -51,7 +51,7 @@ pub struct Backend {
     pub started: i64,
 }
 
-impl Progress {
+impl ConnectionProgress {
     fn with<T>(&self, change: impl FnOnce(&mut ProgressState) -> T) -> T {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -64,7 +64,7 @@ impl Progress {
         self.with(|state| state.server = Some(server));
     }
 
-    pub fn phase(&self) -> Phase {
+    pub fn phase(&self) -> TxPhase {
         self.with(|state| state.phase)
     }
 
@@ -74,16 +74,16 @@ impl Progress {
     }
 
     /// The work in progress. It stays set between transactions.
-    pub fn unfinished(&self) -> Option<Unfinished> {
+    pub fn unfinished(&self) -> Option<UnfinishedWork> {
         self.with(|state| state.unfinished)
     }
 
-    pub fn under_way(&self, unfinished: Option<Unfinished>) {
+    pub fn set_unfinished(&self, unfinished: Option<UnfinishedWork>) {
         self.with(|state| state.unfinished = unfinished);
     }
 
     /// Registers another connection, to be interrupted together with this one.
-    pub(in crate::store) fn another(&self) -> Self {
+    pub(in crate::store) fn register_another(&self) -> Self {
         let another = Self::default();
         self.with(|state| state.others.push(another.clone()));
         another
@@ -95,7 +95,7 @@ impl Progress {
         let (own, others) = self.with(|state| (state.backend.clone(), state.others.clone()));
         let mut backends = Vec::from_iter(own);
         for other in others {
-            if other.phase() == Phase::Open {
+            if other.phase() == TxPhase::Open {
                 backends.extend(other.backends());
             }
         }
@@ -104,7 +104,7 @@ impl Progress {
 
     pub(in crate::store) fn opened(&self, backend: Backend) {
         self.with(|state| {
-            state.phase = Phase::Open;
+            state.phase = TxPhase::Open;
             state.backend = Some(backend);
             state.operation = None;
         });
@@ -115,12 +115,12 @@ impl Progress {
     }
 
     pub(in crate::store) fn committing(&self) {
-        self.with(|state| state.phase = Phase::Committing);
+        self.with(|state| state.phase = TxPhase::Committing);
     }
 
     pub(in crate::store) fn closed(&self) {
         self.with(|state| {
-            state.phase = Phase::Idle;
+            state.phase = TxPhase::Idle;
             state.backend = None;
             state.operation = None;
         });

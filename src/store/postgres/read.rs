@@ -9,13 +9,13 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::argument::ServiceName;
-use super::batch::Queue;
+use super::batch::CommandQueue;
 use super::catalog::Capabilities;
-use super::depth::Bounds;
+use super::depth::ScanBounds;
 use super::failure::failure;
-use super::notes::Notes;
-use super::prefetch::Answers;
-use super::session::{Fit, Limits, settings};
+use super::notes::SharedNotes;
+use super::prefetch::PrefetchedResults;
+use super::session::{SqlRewriter, StoreTimeouts, settings};
 use super::statement::Statement;
 use crate::base::instant::Instant;
 use crate::error::{Error, Result};
@@ -41,16 +41,16 @@ use crate::error::{Error, Result};
 pub struct ReadTx<'c> {
     pub(in crate::store) connection: &'c mut PgConnection,
     pub(in crate::store) capabilities: Capabilities,
-    pub(in crate::store) fit: Fit,
+    pub(in crate::store) fit: SqlRewriter,
     pub(in crate::store) now: Instant,
-    pub(in crate::store) queue: Queue,
+    pub(in crate::store) queue: CommandQueue,
     /// Prefetched results.
-    pub(in crate::store) answers: Answers,
+    pub(in crate::store) prefetched: PrefetchedResults,
     /// A failure aborted the transaction.
     pub(in crate::store) broken: bool,
-    pub(in crate::store) bounds: Bounds,
+    pub(in crate::store) bounds: ScanBounds,
     /// The tables and functions that optional checks were not allowed to use.
-    pub(in crate::store) denied: Notes,
+    pub(in crate::store) denied: SharedNotes,
 }
 
 /// Reads a domain type from the columns of the same names; the domain itself does not know the
@@ -68,25 +68,25 @@ pub(in crate::store) use columns;
 
 /// A row, or a placeholder if it cannot be decoded, so that one bad row never hides a whole list.
 #[derive(Clone, Debug)]
-pub enum Decoded<T> {
+pub enum DecodedRow<T> {
     Read(T),
     /// Only its id could be read.
-    Unreadable(Unreadable),
+    Unreadable(UnreadableRow),
 }
 
 /// A row that cannot be read.
 #[derive(Clone, Debug)]
-pub struct Unreadable {
+pub struct UnreadableRow {
     pub id: Uuid,
     /// The column and what is wrong with it.
     pub why: String,
 }
 
-impl<T> Decoded<T> {
-    pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Decoded<U> {
+impl<T> DecodedRow<T> {
+    pub fn map<U>(self, change: impl FnOnce(T) -> U) -> DecodedRow<U> {
         match self {
-            Self::Read(value) => Decoded::Read(change(value)),
-            Self::Unreadable(unreadable) => Decoded::Unreadable(unreadable),
+            Self::Read(value) => DecodedRow::Read(change(value)),
+            Self::Unreadable(unreadable) => DecodedRow::Unreadable(unreadable),
         }
     }
 
@@ -105,7 +105,7 @@ impl<T> Decoded<T> {
     }
 
     /// The rows that could be read, and what is wrong with the others.
-    pub fn split(rows: Vec<Self>) -> (Vec<T>, Vec<Unreadable>) {
+    pub fn split(rows: Vec<Self>) -> (Vec<T>, Vec<UnreadableRow>) {
         let mut values = Vec::new();
         let mut unreadable = Vec::new();
         for row in rows {
@@ -118,7 +118,7 @@ impl<T> Decoded<T> {
     }
 }
 
-impl<T> Decoded<T>
+impl<T> DecodedRow<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
@@ -126,7 +126,7 @@ where
     fn from_row(row: &PgRow, id: &str) -> Result<Self, sqlx::Error> {
         match T::from_row(row) {
             Ok(value) => Ok(Self::Read(value)),
-            Err(error) => Ok(Self::Unreadable(Unreadable {
+            Err(error) => Ok(Self::Unreadable(UnreadableRow {
                 id: row.try_get(id)?,
                 why: error.to_string(),
             })),
@@ -135,7 +135,7 @@ where
 }
 
 /// `row 0198.. could not be read: ..`
-impl fmt::Display for Unreadable {
+impl fmt::Display for UnreadableRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "row {} could not be read: {}", self.id, self.why)
     }
@@ -162,12 +162,12 @@ pub(in crate::store) fn read_each<T>(
     doing: &str,
     id: &str,
     rows: &[PgRow],
-) -> Result<Vec<Decoded<T>>>
+) -> Result<Vec<DecodedRow<T>>>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
     rows.iter()
-        .map(|row| Decoded::from_row(row, id).map_err(|error| failure(doing, error)))
+        .map(|row| DecodedRow::from_row(row, id).map_err(|error| failure(doing, error)))
         .collect()
 }
 
@@ -176,13 +176,13 @@ pub(in crate::store) fn read_keyed<K, T>(
     doing: &str,
     id: &str,
     rows: &[PgRow],
-) -> Result<Vec<(K, Decoded<T>)>>
+) -> Result<Vec<(K, DecodedRow<T>)>>
 where
     K: for<'r> FromRow<'r, PgRow>,
     T: for<'r> FromRow<'r, PgRow>,
 {
     rows.iter()
-        .map(|row| Ok((K::from_row(row)?, Decoded::from_row(row, id)?)))
+        .map(|row| Ok((K::from_row(row)?, DecodedRow::from_row(row, id)?)))
         .collect::<Result<_, sqlx::Error>>()
         .map_err(|error| failure(doing, error))
 }
@@ -210,20 +210,20 @@ impl ReadTx<'_> {
     /// Converts a driver error and marks the transaction as aborted.
     pub(super) fn abort_with(&mut self, doing: &str, error: sqlx::Error) -> Error {
         self.broken = true;
-        self.queue = Queue::default();
+        self.queue = CommandQueue::default();
         failure(doing, error)
     }
 
     /// Sets the timeout for each later statement.
-    pub async fn limit(&mut self, limit: Duration) -> Result<()> {
-        self.batch("set a timeout", [Statement::limit(limit)])
+    pub async fn set_timeout(&mut self, limit: Duration) -> Result<()> {
+        self.batch("set a timeout", [Statement::set_timeout(limit)])
             .await
             .map(drop)
     }
 
     /// Queues the settings again after the transaction has ended, because the next batch runs as
     /// its own transaction.
-    pub(in crate::store) fn settle_again(&mut self, limits: Limits) {
+    pub(in crate::store) fn requeue_settings(&mut self, limits: StoreTimeouts) {
         self.queue = settings(&self.capabilities, limits);
     }
 
@@ -269,7 +269,7 @@ impl ReadTx<'_> {
         // This is `abort_with`, which can't be called while the stream borrows the connection.
         let mut abort = |error| {
             self.broken = true;
-            self.queue = Queue::default();
+            self.queue = CommandQueue::default();
             failure(doing, error)
         };
         while let Some(row) = rows.try_next().await.map_err(&mut abort)? {
@@ -286,7 +286,7 @@ impl ReadTx<'_> {
         doing: &str,
         id: &str,
         statement: Statement,
-    ) -> Result<Vec<Decoded<T>>>
+    ) -> Result<Vec<DecodedRow<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
@@ -300,7 +300,7 @@ impl ReadTx<'_> {
         doing: &str,
         id: &str,
         statement: Statement,
-    ) -> Result<Vec<(K, Decoded<T>)>>
+    ) -> Result<Vec<(K, DecodedRow<T>)>>
     where
         K: for<'r> FromRow<'r, PgRow>,
         T: for<'r> FromRow<'r, PgRow>,

@@ -10,19 +10,19 @@ use sqlx::postgres::{PgConnection, PgRow};
 use sqlx::{AssertSqlSafe, Connection, FromRow};
 
 use super::argument::constant;
-use super::batch::Queue;
+use super::batch::CommandQueue;
 use super::catalog::Capabilities;
-use super::depth::{Bounds, Cut, Depth};
+use super::depth::{ReadDepth, ScanBounds, ScanCutoff};
 use super::failure::failure;
-use super::notes::Notes;
-use super::prefetch::Answers;
-use super::progress::{Backend, Progress};
+use super::notes::SharedNotes;
+use super::prefetch::PrefetchedResults;
+use super::progress::{Backend, ConnectionProgress};
 use super::query::Query;
 use super::quoting::quoted;
 use super::read::ReadTx;
 use super::statement::{with_literals, without_comments};
 use crate::base::instant::Instant;
-use crate::domain::scope::Scope;
+use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
 
@@ -32,7 +32,7 @@ queries! {
 
 /// Timeouts of the connection and of each statement.
 #[derive(Clone, Copy, Debug)]
-pub struct Limits {
+pub struct StoreTimeouts {
     /// How long to wait for the connection.
     pub connect: Duration,
     /// `statement_timeout` of every transaction.
@@ -44,33 +44,33 @@ pub struct Limits {
 /// Whether changes are allowed in a schema with unknown objects. Shared by all connections of a
 /// command.
 #[derive(Clone, Debug, Default)]
-pub(in crate::store) struct Trust(Arc<AtomicBool>);
+pub(in crate::store) struct SchemaTrust(Arc<AtomicBool>);
 
-impl Trust {
-    pub fn give(&self) {
+impl SchemaTrust {
+    pub fn grant(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    pub fn is_given(&self) -> bool {
+    pub fn is_granted(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
 
 /// Rewrites our SQL for a schema with these capabilities.
-pub(in crate::store) type Fit = fn(&str, &Capabilities, Option<Cut>) -> String;
+pub(in crate::store) type SqlRewriter = fn(&str, &Capabilities, Option<ScanCutoff>) -> String;
 
 /// Detects the schema's capabilities at the start of a transaction, and adapts statements to them.
 #[derive(Clone, Copy)]
-pub(in crate::store) struct Probe {
+pub(in crate::store) struct SchemaProbe {
     /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
-    pub question: Query,
-    pub choose: fn(&[PgRow], Wanted<'_>) -> Result<Capabilities, sqlx::Error>,
-    pub fit: Fit,
+    pub query: Query,
+    pub choose: fn(&[PgRow], WantedService<'_>) -> Result<Capabilities, sqlx::Error>,
+    pub fit: SqlRewriter,
 }
 
 /// Which service to use: the named one, or else the first in the search path, or else the only one.
 #[derive(Clone, Copy, Default)]
-pub(in crate::store) struct Wanted<'w> {
+pub(in crate::store) struct WantedService<'w> {
     pub schema: Option<&'w str>,
     pub search_path: &'w [String],
 }
@@ -80,24 +80,24 @@ pub struct Store {
     target: ConnectTarget,
     /// The target narrowed to the connected server.
     server: Option<ConnectTarget>,
-    limits: Limits,
-    scope: Scope,
-    probe: Probe,
-    progress: Progress,
+    limits: StoreTimeouts,
+    scope: ServiceScope,
+    probe: SchemaProbe,
+    progress: ConnectionProgress,
     connection: Option<PgConnection>,
     server_now: Option<Instant>,
-    trust: Trust,
-    bounds: Bounds,
+    trust: SchemaTrust,
+    bounds: ScanBounds,
     /// The unknown schema objects that transactions have found so far.
     unknown: BTreeSet<String>,
-    denied: Notes,
+    denied: SharedNotes,
     partial_view: bool,
     on_standby: bool,
 }
 
 /// What a transaction may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::store) enum Access {
+pub(in crate::store) enum TxAccess {
     /// One snapshot, and the server refuses changes.
     Read,
     /// Read committed, so that what is read after a lock is what the lock protects.
@@ -108,11 +108,11 @@ pub(in crate::store) enum Access {
 
 impl Store {
     /// Creates a store that connects on first use and detects capabilities with `probe`.
-    pub(in crate::store) fn asking(
+    pub(in crate::store) fn with_probe(
         target: ConnectTarget,
-        limits: Limits,
-        scope: Scope,
-        probe: Probe,
+        limits: StoreTimeouts,
+        scope: ServiceScope,
+        probe: SchemaProbe,
     ) -> Self {
         Self {
             target,
@@ -120,13 +120,13 @@ impl Store {
             limits,
             scope,
             probe,
-            progress: Progress::default(),
+            progress: ConnectionProgress::default(),
             connection: None,
             server_now: None,
-            trust: Trust::default(),
-            bounds: Bounds::default(),
+            trust: SchemaTrust::default(),
+            bounds: ScanBounds::default(),
             unknown: BTreeSet::new(),
-            denied: Notes::default(),
+            denied: SharedNotes::default(),
             partial_view: false,
             on_standby: false,
         }
@@ -138,8 +138,8 @@ impl Store {
             trust: self.trust.clone(),
             denied: self.denied.clone(),
             partial_view: self.partial_view,
-            progress: self.progress.another(),
-            ..Self::asking(
+            progress: self.progress.register_another(),
+            ..Self::with_probe(
                 self.target().clone(),
                 self.limits,
                 self.scope.clone(),
@@ -159,10 +159,10 @@ impl Store {
 
     /// Allows changes in a schema with unknown objects, even if its trial run would fail.
     pub fn allow_unknown_schema(&self) {
-        self.trust.give();
+        self.trust.grant();
     }
 
-    pub(in crate::store) fn trust(&self) -> Trust {
+    pub(in crate::store) fn trust(&self) -> SchemaTrust {
         self.trust.clone()
     }
 
@@ -206,11 +206,11 @@ impl Store {
 
     /// Sets how much of very large tables is read from now on, and forgets what was left out
     /// before.
-    pub fn set_depth(&mut self, depth: Depth) {
-        self.bounds = Bounds::new(depth);
+    pub fn set_depth(&mut self, depth: ReadDepth) {
+        self.bounds = ScanBounds::new(depth);
     }
 
-    pub fn depth(&self) -> Depth {
+    pub fn depth(&self) -> ReadDepth {
         self.bounds.depth
     }
 
@@ -219,17 +219,17 @@ impl Store {
         self.bounds.left_out()
     }
 
-    pub fn progress(&self) -> Progress {
+    pub fn progress(&self) -> ConnectionProgress {
         self.progress.clone()
     }
 
-    pub fn scope(&self) -> &Scope {
+    pub fn scope(&self) -> &ServiceScope {
         &self.scope
     }
 
     /// Narrows the scope to `service`. It is a usage error if `--schema` named another one.
-    pub fn aim_at(&mut self, service: &str) -> Result<()> {
-        if let Scope::Named(schemas) = &self.scope
+    pub fn narrow_to_service(&mut self, service: &str) -> Result<()> {
+        if let ServiceScope::Named(schemas) = &self.scope
             && !schemas.iter().all(|schema| schema == service)
         {
             return Err(Error::usage(format!(
@@ -237,7 +237,7 @@ impl Store {
             )));
         }
 
-        self.scope = Scope::Named(vec![service.to_owned()]);
+        self.scope = ServiceScope::Named(vec![service.to_owned()]);
         Ok(())
     }
 
@@ -248,7 +248,7 @@ impl Store {
 
     /// Pins the store to one server, even across reconnects, because a lock held there means
     /// nothing on the others.
-    pub(in crate::store) fn stay_on(&mut self, server: ConnectTarget) {
+    pub(in crate::store) fn pin_to_server(&mut self, server: ConnectTarget) {
         self.target = server;
     }
 
@@ -262,7 +262,7 @@ impl Store {
         self.limits.statement = limit;
     }
 
-    pub fn limits(&self) -> Limits {
+    pub fn limits(&self) -> StoreTimeouts {
         self.limits
     }
 
@@ -303,23 +303,23 @@ impl Store {
     pub(in crate::store) async fn begin(
         &mut self,
         schema: Option<&str>,
-        access: Access,
+        access: TxAccess,
     ) -> Result<ReadTx<'_>> {
         let limits = self.limits;
-        let bounds = if access == Access::Read {
+        let bounds = if access == TxAccess::Read {
             self.bounds.clone()
         } else {
-            Bounds::default()
+            ScanBounds::default()
         };
         let progress = self.progress.clone();
 
         let begin = match access {
-            Access::Read => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;",
-            Access::Write => "BEGIN ISOLATION LEVEL READ COMMITTED;",
-            Access::Fenced => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
+            TxAccess::Read => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;",
+            TxAccess::Write => "BEGIN ISOLATION LEVEL READ COMMITTED;",
+            TxAccess::Fenced => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
         };
-        let (now, backend, mut capabilities) = self.learn_or_reconnect(begin, schema).await?;
-        capabilities.partial_view = self.partial_view && access == Access::Read;
+        let (now, backend, mut capabilities) = self.probe_or_reconnect(begin, schema).await?;
+        capabilities.partial_view = self.partial_view && access == TxAccess::Read;
         self.on_standby = capabilities.standby;
 
         let Self {
@@ -342,12 +342,12 @@ impl Store {
             capabilities,
             fit: probe.fit,
             now,
-            answers: Answers::default(),
+            prefetched: PrefetchedResults::default(),
             broken: false,
             bounds,
             denied: denied.clone(),
         };
-        if access == Access::Write {
+        if access == TxAccess::Write {
             tx.flush("begin a transaction").await?;
         }
 
@@ -359,16 +359,16 @@ impl Store {
     /// Whether this role can only request changes. It takes one round trip, because it needs no
     /// transaction.
     pub async fn is_requester(&mut self) -> Result<bool> {
-        let (_, _, capabilities) = self.learn_or_reconnect("", None).await?;
+        let (_, _, capabilities) = self.probe_or_reconnect("", None).await?;
         Ok(capabilities.is_requester)
     }
 
-    /// Like [`learn`], but replaces a connection that was closed while it was idle, as by
+    /// Like [`probe_schema`], but replaces a connection that was closed while it was idle, as by
     /// `idle_session_timeout`.
     ///
     /// That is safe because our sessions hold nothing between transactions. Only the same server is
     /// tried, since the user may have approved a preview from it.
-    async fn learn_or_reconnect(
+    async fn probe_or_reconnect(
         &mut self,
         begin: &str,
         schema: Option<&str>,
@@ -376,18 +376,18 @@ impl Store {
         let probe = self.probe;
         let was_idle = self.connection.is_some();
         let search_path = &self.target.search_path.clone();
-        let wanted = Wanted {
+        let wanted = WantedService {
             schema,
             search_path,
         };
 
-        match learn(self.connection().await?, begin, probe, wanted).await {
+        match probe_schema(self.connection().await?, begin, probe, wanted).await {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
                 tracing::debug!("reconnect: {}", error.with_causes());
                 self.connection = None;
                 let opened = super::connect::open(self.target(), self.limits.connect).await?;
                 let connection = self.connection.insert(opened.connection);
-                learn(connection, begin, probe, wanted).await
+                probe_schema(connection, begin, probe, wanted).await
             }
             result => result,
         }
@@ -426,14 +426,14 @@ impl Store {
 
 /// Sends `begin`, which may be empty, and the probe. Returns the transaction's start time, its
 /// backend and the chosen service's capabilities.
-pub(in crate::store) async fn learn(
+pub(in crate::store) async fn probe_schema(
     connection: &mut PgConnection,
     begin: &str,
-    probe: Probe,
-    wanted: Wanted<'_>,
+    probe: SchemaProbe,
+    wanted: WantedService<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let doing = "begin a transaction";
-    let sql = format!("{begin}{}", without_comments(&probe.question.text()));
+    let sql = format!("{begin}{}", without_comments(&probe.query.text()));
     let rows = sqlx::raw_sql(AssertSqlSafe(sql))
         .fetch_all(connection)
         .await
@@ -473,7 +473,10 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 ///
 /// This is the only place where a name from the catalog is written into SQL as a value. Binding it
 /// would add two round trips to every transaction.
-pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> Queue {
+pub(in crate::store) fn settings(
+    capabilities: &Capabilities,
+    limits: StoreTimeouts,
+) -> CommandQueue {
     let row_security = if capabilities.partial_view {
         "on"
     } else {
@@ -488,7 +491,7 @@ pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) ->
     ];
     let literals = values.map(constant);
 
-    Queue::starting_with(with_literals(&SETTINGS.text(), &literals))
+    CommandQueue::starting_with(with_literals(&SETTINGS.text(), &literals))
 }
 
 fn timeout_setting(limit: Duration) -> String {

@@ -12,9 +12,9 @@ use sqlx::{Arguments, AssertSqlSafe, Encode, Postgres, Type, TypeInfo};
 
 use super::argument::Argument;
 use super::catalog::Capabilities;
-use super::depth::Cut;
+use super::depth::ScanCutoff;
 use super::query::{NOTHING, Query};
-use super::session::Fit;
+use super::session::SqlRewriter;
 
 queries! {
     // $1 milliseconds
@@ -33,7 +33,7 @@ pub struct Statement {
     arguments: Result<PgArguments, String>,
     /// The arguments as SQL, unless one of them has to be bound.
     literals: Option<Vec<String>>,
-    cut: Option<Cut>,
+    cut: Option<ScanCutoff>,
     pub(super) doing: Option<&'static str>,
 }
 
@@ -71,7 +71,7 @@ impl Statement {
     }
 
     /// Sets the timeout for each later statement of the transaction.
-    pub(in crate::store) fn limit(limit: Duration) -> Self {
+    pub(in crate::store) fn set_timeout(limit: Duration) -> Self {
         statement(LIMIT).bind(i64::try_from(limit.as_millis().max(1)).unwrap_or(i64::MAX))
     }
 
@@ -94,7 +94,7 @@ impl Statement {
     }
 
     /// Stops the statement's scan of `outbox_part` or `dead_letters_part` at `cut`.
-    pub(in crate::store) fn up_to(self, cut: Option<Cut>) -> Self {
+    pub(in crate::store) fn up_to(self, cut: Option<ScanCutoff>) -> Self {
         Self { cut, ..self }
     }
 
@@ -137,17 +137,17 @@ impl Statement {
     }
 
     /// Whether the statement changes a setting of the transaction.
-    pub(super) fn sets(&self) -> bool {
+    pub(super) fn changes_setting(&self) -> bool {
         self.query.is_some_and(|query| query.name == LIMIT.name)
     }
 
     /// Whether the statement is run for its result.
-    pub(super) fn asks(&self) -> bool {
-        !self.sets() && !self.sql.is_empty()
+    pub(super) fn returns_result(&self) -> bool {
+        !self.changes_setting() && !self.sql.is_empty()
     }
 
     /// The SQL for a schema, with its parameters still open.
-    pub(in crate::store) fn fitted(&self, fit: Fit, schema: &Capabilities) -> String {
+    pub(in crate::store) fn fitted(&self, fit: SqlRewriter, schema: &Capabilities) -> String {
         if self.query.is_some() {
             fit(&self.sql, schema, self.cut)
         } else {
@@ -156,24 +156,26 @@ impl Statement {
     }
 
     /// The cheapest form in which the statement can be sent.
-    pub(super) fn into_wire(self, fit: Fit, schema: &Capabilities) -> Wire {
+    pub(super) fn into_wire(self, fit: SqlRewriter, schema: &Capabilities) -> WireStatement {
         if self.query.is_some() && self.sql.is_empty() {
-            return Wire::Text(String::new());
+            return WireStatement::Text(String::new());
         }
 
         match &self.literals {
-            Some(literals) => Wire::Text(with_literals(&self.fitted(fit, schema), literals)),
-            None => Wire::Bound(self.into_bound(fit, schema)),
+            Some(literals) => {
+                WireStatement::Text(with_literals(&self.fitted(fit, schema), literals))
+            }
+            None => WireStatement::Bound(self.into_bound(fit, schema)),
         }
     }
 
-    pub(super) fn into_bound(self, fit: Fit, schema: &Capabilities) -> Bound {
+    pub(super) fn into_bound(self, fit: SqlRewriter, schema: &Capabilities) -> BoundStatement {
         let mut sql = self.fitted(fit, schema);
         if self.query.is_some() {
             sql = without_comments(&sql);
         }
 
-        Bound {
+        BoundStatement {
             sql,
             arguments: self.arguments,
         }
@@ -182,12 +184,12 @@ impl Statement {
 
 /// A statement as it is sent.
 #[derive(Clone)]
-pub(super) enum Wire {
+pub(super) enum WireStatement {
     Text(String),
-    Bound(Bound),
+    Bound(BoundStatement),
 }
 
-impl Wire {
+impl WireStatement {
     pub fn text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -197,12 +199,12 @@ impl Wire {
 }
 
 #[derive(Clone)]
-pub(super) struct Bound {
+pub(super) struct BoundStatement {
     sql: String,
     arguments: Result<PgArguments, String>,
 }
 
-impl Bound {
+impl BoundStatement {
     pub fn into_query(self) -> Result<BoundQuery, sqlx::Error> {
         let arguments = self
             .arguments
@@ -253,7 +255,7 @@ pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
 mod tests {
     use super::*;
 
-    fn wire(statement: Statement) -> Wire {
+    fn wire(statement: Statement) -> WireStatement {
         statement.into_wire(|sql, _, _| sql.to_owned(), &Capabilities::default())
     }
 

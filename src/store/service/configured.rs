@@ -14,7 +14,7 @@ use sqlx::types::Json;
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::failure::Refusal;
+use crate::store::postgres::failure::ServerError;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
@@ -72,10 +72,10 @@ pub async fn each(
     mut take: impl FnMut(ConfiguredRow),
 ) -> Result<()> {
     if let Some(limit) = query.timeout {
-        tx.limit(limit).await?;
+        tx.set_timeout(limit).await?;
     }
 
-    let sql = format!("{} LIMIT {}", within(ROWS, query.sql), query.limit);
+    let sql = format!("{} LIMIT {}", wrap_query(ROWS, query.sql), query.limit);
     let mut statement = Statement::configured(sql);
     for argument in query.arguments {
         statement = statement.bind((*argument).to_owned());
@@ -90,7 +90,7 @@ pub async fn each(
 ///
 /// `unknown` completes "it is not known ..", and `section` locates the query, such as
 /// `[saga.checkout]`.
-pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
+pub fn query_failure(error: Error, unknown: &str, section: &str) -> Error {
     // Earlier chunks of a bulk change may be committed, so the message makes no claim about what
     // changed.
     let message = format!("cannot determine {unknown}");
@@ -122,7 +122,7 @@ fn is_invalid_query(error: &Error) -> bool {
     }
     let Some(refusal) = error
         .source()
-        .and_then(|cause| cause.downcast_ref::<Refusal>())
+        .and_then(|cause| cause.downcast_ref::<ServerError>())
     else {
         return false;
     };
@@ -136,13 +136,13 @@ fn is_invalid_query(error: &Error) -> bool {
 
 /// Runs a repair statement and returns the number of affected rows. The arguments are bound as
 /// text, up to the highest one that it refers to.
-pub(in crate::store) async fn effect(
+pub(in crate::store) async fn run_repair(
     tx: &mut AuditedTx<'_>,
     sql: &str,
     arguments: &[&str],
     timeout: Duration,
 ) -> Result<u64> {
-    tx.limit(timeout).await?;
+    tx.set_timeout(timeout).await?;
 
     let highest_parameter = (1..=arguments.len())
         .rev()
@@ -157,7 +157,7 @@ pub(in crate::store) async fn effect(
 
 /// Substitutes `query` for the text between `FROM (` and `) AS q` in `wrapper`. The query goes on
 /// its own lines because it may end in a comment.
-pub(in crate::store) fn within(wrapper: Query, query: &str) -> String {
+pub(in crate::store) fn wrap_query(wrapper: Query, query: &str) -> String {
     let wrapper = wrapper.text();
     let query = query.trim_end().trim_end_matches(';');
     match (wrapper.split_once("FROM ("), wrapper.rsplit_once(") AS q")) {

@@ -6,13 +6,13 @@
 
 use uuid::Uuid;
 
-use super::filters::verdict_filter::Admitted;
+use super::filters::verdict_filter::AdmittedCases;
 use super::filters::{self, FilterContext};
 use super::fragments::PASSING;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
-use crate::store::postgres::depth::{Cut, Depth};
+use crate::store::postgres::depth::{ReadDepth, ScanCutoff};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
@@ -50,7 +50,7 @@ const DOING: &str = "choose which part of a large table to read";
 const COST_FACTOR: i32 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum TablePart {
     /// Outbox rows, by default the oldest.
     Outbox,
     /// The same, unless so few have failed that their index finds all of them quickly.
@@ -62,7 +62,7 @@ pub enum Part {
     DeadLetters,
 }
 
-impl Part {
+impl TablePart {
     const fn column(self) -> &'static str {
         match self {
             Self::Outbox | Self::Failed => "message_id",
@@ -73,12 +73,12 @@ impl Part {
 }
 
 /// The store's bound, if it has one and the statistics say that the part's table is very large.
-pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
-    let Depth::Bounded(rows) = tx.bounds.depth else {
+pub fn bound(tx: &ReadTx<'_>, part: TablePart) -> Option<i32> {
+    let ReadDepth::Bounded(rows) = tx.bounds.depth else {
         return None;
     };
 
-    let (table, factor) = if part == Part::DeadLetters {
+    let (table, factor) = if part == TablePart::DeadLetters {
         ("wh_dead_letters", 1)
     } else {
         ("wh_outbox", 10)
@@ -92,8 +92,8 @@ pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
 ///
 /// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is
 /// wrong.
-pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
-    let end = if part == Part::DeadLetters {
+pub async fn narrow(tx: &mut ReadTx<'_>, part: TablePart) -> bool {
+    let end = if part == TablePart::DeadLetters {
         TimeOrder::Newest
     } else {
         TimeOrder::Oldest
@@ -102,7 +102,7 @@ pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
 }
 
 /// Like [`narrow`], for a list that begins at the given end of the table.
-pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder) -> bool {
+pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder) -> bool {
     let Some(bound) = bound(tx, part) else {
         return false;
     };
@@ -111,17 +111,17 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
     let half = bound / 2;
     let newest = end == TimeOrder::Newest;
     let query = match part {
-        Part::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
-        Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(costly_rows),
-        Part::Scheduled => statement(SCHEDULED).bind(costly_rows),
-        Part::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
+        TablePart::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
+        TablePart::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(costly_rows),
+        TablePart::Scheduled => statement(SCHEDULED).bind(costly_rows),
+        TablePart::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
             .up_to(None)
             .bind(half)
             .bind(newest),
     };
 
     // Prefetching keeps a failure from aborting the transaction.
-    tx.foresee(vec![query.clone()]).await;
+    tx.prefetch(vec![query.clone()]).await;
     let mut edges: Vec<Uuid> = tx.ids(DOING, query).await.unwrap_or_default();
     let Some(edge) = edges.pop() else {
         return false;
@@ -129,14 +129,14 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
 
     stop_at(tx, part, end, edge);
     let beyond = match part {
-        Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
-        Part::Scheduled => {
+        TablePart::Outbox | TablePart::Failed => all_but(end, bound, "outbox messages"),
+        TablePart::Scheduled => {
             format!(
                 "outbox streams beyond the first {costly_rows} scheduled messages, and messages \
                  that have no stream,"
             )
         }
-        Part::DeadLetters => all_but(end, half, "dead letters"),
+        TablePart::DeadLetters => all_but(end, half, "dead letters"),
     };
     leave_out(tx, &beyond);
     true
@@ -147,7 +147,7 @@ pub(super) async fn narrow_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<bool> {
-    let Some(bound) = bound(tx, Part::DeadLetters) else {
+    let Some(bound) = bound(tx, TablePart::DeadLetters) else {
         return Ok(false);
     };
     let Some(beyond) = stop_after(tx, filter, TimeOrder::Newest, bound / COST_FACTOR).await? else {
@@ -167,8 +167,8 @@ pub(super) async fn narrow_search(
     filter: &DeadLetterFilter,
     end: TimeOrder,
 ) -> Result<Option<String>> {
-    match bound(tx, Part::DeadLetters) {
-        Some(bound) if filter.messages.is_judged() => {
+    match bound(tx, TablePart::DeadLetters) {
+        Some(bound) if filter.messages.has_client_side_conditions() => {
             stop_after(tx, filter, end, bound / COST_FACTOR).await
         }
         Some(bound) if filter.messages.searches() => stop_after(tx, filter, end, bound / 2).await,
@@ -187,21 +187,26 @@ async fn stop_after(
     end: TimeOrder,
     rows: i32,
 ) -> Result<Option<String>> {
-    tx.bounds.cuts.remove(Part::DeadLetters.column());
+    tx.bounds.cuts.remove(TablePart::DeadLetters.column());
     let cheap = DeadLetterFilter {
         messages: filter.messages.without_searches(),
         ..filter.clone()
     };
 
-    let query = filters::dead_letters(DEAD_LETTERS, &cheap, &Admitted::ANY, FilterContext::by(tx))
-        .bind(rows)
-        .bind(end == TimeOrder::Newest);
+    let query = filters::dead_letters(
+        DEAD_LETTERS,
+        &cheap,
+        &AdmittedCases::ANY,
+        FilterContext::from_tx(tx),
+    )
+    .bind(rows)
+    .bind(end == TimeOrder::Newest);
     let mut edges: Vec<Uuid> = tx.ids(DOING, query).await?;
     let Some(edge) = edges.pop() else {
         return Ok(None);
     };
 
-    stop_at(tx, Part::DeadLetters, end, edge);
+    stop_at(tx, TablePart::DeadLetters, end, edge);
     let noun = if cheap.narrows() {
         "dead letters that may match"
     } else {
@@ -210,15 +215,15 @@ async fn stop_after(
     Ok(Some(all_but(end, rows, noun)))
 }
 
-fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
+fn stop_at(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder, edge: Uuid) {
     let operator = match (part, end) {
-        (Part::Scheduled, _) => "<=",
+        (TablePart::Scheduled, _) => "<=",
         (_, TimeOrder::Oldest) => "<",
         (_, TimeOrder::Newest) => ">",
     };
 
     let column = part.column();
-    let cut = Cut {
+    let cut = ScanCutoff {
         column,
         operator,
         edge,
@@ -242,6 +247,6 @@ pub(super) fn leave_out(tx: &ReadTx<'_>, what: &str) {
 }
 
 /// Where scans stop, if the transaction was narrowed to `part`.
-pub(super) fn cut(tx: &ReadTx<'_>, part: Part) -> Option<Cut> {
+pub(super) fn cut(tx: &ReadTx<'_>, part: TablePart) -> Option<ScanCutoff> {
     tx.bounds.cuts.get(&part.column()).copied()
 }

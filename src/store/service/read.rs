@@ -7,20 +7,20 @@ use sqlx::{FromRow, Row};
 
 use super::schema::capabilities::Capabilities;
 use super::schema::{columns, shapes};
-use crate::domain::scope::Scope;
+use crate::domain::scope::ServiceScope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::settings::ConnectTarget;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{Access, Limits, Probe, Store, Wanted};
+use crate::store::postgres::session::{SchemaProbe, Store, StoreTimeouts, TxAccess, WantedService};
 
 queries! {
     SESSION_PROBE = [include_str!("read/probe.sql")];
 }
 
 /// The first query of every transaction.
-pub(in crate::store) const PROBE: Probe = Probe {
-    question: SESSION_PROBE,
+pub(in crate::store) const PROBE: SchemaProbe = SchemaProbe {
+    query: SESSION_PROBE,
     choose: |rows, wanted| {
         let relations: Result<Vec<CatalogRelation>, _> =
             rows.iter().map(CatalogRelation::from_row).collect();
@@ -31,8 +31,8 @@ pub(in crate::store) const PROBE: Probe = Probe {
 
 impl Store {
     /// A store that connects when it is first used.
-    pub fn new(target: ConnectTarget, limits: Limits, scope: Scope) -> Self {
-        Self::asking(target, limits, scope, PROBE)
+    pub fn new(target: ConnectTarget, limits: StoreTimeouts, scope: ServiceScope) -> Self {
+        Self::with_probe(target, limits, scope, PROBE)
     }
 
     /// Runs `work` in a read transaction on the single service in scope.
@@ -53,12 +53,12 @@ impl Store {
         &mut self,
         mut work: impl AsyncFnMut(&mut ReadTx<'_>) -> Result<T>,
     ) -> Result<Vec<T>> {
-        if !self.scope().several() {
+        if !self.scope().covers_several() {
             return Ok(vec![self.read(async |tx| work(tx).await).await?]);
         }
 
         let mut schemas = match self.scope() {
-            Scope::Named(schemas) => schemas.clone(),
+            ServiceScope::Named(schemas) => schemas.clone(),
             _ => {
                 self.read_bare(async |tx| Ok(tx.capabilities().services.clone()))
                     .await?
@@ -88,7 +88,7 @@ impl Store {
         schema: Option<&str>,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Result<T> {
-        let mut tx = self.begin(schema, Access::Read).await?;
+        let mut tx = self.begin(schema, TxAccess::Read).await?;
         let result = match require_service(&tx.capabilities, schema) {
             Ok(()) => work(&mut tx).await,
             Err(error) => Err(error),
@@ -98,7 +98,7 @@ impl Store {
 
     /// Runs `work` in a read transaction on the named service, ignoring the scope. Fails with a
     /// schema error if there is no such service.
-    pub async fn read_of<T>(
+    pub async fn read_service<T>(
         &mut self,
         service: &str,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
@@ -113,7 +113,7 @@ impl Store {
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Result<T> {
         let schema = self.scope().single().ok().flatten().map(str::to_owned);
-        let mut tx = self.begin(schema.as_deref(), Access::Read).await?;
+        let mut tx = self.begin(schema.as_deref(), TxAccess::Read).await?;
         let result = work(&mut tx).await;
         self.end_read(result).await
     }
@@ -167,7 +167,7 @@ fn no_service() -> Error {
 
 /// Chooses among the schemas with wh_outbox. The service's relations include those that era B left
 /// in public.
-fn choose_service(relations: Vec<CatalogRelation>, wanted: Wanted<'_>) -> Capabilities {
+fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) -> Capabilities {
     let services: BTreeSet<&str> = relations
         .iter()
         .filter(|relation| relation.relation == "wh_outbox" && !relation.schema.starts_with("pg_"))
@@ -358,8 +358,8 @@ mod tests {
     use super::*;
     use crate::store::postgres::session::search_path;
 
-    fn named(schema: &str) -> Wanted<'_> {
-        Wanted {
+    fn named(schema: &str) -> WantedService<'_> {
+        WantedService {
             schema: Some(schema),
             search_path: &[],
         }
@@ -386,7 +386,7 @@ mod tests {
                 relation("orders", "wh_outbox"),
                 relation("public", "wh_dead_letters"),
             ],
-            Wanted::default(),
+            WantedService::default(),
         );
         assert_eq!(
             (one.service.as_str(), one.dead_letters_in_public),
@@ -399,7 +399,7 @@ mod tests {
                 relation("orders", "wh_outbox"),
                 relation("stock", "wh_outbox"),
             ],
-            Wanted::default(),
+            WantedService::default(),
         );
         assert_eq!((two.service.as_str(), two.services.len()), ("", 2));
     }
@@ -424,7 +424,7 @@ mod tests {
     fn a_schema_name_with_quotes_stays_one_name() {
         let odd = choose_service(
             vec![relation("o\", pg_temp, \"", "wh_outbox")],
-            Wanted::default(),
+            WantedService::default(),
         );
         assert_eq!(search_path(&odd), "pg_catalog, \"o\"\", pg_temp, \"\"\"");
     }

@@ -30,7 +30,7 @@ struct SettingValueRow {
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(SECONDS_PER_DAY));
     let setting: Option<SettingValueRow> = tx
-        .optional("read the service's settings", ask_inbox_retention(tx))
+        .optional("read the service's settings", inbox_retention_query(tx))
         .await?;
     let Some(SettingValueRow { value }) = setting else {
         return Ok(days(STUCK_INBOX_RETENTION_DAYS));
@@ -48,6 +48,6 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
 }
 
 /// The query behind [`stuck_inbox_retention`], for prefetching.
-pub fn ask_inbox_retention(tx: &ReadTx<'_>) -> Statement {
+pub fn inbox_retention_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(tx.capabilities().table("wh_settings"), VALUE).bind(INBOX_RETENTION)
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use tempfile::TempDir;
-use whizbang::testing::server::{Listen, OwnedServer, Server, ServerSpec};
+use whizbang::testing::server::{ListenMode, LocalServer, OwnedServer, ServerSpec};
 
 use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
@@ -24,13 +24,13 @@ impl PrivateServer {
     fn start(folder: TempDir) -> Self {
         let spec = ServerSpec {
             folder: folder.path().to_path_buf(),
-            listen: Listen::SocketAndTcp(0),
+            listen: ListenMode::SocketAndTcp(0),
             settings: Vec::new(),
             durable: false,
         };
 
         Self {
-            server: Server::start(&spec).unwrap().stop_when_dropped(),
+            server: LocalServer::start(&spec).unwrap().stop_when_dropped(),
             folder,
         }
     }

@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 use uuid::Uuid;
 use whizbang::testing::Cli;
-use whizbang::testing::Outline;
+use whizbang::testing::ReportOutline;
 use whizbang::testing::kinds;
 
 use crate::support::command::{Output, Whizbang};
@@ -144,7 +144,7 @@ fn collect_leaf_commands(command: &clap::Command, path: &str, found: &mut BTreeS
 #[test]
 fn no_report_is_left_out_of_the_test_of_reports() {
     let mut commands = BTreeSet::new();
-    collect_leaf_commands(&Cli::whole(), "", &mut commands);
+    collect_leaf_commands(&Cli::full_command(), "", &mut commands);
     let tested = ARGUMENTS
         .iter()
         .map(|(command, _)| *command)
@@ -159,7 +159,7 @@ fn no_report_is_left_out_of_the_test_of_reports() {
 
 /// Each flag that changes share must take effect, be refused, or draw a warning that names it.
 fn check_that_no_flag_is_ignored(command: &str, dry_run: impl Fn(&[&str]) -> Output) {
-    let program = Cli::whole();
+    let program = Cli::full_command();
     let definition = command.split(' ').fold(&program, |parent, name| {
         parent.find_subcommand(name).unwrap()
     });
@@ -430,7 +430,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
 
 /// Checks a report against its kind, and returns the kind's name.
 fn check_report(report: &Value, context: &str) -> String {
-    let kinds_by_name: BTreeMap<&str, Outline> =
+    let kinds_by_name: BTreeMap<&str, ReportOutline> =
         kinds().into_iter().map(|kind| (kind.name, kind)).collect();
     let keys = |value: &Value| {
         value
@@ -455,7 +455,7 @@ fn check_report(report: &Value, context: &str) -> String {
     let columns: Vec<&str> = kind
         .columns
         .iter()
-        .filter(|column| !column.drawn && !column.per_service)
+        .filter(|column| !column.table_only && !column.per_service)
         .map(|column| column.key)
         .collect();
 

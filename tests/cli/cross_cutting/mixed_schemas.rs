@@ -138,7 +138,7 @@ fn read_commands() -> Vec<String> {
     }
 
     let mut found = Vec::new();
-    collect_leaves(&Cli::whole(), "", &mut found);
+    collect_leaves(&Cli::full_command(), "", &mut found);
     found
 }
 

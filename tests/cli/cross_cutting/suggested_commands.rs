@@ -6,7 +6,7 @@ use std::path::Path;
 use clap::Parser;
 use clap::error::ErrorKind;
 use uuid::Uuid;
-use whizbang::testing::{Cli, Command};
+use whizbang::testing::{Cli, SuggestedCommand};
 
 use crate::on_every_era;
 use crate::support::command::Whizbang;
@@ -213,7 +213,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
                     printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
                 {
                     seen += 1;
-                    let line = Command::new(fill_placeholders(command)).line();
+                    let line = SuggestedCommand::new(fill_placeholders(command)).line();
                     match Cli::try_parse_from(words(&line)) {
                         Ok(_) => {}
                         Err(error) if error.kind() == ErrorKind::DisplayHelp => {}

@@ -113,7 +113,7 @@ fn collect_leaves(command: &Command, path: &str, found: &mut Vec<String>) {
 #[test]
 fn every_command_is_in_the_manual() {
     let mut commands = Vec::new();
-    collect_leaves(&Cli::whole(), "", &mut commands);
+    collect_leaves(&Cli::full_command(), "", &mut commands);
     assert!(commands.len() > 30, "{commands:?}");
 
     let missing: Vec<_> = commands

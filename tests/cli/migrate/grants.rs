@@ -1,7 +1,7 @@
 //! `migrate grants`: what it prints is what each command needs, for a reader and for an operator.
 
 use uuid::Uuid;
-use whizbang::testing::whizbang_schema::Shape;
+use whizbang::testing::whizbang_schema::SchemaShape;
 
 use crate::migrate::{migrate, psql};
 use crate::saga::repair::{by_sql, captured, paid};
@@ -266,7 +266,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let db = TestDatabase::new(Era::D).await;
     let (role, url) = create_role_of_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
-    let deploy = template::upgrade(Shape::D, Shape::Complete);
+    let deploy = template::upgrade(SchemaShape::D, SchemaShape::Complete);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
         .await;
 

@@ -84,7 +84,7 @@ fn every_command_flag_and_value_is_still_accepted() {
 
     for release in Release::ALL {
         assert_eq!(
-            broken(release, Cli::whole()),
+            broken(release, Cli::full_command()),
             Vec::<String>::new(),
             "{release:?}"
         );
@@ -95,7 +95,8 @@ fn every_command_flag_and_value_is_still_accepted() {
 fn a_rename_is_noticed_unless_the_old_name_stays_as_an_alias() {
     let renamed = |command: fn(Command) -> Command, flag: fn(Arg) -> Arg| {
         let list = move |list: Command| list.mut_arg("limit", flag);
-        let program = Cli::whole().mut_subcommand("dlq", |dlq| dlq.mut_subcommand("list", list));
+        let program =
+            Cli::full_command().mut_subcommand("dlq", |dlq| dlq.mut_subcommand("list", list));
         broken(Release::FIRST, program.mut_subcommand("backlog", command))
     };
     assert_eq!(

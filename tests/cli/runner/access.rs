@@ -1,6 +1,6 @@
 //! A request is accepted only from a role that can see everything that it could change.
 
-use whizbang::testing::whizbang_schema::Shape;
+use whizbang::testing::whizbang_schema::SchemaShape;
 
 use super::{Role, Team, sql};
 use crate::support::command::Whizbang;
@@ -92,7 +92,7 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
 #[tokio::test]
 async fn grants_from_before_the_library_added_a_table_still_suffice() {
     let team = Team::new().await;
-    let upgrade = template::upgrade(Shape::C, Shape::Complete);
+    let upgrade = template::upgrade(SchemaShape::C, SchemaShape::Complete);
     team.db
         .execute(&format!("SET search_path = {SCHEMA}; {upgrade}"))
         .await;

@@ -10,20 +10,20 @@ use std::time::{Duration, Instant};
 use uuid::Uuid;
 
 use super::outcome::{done, malformed, refused};
-use super::trial::Trial;
-use crate::changes::Subject;
-use crate::changes::consent::requirements::Requirements;
-use crate::changes::engine::any_verb::{AnyVerb, Forecast, Terms};
-use crate::changes::report::FEW;
-use crate::changes::report::warnings::Warnings;
-use crate::domain::change::{Action, ItemResult, Outcome, Planned};
+use super::trial::TrialRun;
+use crate::changes::ItemSubject;
+use crate::changes::consent::requirements::RunRequirements;
+use crate::changes::engine::any_verb::{AnyVerb, BatchForecast, BatchTerms};
+use crate::changes::report::MAX_LISTED_ITEMS;
+use crate::changes::report::warnings::ItemWarnings;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, PlannedItem};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::group_example::Example;
+use crate::domain::group_example::GroupExample;
 use crate::domain::signature::ErrorGroupKey;
 use crate::domain::tables::table_name;
 use crate::error::Result;
-use crate::output::terminal::Progress;
-use crate::store::operator::bulk::{self, Claim, Kinds, Members, Span};
+use crate::output::terminal::ProgressIndicator;
+use crate::store::operator::bulk::{self, GroupSpan, MemberClaim, MemberKinds, MemberSelection};
 use crate::store::{AuditedTx, ReadTx};
 
 /// The timeout for judging items. After that, counts are reported as "at least".
@@ -38,21 +38,21 @@ pub struct Assessment {
     /// How many members were judged individually.
     pub judged: u64,
     /// The predicted outcomes of all named ids, or of the first batch of a filter's matches.
-    pub items: Vec<Outcome>,
+    pub items: Vec<ItemOutcome>,
     /// All judged items that would not be changed.
     pub refused: Vec<Uuid>,
     /// The dead letters of the judged items that would be changed.
     ready_letters: BTreeSet<Uuid>,
     /// Descriptions by id, if the items are few or were named.
-    subjects: BTreeMap<String, Subject>,
+    subjects: BTreeMap<String, ItemSubject>,
     /// The members grouped by table, reason, type and error, with the numbers of streams and canary
     /// messages.
-    common: Vec<Group>,
+    common: Vec<PlanGroup>,
     /// The error text of each signature in `common`.
     errors: BTreeMap<String, String>,
-    requirements: Requirements,
+    requirements: RunRequirements,
     /// The count and an example for each objection code and override hint.
-    objections: BTreeMap<(&'static str, String), (u64, Example)>,
+    objections: BTreeMap<(&'static str, String), (u64, GroupExample)>,
     /// Items that had no objection but did not succeed in the trial, counted by reason.
     tried: BTreeMap<String, u64>,
     /// Overridden objections, counted by code and flag.
@@ -61,9 +61,9 @@ pub struct Assessment {
     statuses: Vec<(String, i64)>,
     /// Warnings that are counted over all members, regardless of objections.
     common_warnings: Vec<(String, u64)>,
-    warnings: Warnings,
+    warnings: ItemWarnings,
     /// The override flags that a yes at the prompt grants.
-    pub by_a_yes: BTreeSet<&'static str>,
+    pub granted_at_prompt: BTreeSet<&'static str>,
     /// How many items need that yes.
     needs_yes: u64,
     /// The objections to the first of those items.
@@ -72,22 +72,22 @@ pub struct Assessment {
 
 /// Items that have something in common.
 #[derive(Clone, Debug)]
-pub struct Group {
+pub struct PlanGroup {
     pub by: &'static str,
     pub value: String,
-    pub span: Span,
+    pub span: GroupSpan,
     pub at_least: bool,
 }
 
-impl Group {
+impl PlanGroup {
     fn new(by: &'static str, value: impl Into<String>, count: u64) -> Self {
         let count = i64::try_from(count).unwrap_or(i64::MAX);
         Self {
             by,
             value: value.into(),
-            span: Span {
+            span: GroupSpan {
                 count,
-                ..Span::default()
+                ..GroupSpan::default()
             },
             at_least: false,
         }
@@ -102,35 +102,41 @@ impl Group {
 pub(super) struct JudgeOptions<'a> {
     pub overrides: &'a [&'static str],
     /// The result of the dry run's rolled-back attempt.
-    pub trial: &'a Trial,
+    pub trial: &'a TrialRun,
     /// Whether a prompt about a single item follows, where a yes can override some objections. For
     /// several items, a yes equals `--yes`.
-    pub asked: bool,
+    pub prompts_for_one_item: bool,
 }
 
 impl JudgeOptions<'_> {
-    fn terms(&self) -> Terms<'_> {
-        Terms {
+    fn terms(&self) -> BatchTerms<'_> {
+        BatchTerms {
             overrides: self.overrides,
-            ..Terms::default()
+            ..BatchTerms::default()
         }
     }
 }
 
 /// Plans a single member, so that the verb resolves its options before they are recorded.
-pub(super) async fn resolve(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
+pub(super) async fn resolve_options(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
     let (claim, _) = bulk::page(tx, i32::MIN, 1).await?;
     verb.begin(claim.table);
 
     let describe = false;
-    verb.forecast(tx, &claim.ids, Terms::default(), &BTreeSet::new(), describe)
-        .await?;
+    verb.forecast(
+        tx,
+        &claim.ids,
+        BatchTerms::default(),
+        &BTreeSet::new(),
+        describe,
+    )
+    .await?;
     Ok(())
 }
 
 impl Assessment {
     /// Assesses the given ids in a read-only transaction.
-    pub(super) async fn of_named(
+    pub(super) async fn for_ids(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
         ids: &[Uuid],
@@ -143,7 +149,7 @@ impl Assessment {
             ..Self::default()
         };
 
-        let terms = Terms {
+        let terms = BatchTerms {
             expected,
             ..options.terms()
         };
@@ -163,23 +169,23 @@ impl Assessment {
     }
 
     /// Groups the members of the current operation, and judges as many as the timeout allows.
-    pub(super) async fn of_members(
+    pub(super) async fn for_members(
         tx: &mut AuditedTx<'_>,
         verb: &dyn AnyVerb,
-        members: &Members,
+        members: &MemberSelection,
         canary: usize,
         options: &JudgeOptions<'_>,
-        progress: &Progress,
+        progress: &ProgressIndicator,
     ) -> Result<Self> {
         let size = bulk::size(tx).await?;
-        let seen = bulk::seen(tx, members).await?;
+        let seen = bulk::summarize(tx, members).await?;
         let count = size.members.unsigned_abs();
 
         let mut common = grouped(&seen.kinds, count);
         if canary > 0 {
-            common.push(Group::new("canary", "", canary as u64));
+            common.push(PlanGroup::new("canary", "", canary as u64));
         }
-        common.push(Group::new("streams", "", size.streams.unsigned_abs()));
+        common.push(PlanGroup::new("streams", "", size.streams.unsigned_abs()));
         let signatures = seen
             .signatures
             .into_iter()
@@ -201,7 +207,7 @@ impl Assessment {
             .judge_stored_members(tx, verb, options, progress)
             .await?;
 
-        if verb.action() == Action::Replay {
+        if verb.action() == ChangeAction::Replay {
             assessment.statuses = bulk::statuses(&seen.kinds, tx.capabilities().recovery());
             assessment.common_warnings = bulk::warnings(tx)
                 .await?
@@ -219,9 +225,9 @@ impl Assessment {
         tx: &mut AuditedTx<'_>,
         verb: &dyn AnyVerb,
         options: &JudgeOptions<'_>,
-        progress: &Progress,
+        progress: &ProgressIndicator,
     ) -> Result<()> {
-        let describe = self.members <= FEW as u64;
+        let describe = self.members <= MAX_LISTED_ITEMS as u64;
         progress.begin(self.members);
 
         let started_at = Instant::now();
@@ -249,19 +255,19 @@ impl Assessment {
         Ok(())
     }
 
-    /// Like [`of_members`](Self::of_members), for matches that were read rather than stored.
-    pub(super) async fn of_matches(
+    /// Like [`for_members`](Self::for_members), for matches that were read rather than stored.
+    pub(super) async fn for_matches(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
-        members: &Members,
-        matches: &[Claim],
+        members: &MemberSelection,
+        matches: &[MemberClaim],
         options: &JudgeOptions<'_>,
-        progress: &Progress,
+        progress: &ProgressIndicator,
     ) -> Result<Self> {
         let count = matches.iter().map(|claim| claim.ids.len() as u64).sum();
         let mut assessment = Self {
             members: count,
-            common: grouped(&Kinds::new(), count),
+            common: grouped(&MemberKinds::new(), count),
             ..Self::default()
         };
         progress.begin(count);
@@ -295,7 +301,7 @@ impl Assessment {
 
         if assessment.judged == count {
             assessment.count_subjects();
-        } else if let Some(kinds) = bulk::kinds_of(tx, members).await? {
+        } else if let Some(kinds) = bulk::count_by_kind(tx, members).await? {
             assessment.common = grouped(&kinds, count);
         }
 
@@ -304,10 +310,10 @@ impl Assessment {
 
     /// Counts the matches without judging them, for sessions that cannot write a plan. Returns
     /// `None` for members that cannot be counted this way.
-    pub async fn counted(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Self>> {
-        let common = match (bulk::kinds_of(tx, members).await?, members) {
+    pub async fn counted(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Result<Option<Self>> {
+        let common = match (bulk::count_by_kind(tx, members).await?, members) {
             (Some(kinds), _) => grouped(&kinds, 0),
-            (None, Members::Ids(ids)) => grouped(&Kinds::new(), ids.len() as u64),
+            (None, MemberSelection::Ids(ids)) => grouped(&MemberKinds::new(), ids.len() as u64),
             (None, _) => return Ok(None),
         };
         let members = common[0].span.count.unsigned_abs();
@@ -335,13 +341,13 @@ impl Assessment {
             let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
             counts.sort_by_key(|(_, count)| Reverse(*count));
             for (value, count) in counts {
-                self.common.push(Group::new(by, value, count));
+                self.common.push(PlanGroup::new(by, value, count));
             }
         }
     }
 
     /// Adds a batch of items, and keeps up to `max_outcomes` outcomes in total.
-    fn judge(&mut self, forecast: Forecast, options: &JudgeOptions<'_>, max_outcomes: usize) {
+    fn judge(&mut self, forecast: BatchForecast, options: &JudgeOptions<'_>, max_outcomes: usize) {
         for (id, subject) in forecast.subjects {
             self.subjects.insert(id.to_string(), subject);
         }
@@ -350,7 +356,7 @@ impl Assessment {
             let outcome = self.judge_item(item, options);
             self.judged += 1;
             if outcome.result != ItemResult::Done {
-                self.refused.push(item.named);
+                self.refused.push(item.requested_id);
             }
             if self.items.len() < max_outcomes {
                 self.items.push(outcome);
@@ -359,15 +365,15 @@ impl Assessment {
     }
 
     /// Predicts the outcome of an item, and counts its objections and warnings.
-    fn judge_item(&mut self, item: &Planned<()>, options: &JudgeOptions<'_>) -> Outcome {
+    fn judge_item(&mut self, item: &PlannedItem<()>, options: &JudgeOptions<'_>) -> ItemOutcome {
         let overrides = options.overrides;
-        let is_ready = item.ready(overrides);
+        let is_ready = item.is_ready(overrides);
         let tried = if is_ready {
-            options.trial.outcome(item.named)
+            options.trial.outcome(item.requested_id)
         } else {
             None
         };
-        let granted = if options.asked {
+        let granted = if options.prompts_for_one_item {
             granted_by_yes(item, overrides)
         } else {
             Vec::new()
@@ -383,14 +389,14 @@ impl Assessment {
 
         if !granted.is_empty() {
             let objections: Vec<String> = item
-                .standing(overrides)
+                .remaining_objections(overrides)
                 .map(|objection| objection.message.clone())
                 .collect();
             if self.needs_yes == 0 {
                 self.needs_yes_reason = objections.join("; ");
             }
             self.needs_yes += 1;
-            self.by_a_yes.extend(granted);
+            self.granted_at_prompt.extend(granted);
             outcome.warnings.extend(objections);
         }
 
@@ -400,11 +406,11 @@ impl Assessment {
             // An operator who overrides with a flag gets the same explanation as one who is
             // prompted.
             let overridden: Vec<String> = item
-                .overridden(overrides)
+                .overridden_objections(overrides)
                 .map(|objection| objection.message.clone())
                 .collect();
             self.warnings
-                .add(item.named, item.warnings.iter().chain(&overridden));
+                .add(item.requested_id, item.warnings.iter().chain(&overridden));
             outcome.warnings.extend(overridden);
         }
 
@@ -414,28 +420,35 @@ impl Assessment {
             *self.tried.entry(reason).or_default() += 1;
         } else {
             self.requirements.add(item, overrides);
-            self.count_objections(item, overrides, options.asked);
+            self.count_objections(item, overrides, options.prompts_for_one_item);
         }
         outcome
     }
 
-    fn count_objections<F>(&mut self, item: &Planned<F>, overrides: &[&'static str], asked: bool) {
+    fn count_objections<F>(
+        &mut self,
+        item: &PlannedItem<F>,
+        overrides: &[&'static str],
+        asked: bool,
+    ) {
         for objection in &item.objections {
             if let Some(flag) = objection.flag.filter(|flag| overrides.contains(flag)) {
                 *self.overridden.entry((objection.code, flag)).or_default() += 1;
             }
         }
 
-        for objection in item.decisive(overrides) {
+        for objection in item.decisive_objections(overrides) {
             let flag = match objection.flag {
-                Some(_) if asked && objection.ask => " (allowed if you confirm)".to_owned(),
+                Some(_) if asked && objection.can_be_confirmed => {
+                    " (allowed if you confirm)".to_owned()
+                }
                 Some(flag) => format!(" ({flag} overrides)"),
                 None => String::new(),
             };
             let (count, example) = self
                 .objections
                 .entry((objection.code, flag))
-                .or_insert_with(|| (0, Example::new(&objection.message)));
+                .or_insert_with(|| (0, GroupExample::new(&objection.message)));
             *count += 1;
             example.add(&objection.message);
         }
@@ -452,13 +465,13 @@ impl Assessment {
     }
 
     /// The most items that would be changed if the operator says yes.
-    pub fn with_a_yes(&self) -> u64 {
+    pub fn ready_if_confirmed(&self) -> u64 {
         self.ready_at_most() + self.needs_yes
     }
 
     /// The totals for the prompt: how many items are ready, how many need a yes and why, and how
     /// many stay unchanged.
-    pub fn numbers(&self, past: &str) -> String {
+    pub fn prompt_totals(&self, past: &str) -> String {
         let mut text = format!(
             "{} matched, {} can be {past}",
             self.members,
@@ -479,34 +492,38 @@ impl Assessment {
     }
 
     /// The message of an item, prefixed with its type and error.
-    pub fn describe(&self, item: &Outcome) -> String {
-        match self.subjects.get(&item.named).map(Subject::describe) {
+    pub fn describe(&self, item: &ItemOutcome) -> String {
+        match self
+            .subjects
+            .get(&item.requested_id)
+            .map(ItemSubject::describe)
+        {
             Some(subject) if !subject.is_empty() => format!("{subject}; {}", item.message),
             _ => item.message.clone(),
         }
     }
 
-    pub fn requirements(&self) -> Requirements {
-        Requirements {
+    pub fn requirements(&self) -> RunRequirements {
+        RunRequirements {
             ready: self.ready_at_most(),
             ..self.requirements.clone()
         }
     }
 
     /// The rows of the `plan` report.
-    pub fn groups(&self) -> Vec<Group> {
+    pub fn groups(&self) -> Vec<PlanGroup> {
         let at_least = self.judged < self.members;
         let mut groups = self.common.clone();
 
         for ((code, flag), (count, _)) in &self.objections {
-            let group = Group::new("objection", format!("{code}{flag}"), *count);
+            let group = PlanGroup::new("objection", format!("{code}{flag}"), *count);
             groups.push(group.with_at_least(at_least));
         }
         for (reason, count) in &self.tried {
-            groups.push(Group::new("objection", reason, *count));
+            groups.push(PlanGroup::new("objection", reason, *count));
         }
         groups.extend(self.warning_groups());
-        groups.push(Group::new("would be done", "", self.ready()).with_at_least(at_least));
+        groups.push(PlanGroup::new("would be done", "", self.ready()).with_at_least(at_least));
 
         let samples = self
             .items
@@ -514,45 +531,45 @@ impl Assessment {
             .filter(|item| item.result == ItemResult::Done)
             .take(MAX_SAMPLES);
         for item in samples {
-            let text = format!("{}: {}", item.named, item.message);
-            groups.push(Group::new("sample", text, 1));
+            let text = format!("{}: {}", item.requested_id, item.message);
+            groups.push(PlanGroup::new("sample", text, 1));
         }
         groups
     }
 
-    fn warning_groups(&self) -> Vec<Group> {
+    fn warning_groups(&self) -> Vec<PlanGroup> {
         let at_least = self.judged < self.members;
         let mut groups = Vec::new();
         for ((code, flag), count) in &self.overridden {
             let text = format!("{code}, overridden by {flag}");
-            groups.push(Group::new("warning", text, *count).with_at_least(at_least));
+            groups.push(PlanGroup::new("warning", text, *count).with_at_least(at_least));
         }
         for (text, count) in &self.statuses {
-            groups.push(Group::new("warning", text, count.unsigned_abs()));
+            groups.push(PlanGroup::new("warning", text, count.unsigned_abs()));
         }
         for (text, count) in &self.common_warnings {
-            groups.push(Group::new("warning", text, *count));
+            groups.push(PlanGroup::new("warning", text, *count));
         }
         for (count, text) in self.warnings.counted() {
-            groups.push(Group::new("warning", text, count).with_at_least(at_least));
+            groups.push(PlanGroup::new("warning", text, count).with_at_least(at_least));
         }
         groups
     }
 }
 
 /// The flags that a yes would grant, if they are enough to make the item ready.
-fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'static str> {
-    if item.ready(overrides) {
+fn granted_by_yes<F>(item: &PlannedItem<F>, overrides: &[&'static str]) -> Vec<&'static str> {
+    if item.is_ready(overrides) {
         return Vec::new();
     }
 
     let flags: Vec<&'static str> = item
-        .standing(overrides)
-        .filter(|objection| objection.ask)
+        .remaining_objections(overrides)
+        .filter(|objection| objection.can_be_confirmed)
         .filter_map(|objection| objection.flag)
         .collect();
 
-    if item.ready(&[overrides, &flags].concat()) {
+    if item.is_ready(&[overrides, &flags].concat()) {
         flags
     } else {
         Vec::new()
@@ -560,25 +577,25 @@ fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'sta
 }
 
 /// Makes a group of each signature and its count, the most frequent first.
-fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> Vec<Group> {
+fn signature_groups(counts: impl Iterator<Item = (String, i64)>) -> Vec<PlanGroup> {
     let mut counts = Vec::from_iter(counts);
     counts.sort_by_key(|(signature, count)| (Reverse(*count), signature.clone()));
     counts
         .into_iter()
-        .map(|(signature, count)| Group::new("signature", signature, count.unsigned_abs()))
+        .map(|(signature, count)| PlanGroup::new("signature", signature, count.unsigned_abs()))
         .collect()
 }
 
 /// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is
 /// only the total `members`.
-fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
+fn grouped(kinds: &MemberKinds, members: u64) -> Vec<PlanGroup> {
     const KEYS: [&str; 4] = ["all", "table", "reason", "type"];
 
     if kinds.is_empty() {
-        return vec![Group::new("all", "", members)];
+        return vec![PlanGroup::new("all", "", members)];
     }
 
-    let mut spans: BTreeMap<(usize, String), Span> = BTreeMap::new();
+    let mut spans: BTreeMap<(usize, String), GroupSpan> = BTreeMap::new();
     for (kind, span) in kinds {
         let reason = kind
             .failure_reason
@@ -596,13 +613,13 @@ fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
         }
     }
 
-    let mut spans: Vec<((usize, String), Span)> = spans.into_iter().collect();
+    let mut spans: Vec<((usize, String), GroupSpan)> = spans.into_iter().collect();
     spans.sort_by_key(|((key_index, _), span)| (*key_index, Reverse(span.count)));
     spans
         .into_iter()
-        .map(|((key_index, value), span)| Group {
+        .map(|((key_index, value), span)| PlanGroup {
             span,
-            ..Group::new(KEYS[key_index], value, 0)
+            ..PlanGroup::new(KEYS[key_index], value, 0)
         })
         .collect()
 }

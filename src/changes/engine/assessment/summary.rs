@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{Assessment, Group};
+use super::{Assessment, PlanGroup};
 use crate::base::text::{counted, truncate_width};
 use crate::output::format::{short_error, short_type};
 
@@ -25,7 +25,7 @@ impl Assessment {
             .collect()
     }
 
-    fn groups_by(&self, key: &'static str) -> impl Iterator<Item = &Group> {
+    fn groups_by(&self, key: &'static str) -> impl Iterator<Item = &PlanGroup> {
         self.common.iter().filter(move |group| group.by == key)
     }
 

@@ -4,21 +4,21 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::flags::CHUNK;
-use super::pace::{Pace, Pacer, Stop};
+use super::flags::DEFAULT_CHUNK_SIZE;
+use super::pace::{BulkPace, EarlyStop, Pacer};
 use super::second_connection::SecondConnection;
-use crate::changes::engine::any_verb::{AnyVerb, Terms};
+use crate::changes::engine::any_verb::{AnyVerb, BatchTerms};
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::report::warnings::Warnings;
+use crate::changes::report::warnings::ItemWarnings;
 use crate::changes::report::{RunResults, report_run};
-use crate::domain::change::Tally;
+use crate::domain::change::ItemTally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::operator::bulk::{Chunk, Claim, Window, results, totals};
-use crate::store::{AuditedTx, Request, Store, Unfinished};
+use crate::store::operator::bulk::{ChunkResult, MemberClaim, OrdinalWindow, results, totals};
+use crate::store::{AuditedTx, OperationSpec, Store, UnfinishedWork};
 
 /// How often a chunk that ran into another session's locks is retried.
 const MAX_RETRIES: u32 = 10;
@@ -31,12 +31,12 @@ const RETRY_DELAY: Duration = Duration::from_millis(300);
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
-    request: &Request,
+    request: &OperationSpec,
     chunk: Option<u32>,
-    pace: Pace,
+    pace: BulkPace,
 ) -> Result<Conclusion> {
     let operation = request.operation_id;
-    let chunks = Chunks {
+    let chunks = OperationChunks {
         verb,
         request,
         size: chunk_size(context, verb, chunk, pace).await?,
@@ -45,9 +45,9 @@ pub async fn apply(
     context
         .store
         .progress()
-        .under_way(Some(Unfinished::Items(operation)));
+        .set_unfinished(Some(UnfinishedWork::Items(operation)));
     let summary = apply_on_all_connections(context, &chunks, pace).await?;
-    context.store.progress().under_way(None);
+    context.store.progress().set_unfinished(None);
     context.adopt_server_clock();
 
     let ended = context
@@ -57,7 +57,7 @@ pub async fn apply(
     let run = RunResults {
         action: request.action,
         operation: Some(operation),
-        ended,
+        groups: ended,
         tally: summary.tally,
     };
     let reported = report_run(context, run, &summary.warnings);
@@ -71,11 +71,11 @@ async fn chunk_size(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
     requested: Option<u32>,
-    pace: Pace,
+    pace: BulkPace,
 ) -> Result<u32> {
     match requested {
         Some(size) => Ok(size),
-        None if pace.pauses() => Ok(CHUNK),
+        None if pace.pauses() => Ok(DEFAULT_CHUNK_SIZE),
         None => {
             context
                 .store
@@ -88,12 +88,12 @@ async fn chunk_size(
 /// Applies the chunks, with the help of a second connection if the verb and the pace allow it.
 async fn apply_on_all_connections(
     context: &mut Context<'_>,
-    chunks: &Chunks<'_>,
-    pace: Pace,
+    chunks: &OperationChunks<'_>,
+    pace: BulkPace,
 ) -> Result<ChunkSummary> {
     let tally = current_totals(context, chunks.request.operation_id).await?;
     let second = SecondConnection::default();
-    if !chunks.verb.is_shared() || pace != Pace::default() {
+    if !chunks.verb.is_shared() || pace != BulkPace::default() {
         return apply_chunks(context, chunks, pace, tally, &second).await;
     }
 
@@ -111,7 +111,7 @@ async fn apply_on_all_connections(
 }
 
 /// Says why the pacer stopped the operation, and how to continue.
-fn report_stop(console: &mut Console, operation: Uuid, stop: &Stop) {
+fn report_stop(console: &mut Console, operation: Uuid, stop: &EarlyStop) {
     console.warn(&format!("stopped: {}", stop.why));
 
     let canary_note = if stop.at_canary {
@@ -128,36 +128,41 @@ fn report_stop(console: &mut Console, operation: Uuid, stop: &Stop) {
 }
 
 /// The chunks of one operation.
-pub(super) struct Chunks<'a> {
+pub(super) struct OperationChunks<'a> {
     verb: &'a dyn AnyVerb,
-    request: &'a Request,
+    request: &'a OperationSpec,
     pub size: u32,
 }
 
-impl Chunks<'_> {
+impl OperationChunks<'_> {
     /// Applies the next chunk within `window`, if there is one, and adds its warnings once it is
     /// committed.
     pub async fn apply_next(
         &self,
         store: &mut Store,
-        window: Window,
+        window: OrdinalWindow,
         on_locked: OnLocked,
-        warnings: &mut Warnings,
-    ) -> Result<Option<Chunk>> {
+        warnings: &mut ItemWarnings,
+    ) -> Result<Option<ChunkResult>> {
         let overrides = self.verb.overrides();
-        let mut chunk_warnings = Warnings::default();
-        let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
-            let terms = Terms {
+        let mut chunk_warnings = ItemWarnings::default();
+        let work = async |tx: &mut AuditedTx<'_>, claim: &MemberClaim| {
+            let terms = BatchTerms {
                 overrides: &overrides,
-                ..Terms::default()
+                ..BatchTerms::default()
             };
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
-            chunk_warnings = Warnings::of(&outcomes);
+            chunk_warnings = ItemWarnings::from_outcomes(&outcomes);
             Ok(outcomes)
         };
 
         let chunk = store
-            .chunk(self.request, &super::by(self.request), window, work)
+            .chunk(
+                self.request,
+                &super::attribution(self.request),
+                window,
+                work,
+            )
             .await?;
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
             warnings.merge(chunk_warnings);
@@ -169,17 +174,17 @@ impl Chunks<'_> {
 
 /// The state of an operation after this session has applied all the chunks that it could.
 struct ChunkSummary {
-    tally: Tally,
-    warnings: Warnings,
-    stopped: Option<Stop>,
+    tally: ItemTally,
+    warnings: ItemWarnings,
+    stopped: Option<EarlyStop>,
 }
 
 /// Applies chunks until none is left or the pacer stops.
 async fn apply_chunks(
     context: &mut Context<'_>,
-    chunks: &Chunks<'_>,
-    pace: Pace,
-    tally: Tally,
+    chunks: &OperationChunks<'_>,
+    pace: BulkPace,
+    tally: ItemTally,
     second: &SecondConnection,
 ) -> Result<ChunkSummary> {
     let request = chunks.request;
@@ -187,7 +192,7 @@ async fn apply_chunks(
     let mut pacer = Pacer::new(pace, request, context.is_takeover());
     let progress = context.console.progress(request.action.name(), Some(total));
     let mut scan = ChunkScan::new(request.operation_id, tally);
-    let mut warnings = Warnings::default();
+    let mut warnings = ItemWarnings::default();
     let mut stopped = None;
 
     while scan.tally.pending > 0 {
@@ -199,7 +204,7 @@ async fn apply_chunks(
             }
         };
 
-        let window = Window {
+        let window = OrdinalWindow {
             from: scan.from,
             below,
             size,
@@ -228,7 +233,7 @@ async fn apply_chunks(
 
         progress.set(total.saturating_sub(scan.tally.pending));
         if let Some(refailed) = pacer.refailed {
-            progress.say(&format!("{refailed} failed again"));
+            progress.set_detail(&format!("{refailed} failed again"));
         }
     }
 
@@ -242,7 +247,7 @@ async fn apply_chunks(
 /// The position of the first connection in its passes over the pending items.
 struct ChunkScan {
     operation: Uuid,
-    tally: Tally,
+    tally: ItemTally,
     /// The ordinal at which the next chunk starts.
     from: i32,
     /// Whether a chunk was committed since the scan last reached the end.
@@ -253,7 +258,7 @@ struct ChunkScan {
 }
 
 impl ChunkScan {
-    fn new(operation: Uuid, tally: Tally) -> Self {
+    fn new(operation: Uuid, tally: ItemTally) -> Self {
         Self {
             operation,
             tally,
@@ -264,7 +269,7 @@ impl ChunkScan {
         }
     }
 
-    fn advance(&mut self, chunk: &Chunk, pacer: &mut Pacer) {
+    fn advance(&mut self, chunk: &ChunkResult, pacer: &mut Pacer) {
         self.from = chunk.next;
         if let Some(tally) = chunk.tally {
             pacer.advance(self.tally.pending.saturating_sub(tally.pending));
@@ -312,7 +317,7 @@ impl ChunkScan {
     }
 }
 
-async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<Tally> {
+async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<ItemTally> {
     let totals = context
         .store
         .read_bare(async |tx| totals(tx, operation).await)

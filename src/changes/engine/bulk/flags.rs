@@ -2,14 +2,14 @@
 
 use clap::Args;
 
-use super::pace::PaceFlags;
+use super::pace::PaceArgs;
 
 /// The default number of items in one transaction.
-pub const CHUNK: u32 = 500;
+pub const DEFAULT_CHUNK_SIZE: u32 = 500;
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Many items")]
-pub struct BulkFlags {
+pub struct BulkArgs {
     /// Save the change as a plan to run later with `operation apply`
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     pub plan_only: bool,
@@ -26,12 +26,12 @@ pub struct BulkFlags {
     pub chunk: Option<u32>,
     /// Rate limits and stop conditions
     #[command(flatten)]
-    pub pace: PaceFlags,
+    pub pace: PaceArgs,
 }
 
-impl BulkFlags {
+impl BulkArgs {
     /// Whether these flags can split the change into several transactions.
     pub fn splits(&self) -> bool {
-        self.chunk.is_some() || self.pace != PaceFlags::default()
+        self.chunk.is_some() || self.pace != PaceArgs::default()
     }
 }

@@ -17,10 +17,10 @@ use serde_json::json;
 
 pub use self::chunks::apply;
 use self::chunks::with_resume_hints;
-pub use self::flags::{BulkFlags, CHUNK};
+pub use self::flags::{BulkArgs, DEFAULT_CHUNK_SIZE};
 use crate::error::Result;
 use crate::session::context::Context;
-use crate::store::Request;
+use crate::store::OperationSpec;
 use crate::store::operator::bulk::Attribution;
 
 /// What every plan records besides its pace and the options of its verb.
@@ -35,11 +35,11 @@ pub struct PlanOptions {
 }
 
 /// Holds the dead letters of a planned operation until their turn comes.
-pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()> {
+pub async fn reserve(context: &mut Context<'_>, request: &OperationSpec) -> Result<()> {
     let operation = request.operation_id;
     let held = context
         .store
-        .reserve(request, &by(request))
+        .reserve(request, &attribution(request))
         .await
         .map_err(|error| with_resume_hints(error, operation))?;
     context.console.note(&format!(
@@ -49,7 +49,7 @@ pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()>
 }
 
 /// The current actor, to be recorded with each chunk.
-pub fn by(request: &Request) -> Attribution {
+pub fn attribution(request: &OperationSpec) -> Attribution {
     let actor = &request.actor;
     Attribution {
         record: json!({

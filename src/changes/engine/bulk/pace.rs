@@ -10,15 +10,15 @@ use uuid::Uuid;
 
 use crate::base::time_input::parse_duration;
 use crate::changes::warn_of_unused;
-use crate::domain::change::{Action, Tally};
-use crate::domain::outcome::Evidence;
+use crate::domain::change::{ChangeAction, ItemTally};
+use crate::domain::outcome::FateEvidence;
 use crate::domain::recovery_policy::longest_wait;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::output::terminal::Console;
 use crate::session::context::Context;
-use crate::store::Request;
-use crate::store::operator::bulk::{self, Operation};
+use crate::store::OperationSpec;
+use crate::store::operator::bulk::{self, OperationProgress};
 use crate::store::operator::outcomes;
 
 /// In production, a larger replay needs `--canary` or `--no-canary`.
@@ -37,7 +37,7 @@ const MIN_SAMPLE: usize = 20;
 // Flags for the speed of a bulk change, and the conditions that stop it.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
 #[command(next_help_heading = "Many items")]
-pub struct PaceFlags {
+pub struct PaceArgs {
     /// Maximum number of items to change per second
     #[arg(long, value_name = "N/s", value_parser = parse_rate)]
     rate: Option<u32>,
@@ -82,24 +82,24 @@ pub fn parse_percent(text: &str) -> Result<u32, String> {
 }
 
 /// Whether the action lets messages run, so that there are outcomes to watch.
-pub fn lets_run(action: Action) -> bool {
+pub fn runs_messages(action: ChangeAction) -> bool {
     matches!(
         action,
-        Action::Replay | Action::Retry | Action::Unpark | Action::Release
+        ChangeAction::Replay | ChangeAction::Retry | ChangeAction::Unpark | ChangeAction::Release
     )
 }
 
-impl PaceFlags {
+impl PaceArgs {
     /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
     /// no messages.
-    pub fn pace(&self, action: Action, recorded: &Value) -> Result<Pace> {
-        let recorded = Pace::recorded(recorded);
+    pub fn pace(&self, action: ChangeAction, recorded: &Value) -> Result<BulkPace> {
+        let recorded = BulkPace::recorded(recorded);
         let canary = if self.no_canary {
             None
         } else {
             self.canary.or(recorded.canary)
         };
-        let pace = Pace {
+        let pace = BulkPace {
             rate: self.rate.or(recorded.rate),
             max_waiting: self.max_waiting.or(recorded.max_waiting),
             max_drift: self.max_drift.or(recorded.max_drift),
@@ -109,7 +109,7 @@ impl PaceFlags {
             new_canary: self.canary.is_some() && !self.no_canary,
         };
 
-        if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !lets_run(action) {
+        if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !runs_messages(action) {
             return Err(Error::usage(format!(
                 "'{}' doesn't run any messages, so a canary has nothing to test",
                 action.name()
@@ -145,8 +145,13 @@ impl PaceFlags {
 
     /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded
     /// by mistake.
-    pub fn require_canary_choice(&self, action: Action, pace: &Pace, count: u64) -> Result<()> {
-        let is_large_replay = action == Action::Replay && count > CANARY_IN_PRODUCTION;
+    pub fn require_canary_choice(
+        &self,
+        action: ChangeAction,
+        pace: &BulkPace,
+        count: u64,
+    ) -> Result<()> {
+        let is_large_replay = action == ChangeAction::Replay && count > CANARY_IN_PRODUCTION;
         if !is_large_replay || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
             return Ok(());
         }
@@ -159,7 +164,7 @@ impl PaceFlags {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Pace {
+pub struct BulkPace {
     rate: Option<u32>,
     max_waiting: Option<u32>,
     max_drift: Option<u32>,
@@ -170,7 +175,7 @@ pub struct Pace {
     new_canary: bool,
 }
 
-impl Pace {
+impl BulkPace {
     /// Whether back-pressure is on. Chunks must then stay small, so that little is added between
     /// two checks.
     pub fn pauses(&self) -> bool {
@@ -224,13 +229,13 @@ impl Pace {
 }
 
 /// Why an operation stopped early.
-pub struct Stop {
+pub struct EarlyStop {
     pub why: String,
     /// Whether resuming starts with another canary.
     pub at_canary: bool,
 }
 
-impl Stop {
+impl EarlyStop {
     fn new(why: String) -> Self {
         Self {
             why,
@@ -243,7 +248,7 @@ enum CanaryStatus {
     /// The canary has items left, which must go first.
     Running,
     Passed,
-    Failed(Stop),
+    Failed(EarlyStop),
 }
 
 /// The wait for the outcome of a canary.
@@ -254,8 +259,8 @@ struct CanaryWait {
 
 /// Keeps the pace of one run of an operation.
 pub struct Pacer {
-    pace: Pace,
-    request: Request,
+    pace: BulkPace,
+    request: OperationSpec,
     operation: Uuid,
     started_at: Instant,
     /// How many items this run has dealt with.
@@ -285,7 +290,7 @@ pub struct Pacer {
 }
 
 impl Pacer {
-    pub fn new(pace: Pace, request: &Request, is_takeover: bool) -> Self {
+    pub fn new(pace: BulkPace, request: &OperationSpec, is_takeover: bool) -> Self {
         let now = Instant::now();
         Self {
             pace,
@@ -311,8 +316,8 @@ impl Pacer {
         &mut self,
         context: &mut Context<'_>,
         chunk: u32,
-        tally: Tally,
-    ) -> Result<Result<(u32, Option<i32>), Stop>> {
+        tally: ItemTally,
+    ) -> Result<Result<(u32, Option<i32>), EarlyStop>> {
         if let Some(stop) = self.check_drift(context, tally).await? {
             return Ok(Err(stop));
         }
@@ -322,7 +327,7 @@ impl Pacer {
             CanaryStatus::Running => Some(0),
             CanaryStatus::Passed => None,
             CanaryStatus::Failed(stop) => {
-                return Ok(Err(Stop {
+                return Ok(Err(EarlyStop {
                     at_canary: true,
                     ..stop
                 }));
@@ -350,8 +355,8 @@ impl Pacer {
     async fn check_drift(
         &mut self,
         context: &mut Context<'_>,
-        tally: Tally,
-    ) -> Result<Option<Stop>> {
+        tally: ItemTally,
+    ) -> Result<Option<EarlyStop>> {
         let Some(max_percent) = self.pace.max_drift else {
             return Ok(None);
         };
@@ -360,14 +365,16 @@ impl Pacer {
             .store
             .read_bare(async |tx| bulk::operation(tx, self.operation).await)
             .await?;
-        let expected = operation.as_ref().map_or(0.0, Operation::expected_refusals);
+        let expected = operation
+            .as_ref()
+            .map_or(0.0, OperationProgress::expected_refusals);
         let matched = tally.matched();
         let allowed = expected + matched as f64 * f64::from(max_percent) / 100.0;
 
         let not_done_in_total = tally.skipped + tally.failed;
         let not_done = not_done_in_total - *self.not_done_before.get_or_insert(not_done_in_total);
         if not_done as f64 > allowed {
-            return Ok(Some(Stop::new(format!(
+            return Ok(Some(EarlyStop::new(format!(
                 "{not_done} of {matched} items could not be changed (the plan expected \
                  {expected:.0}); more than {max_percent}% changed after planning (--max-drift)"
             ))));
@@ -422,20 +429,20 @@ impl Pacer {
         context: &mut Context<'_>,
         size: i64,
         wait: &mut CanaryWait,
-    ) -> Result<Option<Stop>> {
+    ) -> Result<Option<EarlyStop>> {
         let below = Some(self.canary_below);
         let messages = context
             .store
-            .read(async |tx| outcomes::of_operation(tx, self.operation, below).await)
+            .read(async |tx| outcomes::item_fates(tx, self.operation, below).await)
             .await?;
         let total = messages.len();
         let refailed = messages
             .iter()
-            .filter(|message| message.fate.refailed())
+            .filter(|message| message.fate.failed_again())
             .count();
         let waiting = messages
             .iter()
-            .filter(|message| message.fate.waits())
+            .filter(|message| message.fate.is_pending())
             .count();
         self.refailed = Some(refailed);
 
@@ -456,7 +463,7 @@ impl Pacer {
         let handed_over = messages
             .iter()
             .filter(|message| {
-                message.fate.waits() && message.evidence == Some(Evidence::DeadLetter)
+                message.fate.is_pending() && message.evidence == Some(FateEvidence::DeadLetter)
             })
             .count() as u64;
         if handed_over > 0 && self.pace.canary_wait.is_none() {
@@ -479,7 +486,7 @@ impl Pacer {
             self.canary_passed = true;
         } else if started_at.elapsed() >= wait.timeout {
             let why = format!("{waiting} of {total} canary messages still waiting after {timeout}");
-            return Ok(Some(Stop::new(why)));
+            return Ok(Some(EarlyStop::new(why)));
         } else {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -487,7 +494,7 @@ impl Pacer {
     }
 
     /// Periodically checks whether too many messages failed again.
-    async fn check_refailures(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
+    async fn check_refailures(&mut self, context: &mut Context<'_>) -> Result<Option<EarlyStop>> {
         let checked_recently =
             self.baseline.is_some() && self.checked_at.elapsed() < REFAILURE_CHECK_INTERVAL;
         if self.pace.max_refailure_percent().is_none() || checked_recently {
@@ -497,18 +504,18 @@ impl Pacer {
         let started_at = Instant::now();
         let messages = context
             .store
-            .read(async |tx| outcomes::of_operation(tx, self.operation, None).await)
+            .read(async |tx| outcomes::item_fates(tx, self.operation, None).await)
             .await?;
         // The slower the check, the less often it runs.
         self.checked_at = Instant::now() + started_at.elapsed() * 4;
 
         let refailed = messages
             .iter()
-            .filter(|message| message.fate.refailed())
+            .filter(|message| message.fate.failed_again())
             .count();
         let settled = messages
             .iter()
-            .filter(|message| !message.fate.waits())
+            .filter(|message| !message.fate.is_pending())
             .count();
         self.refailed = Some(refailed);
 
@@ -525,12 +532,17 @@ impl Pacer {
         ))
     }
 
-    fn too_many_refailed(&self, refailed: usize, total: usize, min_sample: usize) -> Option<Stop> {
+    fn too_many_refailed(
+        &self,
+        refailed: usize,
+        total: usize,
+        min_sample: usize,
+    ) -> Option<EarlyStop> {
         let max_percent = self.pace.max_refailure_percent()? as usize;
         if total < min_sample || refailed * 100 <= total * max_percent {
             return None;
         }
-        Some(Stop::new(format!(
+        Some(EarlyStop::new(format!(
             "{refailed} of {total} messages failed again, which exceeds {max_percent}% \
              (--stop-on-refailure)"
         )))
@@ -569,47 +581,50 @@ mod tests {
 
     #[test]
     fn flags_override_the_recorded_pace() {
-        let flags = PaceFlags {
+        let flags = PaceArgs {
             rate: Some(200),
             canary: Some(50),
             canary_wait: Some(Duration::from_secs(90)),
             stop_on_refailure: Some(0),
-            ..PaceFlags::default()
+            ..PaceArgs::default()
         };
-        let planned = flags.pace(Action::Replay, &Value::Null).unwrap();
+        let planned = flags.pace(ChangeAction::Replay, &Value::Null).unwrap();
         let recorded = json!({"pace": planned.parameters()});
-        let planned = Pace {
+        let planned = BulkPace {
             new_canary: false,
             ..planned
         };
         assert_eq!(
-            PaceFlags::default()
-                .pace(Action::Replay, &recorded)
+            PaceArgs::default()
+                .pace(ChangeAction::Replay, &recorded)
                 .unwrap(),
             planned
         );
 
-        let faster = PaceFlags {
+        let faster = PaceArgs {
             rate: Some(900),
-            ..PaceFlags::default()
+            ..PaceArgs::default()
         };
         assert_eq!(
-            faster.pace(Action::Replay, &recorded).unwrap(),
-            Pace {
+            faster.pace(ChangeAction::Replay, &recorded).unwrap(),
+            BulkPace {
                 rate: Some(900),
                 ..planned
             }
         );
 
-        let without = PaceFlags {
+        let without = PaceArgs {
             no_canary: true,
-            ..PaceFlags::default()
+            ..PaceArgs::default()
         };
         assert_eq!(
-            without.pace(Action::Replay, &recorded).unwrap().canary,
+            without
+                .pace(ChangeAction::Replay, &recorded)
+                .unwrap()
+                .canary,
             None
         );
-        assert!(flags.pace(Action::Hold, &Value::Null).is_err());
+        assert!(flags.pace(ChangeAction::Hold, &Value::Null).is_err());
     }
 
     #[test]

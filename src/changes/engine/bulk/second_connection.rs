@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 
-use super::chunks::Chunks;
+use super::chunks::OperationChunks;
 use crate::changes::engine::locks::OnLocked;
-use crate::changes::report::warnings::Warnings;
-use crate::domain::change::Tally;
+use crate::changes::report::warnings::ItemWarnings;
+use crate::domain::change::ItemTally;
 use crate::store::Store;
-use crate::store::operator::bulk::Window;
+use crate::store::operator::bulk::OrdinalWindow;
 use crate::store::service::health::instances;
 
 /// With fewer chunks than this, a second connection does not pay off.
@@ -46,14 +46,19 @@ impl SecondConnection {
     ///
     /// Errors are ignored, because the first connection eventually reaches everything that is still
     /// pending.
-    pub async fn run(&self, mut store: Store, chunks: &Chunks<'_>, tally: Tally) -> Warnings {
-        let mut warnings = Warnings::default();
+    pub async fn run(
+        &self,
+        mut store: Store,
+        chunks: &OperationChunks<'_>,
+        tally: ItemTally,
+    ) -> ItemWarnings {
+        let mut warnings = ItemWarnings::default();
         if tally.pending < MIN_CHUNKS * u64::from(chunks.size) {
             return warnings;
         }
 
         let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
-        let mut window = Window {
+        let mut window = OrdinalWindow {
             from,
             below: None,
             size: chunks.size,
@@ -73,7 +78,7 @@ impl SecondConnection {
             let chunk_time = started_at.elapsed();
             let period = chunk_time.max(IDLE_AFTER);
             let workers_are_busy = store
-                .read_bare(async |tx| instances::others_work(tx, period).await)
+                .read_bare(async |tx| instances::others_are_active(tx, period).await)
                 .await
                 .unwrap_or(true);
             if workers_are_busy {

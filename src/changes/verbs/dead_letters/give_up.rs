@@ -2,39 +2,39 @@
 
 use uuid::Uuid;
 
-use super::Author;
+use super::NoteAuthor;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::{handover, other_incarnations};
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::writes::dispositions::Decision;
+use crate::store::service::writes::dispositions::OperatorDecision;
 use crate::store::{AuditedTx, ReadTx};
 
-pub fn giving_up(author: Author) -> impl Verb {
-    GivingUp { author }
+pub fn give_up_verb(author: NoteAuthor) -> impl Verb {
+    GiveUpVerb { author }
 }
 
-struct GivingUp {
-    author: Author,
+struct GiveUpVerb {
+    author: NoteAuthor,
 }
 
-impl Verb for GivingUp {
+impl Verb for GiveUpVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::GiveUp
+    fn action(&self) -> ChangeAction {
+        ChangeAction::GiveUp
     }
 
     fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected.without([NoOp::Recovered, NoOp::GivenUpByOperator])
     }
 
@@ -42,9 +42,9 @@ impl Verb for GivingUp {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
-        handover::warn(tx, &mut planned).await?;
+        handover::warn_about_ownership(tx, &mut planned).await?;
         other_incarnations::warn(tx, &mut planned).await?;
 
         for item in &mut planned {
@@ -73,9 +73,9 @@ impl Verb for GivingUp {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
-        let decision = Decision::GiveUp;
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let decision = OperatorDecision::GiveUp;
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
         dead_letters::decide(tx, items, decision, disposition, &self.author, |_| None).await
     }

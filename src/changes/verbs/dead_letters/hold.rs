@@ -4,20 +4,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Author, DispositionGuard};
+use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::guards::other_incarnations;
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::no_op::NoOp;
-use crate::domain::replay::earlier::Requeue;
+use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::store::operator::bulk::{Members, reserved};
+use crate::store::operator::bulk::{MemberSelection, reserved};
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::writes::dispositions::Decision;
+use crate::store::service::writes::dispositions::OperatorDecision;
 use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
@@ -26,14 +26,14 @@ pub struct HoldOptions {
     pub until_deploy: bool,
 }
 
-pub struct Holding {
+pub struct HoldVerb {
     pub options: HoldOptions,
     pub guard: DispositionGuard,
-    pub handover: Handover,
-    pub author: Author,
+    pub handover: HandoverChecks,
+    pub author: NoteAuthor,
 }
 
-impl Holding {
+impl HoldVerb {
     fn disposition(&self) -> Disposition {
         if self.options.until_deploy {
             Disposition::NONE
@@ -48,22 +48,22 @@ impl Holding {
     }
 }
 
-impl Verb for Holding {
+impl Verb for HoldVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::Hold
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Hold
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guard.override_flags(), self.handover.given()].concat()
+        [self.guard.override_flags(), self.handover.override_flags()].concat()
     }
 
     fn parameters(&self) -> Value {
         json!(self.options)
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         let held = if self.options.until_deploy {
             NoOp::HeldByService
         } else {
@@ -79,7 +79,7 @@ impl Verb for Holding {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery().sweep_keeps_held;
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         other_incarnations::warn(tx, &mut planned).await?;
@@ -103,7 +103,8 @@ impl Verb for Holding {
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            item.objections.extend(dead_letters::given_up(letter));
+            item.objections
+                .extend(dead_letters::object_if_given_up(letter));
             if self.is_held(letter) && !reserved.contains(&letter.dead_letter_id) {
                 item.objections
                     .push(Objection::new("held", "it is already held"));
@@ -122,7 +123,7 @@ impl Verb for Holding {
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
             self.handover
-                .check(tx, &mut planned, Requeue::AtNextScan)
+                .check(tx, &mut planned, RequeueTime::AtNextScan)
                 .await?;
 
             if !stays_held {
@@ -133,7 +134,7 @@ impl Verb for Holding {
                 );
             }
         } else {
-            handover::warn(tx, &mut planned).await?;
+            handover::warn_about_ownership(tx, &mut planned).await?;
         }
 
         Ok(planned)
@@ -146,10 +147,10 @@ impl Verb for Holding {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let disposition = self.disposition();
-        let decision = Decision::Hold;
+        let decision = OperatorDecision::Hold;
         dead_letters::decide(tx, items, decision, disposition, &self.author, |_| None).await
     }
 }

@@ -19,21 +19,23 @@ use uuid::Uuid;
 use self::release_cohort::CohortOptions;
 use crate::base::instant::Instant;
 use crate::changes::{self, Locks, done, moved};
-use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::other_id::{OtherId, nowhere};
+use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::error::Result;
-use crate::flags::reason::ChangeFlags;
+use crate::flags::reason::ChangeArgs;
 use crate::flags::recorded::overrides;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
 use crate::store::operator::images;
 use crate::store::service::dead_letters::{self, LetterMatches, ResolvedLetter, UnreadableLetter};
 use crate::store::service::messages::other_ids;
-use crate::store::service::writes::dispositions::{self, Decision, Entry, LetterState};
+use crate::store::service::writes::dispositions::{
+    self, LetterState, OperatorDecision, OperatorNote,
+};
 use crate::store::service::writes::{campaigns, result_check};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -50,14 +52,18 @@ overrides! {
 }
 
 /// Who decides, and the line for the notes of the dead letters.
-pub struct Author {
+pub struct NoteAuthor {
     actor: String,
     text: String,
 }
 
-impl Author {
+impl NoteAuthor {
     /// Uses the action and its reason as the line. Fails if no reason was given.
-    pub fn of(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
+    pub fn for_action(
+        context: &Context<'_>,
+        action: ChangeAction,
+        flags: &ChangeArgs,
+    ) -> Result<Self> {
         let reason = changes::reason(context, flags)?;
         let ticket = reason
             .ticket
@@ -75,8 +81,8 @@ impl Author {
         })
     }
 
-    pub fn entry(&self) -> Entry<'_> {
-        Entry {
+    pub fn entry(&self) -> OperatorNote<'_> {
+        OperatorNote {
             actor: &self.actor,
             text: &self.text,
         }
@@ -85,7 +91,7 @@ impl Author {
 
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
 /// letter.
-pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
     let mut found = dead_letters::named(tx, ids).await?;
     let missing: Vec<Uuid> = ids
         .iter()
@@ -99,7 +105,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Resol
     for &id in ids {
         let mut item = match found.remove(&id) {
             Some(named) => choose(id, named, tx.capabilities().recovery()),
-            None => Planned::unknown(id, not_found(id, others.get(&id))),
+            None => PlannedItem::unknown(id, not_found(id, others.get(&id))),
         };
 
         if let Some(found) = &item.facts
@@ -121,7 +127,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Resol
 pub async fn find_unrecovered(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-) -> Result<Vec<Planned<ResolvedLetter>>> {
+) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
     let mut planned = find(tx, ids).await?;
     for item in &mut planned {
         if let Some(found) = &item.facts
@@ -140,7 +146,7 @@ pub async fn find_unrecovered(
 /// letter as recovered (facts §6.31).
 async fn object_to_linked(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<ResolvedLetter>],
+    planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
     let still_queued = dead_letters::requeued_before(tx, &ids).await?;
@@ -166,7 +172,7 @@ async fn object_to_linked(
 fn not_found(id: Uuid, other: Option<&OtherId>) -> String {
     match other {
         Some(other) => format!("no dead letter has this id: {}", other.sentence(id, "")),
-        None => nowhere(id),
+        None => not_found_message(id),
     }
 }
 
@@ -189,7 +195,7 @@ fn drop_superseded(found: &mut Vec<ResolvedLetter>) {
 
 /// Picks the dead letter with this id, or else the message's only unrecovered one. If all are
 /// recovered, it picks the newest.
-fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<ResolvedLetter> {
+fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> PlannedItem<ResolvedLetter> {
     if let Some(letter) = named.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
         return unreadable(id, letter);
@@ -216,9 +222,9 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
     let chosen = found.swap_remove(position);
     let letter = &chosen.letter;
 
-    Planned {
-        named: id,
-        target: Some(Target {
+    PlannedItem {
+        requested_id: id,
+        target: Some(ItemTarget {
             source_table: table_name(&letter.source_table),
             message_id: letter.source_id,
             dead_letter_id: Some(letter.dead_letter_id),
@@ -231,7 +237,7 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
     }
 }
 
-fn ambiguous(id: Uuid, letters: &[&DeadLetter]) -> Planned<ResolvedLetter> {
+fn ambiguous(id: Uuid, letters: &[&DeadLetter]) -> PlannedItem<ResolvedLetter> {
     let candidates: Vec<String> = letters
         .iter()
         .map(|letter| {
@@ -242,18 +248,18 @@ fn ambiguous(id: Uuid, letters: &[&DeadLetter]) -> Planned<ResolvedLetter> {
         .collect();
     let candidates = candidates.join(", ");
     let message = format!("the message has several dead letters; specify one of: {candidates}");
-    Planned::ambiguous(id, message)
+    PlannedItem::ambiguous(id, message)
 }
 
 /// Refuses an id that matches an unreadable dead letter.
-pub fn unreadable<F>(named: Uuid, letter: &UnreadableLetter) -> Planned<F> {
-    let target = Target {
+pub fn unreadable<F>(named: Uuid, letter: &UnreadableLetter) -> PlannedItem<F> {
+    let target = ItemTarget {
         source_table: table_name(&letter.source_table),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
         stream_id: None,
     };
-    Planned::unreadable(named, target, &letter.why)
+    PlannedItem::unreadable(named, target, &letter.why)
 }
 
 /// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips busy rows
@@ -261,11 +267,11 @@ pub fn unreadable<F>(named: Uuid, letter: &UnreadableLetter) -> Planned<F> {
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let mut named = dead_letters::named(tx, ids).await?;
     let recovery = tx.capabilities().recovery();
-    let found: Vec<Planned<ResolvedLetter>> = ids
+    let found: Vec<PlannedItem<ResolvedLetter>> = ids
         .iter()
         .map(|&id| match named.remove(&id) {
             Some(matches) => choose(id, matches, recovery),
-            None => Planned::unknown(id, nowhere(id)),
+            None => PlannedItem::unknown(id, not_found_message(id)),
         })
         .collect();
 
@@ -275,18 +281,18 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let rows = found
         .iter()
         .filter(|item| dead_letter_id(item).is_some_and(|id| locked.contains(&id)))
-        .map(|item| item.named)
+        .map(|item| item.requested_id)
         .collect();
     Ok(Locks::new(rows, found))
 }
 
-pub(super) fn dead_letter_id<F>(item: &Planned<F>) -> Option<Uuid> {
+pub(super) fn dead_letter_id<F>(item: &PlannedItem<F>) -> Option<Uuid> {
     item.target
         .as_ref()
         .and_then(|target| target.dead_letter_id)
 }
 
-fn dead_letter_ids<F>(items: &[(i32, &Planned<F>)]) -> Vec<Uuid> {
+fn dead_letter_ids<F>(items: &[(i32, &PlannedItem<F>)]) -> Vec<Uuid> {
     items
         .iter()
         .filter_map(|(_, item)| dead_letter_id(item))
@@ -294,7 +300,7 @@ fn dead_letter_ids<F>(items: &[(i32, &Planned<F>)]) -> Vec<Uuid> {
 }
 
 /// Objects if an operator or the service has given the dead letter up.
-pub fn given_up(letter: &DeadLetter) -> Option<Objection> {
+pub fn object_if_given_up(letter: &DeadLetter) -> Option<Objection> {
     let message = if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
         "it was given up by an operator"
     } else if letter.recovery_status == RecoveryStatus::GIVEN_UP {
@@ -310,12 +316,12 @@ pub fn given_up(letter: &DeadLetter) -> Option<Objection> {
 /// `next_at` gives the time, if any, at which the service should recover each dead letter.
 pub async fn decide<F: AsRef<ResolvedLetter>>(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<F>)],
-    decision: Decision,
+    items: &[(i32, &PlannedItem<F>)],
+    decision: OperatorDecision,
     disposition: Disposition,
-    author: &Author,
+    author: &NoteAuthor,
     next_at: impl Fn(&F) -> Option<Instant>,
-) -> Result<Vec<Outcome>> {
+) -> Result<Vec<ItemOutcome>> {
     record_before(tx, items).await?;
     let letters: Vec<(&DeadLetter, Option<Instant>)> = items
         .iter()
@@ -326,9 +332,9 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
     verify_result(tx, items, &changed).await?;
 
     let status = match decision {
-        Decision::Hold => RecoveryStatus::HELD,
-        Decision::GiveUp => RecoveryStatus::GIVEN_UP,
-        Decision::Recover => RecoveryStatus::PENDING,
+        OperatorDecision::Hold => RecoveryStatus::HELD,
+        OperatorDecision::GiveUp => RecoveryStatus::GIVEN_UP,
+        OperatorDecision::Recover => RecoveryStatus::PENDING,
     };
     Ok(outcomes(items, &changed, |_| (status, disposition)))
 }
@@ -336,10 +342,10 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
 /// Does what the service's sweep for `generation` does, and adds a line to the notes.
 pub(super) async fn sweep(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<ResolvedLetter>)],
+    items: &[(i32, &PlannedItem<ResolvedLetter>)],
     generation: &str,
-    author: &Author,
-) -> Result<Vec<Outcome>> {
+    author: &NoteAuthor,
+) -> Result<Vec<ItemOutcome>> {
     record_before(tx, items).await?;
     let ids = dead_letter_ids(items);
     let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
@@ -355,10 +361,10 @@ pub(super) async fn sweep(
 /// `items` must be all the dead letters that the service holds for this fingerprint.
 pub(super) async fn release_cohort(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<ResolvedLetter>)],
+    items: &[(i32, &PlannedItem<ResolvedLetter>)],
     cohort: &CohortOptions,
-    author: &Author,
-) -> Result<Vec<Outcome>> {
+    author: &NoteAuthor,
+) -> Result<Vec<ItemOutcome>> {
     record_before(tx, items).await?;
     campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
     let ids = dead_letter_ids(items);
@@ -373,9 +379,9 @@ pub(super) async fn release_cohort(
 /// Appends a line to the notes, and nothing else.
 pub async fn note(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<ResolvedLetter>)],
-    author: &Author,
-) -> Result<Vec<Outcome>> {
+    items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    author: &NoteAuthor,
+) -> Result<Vec<ItemOutcome>> {
     record_before(tx, items).await?;
     let ids = dead_letter_ids(items);
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
@@ -387,7 +393,10 @@ pub async fn note(
 }
 
 /// Records the before-images of the dead letters.
-pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>)]) -> Result<()> {
+pub async fn record_before<F>(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &PlannedItem<F>)],
+) -> Result<()> {
     let rows: Vec<(i32, Uuid, String)> = items
         .iter()
         .filter_map(|(ordinal, item)| {
@@ -399,13 +408,13 @@ pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>
             ))
         })
         .collect();
-    images::of_dead_letters(tx, &rows).await
+    images::save_dead_letters(tx, &rows).await
 }
 
 /// Verifies that only the intended columns of the dead letters changed.
 async fn verify_result<F>(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<F>)],
+    items: &[(i32, &PlannedItem<F>)],
     changed: &BTreeMap<Uuid, LetterState>,
 ) -> Result<()> {
     let expected = items
@@ -420,11 +429,11 @@ async fn verify_result<F>(
 }
 
 fn outcomes<F: AsRef<ResolvedLetter>>(
-    items: &[(i32, &Planned<F>)],
+    items: &[(i32, &PlannedItem<F>)],
     changed: &BTreeMap<Uuid, LetterState>,
     new_state: impl Fn(&DeadLetter) -> (RecoveryStatus, Disposition),
-) -> Vec<Outcome> {
-    let outcome = |item: &Planned<F>| {
+) -> Vec<ItemOutcome> {
+    let outcome = |item: &PlannedItem<F>| {
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
             return moved(item);
         };

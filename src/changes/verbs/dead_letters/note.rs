@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::Author;
+use super::NoteAuthor;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::{AuditedTx, ReadTx};
@@ -18,16 +18,16 @@ pub struct NoteOptions {
     pub text: String,
 }
 
-pub struct Noting {
+pub struct NoteVerb {
     pub options: NoteOptions,
-    pub author: Author,
+    pub author: NoteAuthor,
 }
 
-impl Verb for Noting {
+impl Verb for NoteVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::Note
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Note
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -42,10 +42,10 @@ impl Verb for Noting {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         // Recovered dead letters accept notes too, because the outcome is worth recording.
         let mut planned = dead_letters::find(tx, ids).await?;
-        handover::warn(tx, &mut planned).await?;
+        handover::warn_about_ownership(tx, &mut planned).await?;
 
         for item in &mut planned {
             item.effect = "note added".to_owned();
@@ -70,8 +70,8 @@ impl Verb for Noting {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
         dead_letters::note(tx, items, &self.author).await
     }
 }

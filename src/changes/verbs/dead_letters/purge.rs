@@ -10,13 +10,13 @@ use super::dead_letter_ids;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover;
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
-use crate::domain::replay::choice::unrecovered;
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
+use crate::domain::replay::choice::is_unrecovered;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::writes::progress::{self, Progress};
+use crate::store::service::writes::progress::{self, CollectiveProgress};
 use crate::store::service::writes::purges;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -34,16 +34,16 @@ pub struct PurgeOptions {
     pub keep_seconds: u64,
 }
 
-pub struct Purging {
+pub struct PurgeVerb {
     pub options: PurgeOptions,
     pub guard: OwnerGuard,
 }
 
-impl Verb for Purging {
+impl Verb for PurgeVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::Purge
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Purge
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -58,7 +58,7 @@ impl Verb for Purging {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find(tx, ids).await?;
         handover::check_deletion(tx, &mut planned).await?;
         let (events, progress) = collective_progress(tx, planned.iter()).await?;
@@ -77,7 +77,7 @@ impl Verb for Purging {
                 );
             }
 
-            if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
+            if is_unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
                 let message = format!(
                     "it is {}; only recovered or given-up dead letters can be purged",
                     letter.recovery_status
@@ -98,15 +98,15 @@ impl Verb for Purging {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
         dead_letters::record_before(tx, items).await?;
         let ids = dead_letter_ids(items);
         let (events, progress) =
             collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
         let purged = purges::purge(tx, &ids).await?;
 
-        let outcome = |item: &Planned<ResolvedLetter>| {
+        let outcome = |item: &PlannedItem<ResolvedLetter>| {
             let Some(found) = &item.facts else {
                 return moved(item);
             };
@@ -122,7 +122,7 @@ impl Verb for Purging {
             // The row is locked and finished, so this is the only remaining reason why it was not
             // deleted.
             let message = "its envelope is a JSON null, which `dlq restore` can't restore";
-            Outcome {
+            ItemOutcome {
                 result: ItemResult::Skipped,
                 code: Some("odd-body".to_owned()),
                 ..done(item, message, Value::Null)
@@ -136,16 +136,16 @@ impl Verb for Purging {
 /// Finds the collective events of the dead letters, by dead letter, and reads their progress.
 async fn collective_progress(
     tx: &mut ReadTx<'_>,
-    planned: impl Iterator<Item = &Planned<ResolvedLetter>>,
-) -> Result<(BTreeMap<Uuid, Uuid>, Progress)> {
+    planned: impl Iterator<Item = &PlannedItem<ResolvedLetter>>,
+) -> Result<(BTreeMap<Uuid, Uuid>, CollectiveProgress)> {
     let ids = planned
         .filter_map(|item| Some(&item.facts.as_ref()?.letter))
         .filter(|letter| letter.perspective_name.is_some())
         .map(|letter| letter.dead_letter_id)
         .collect();
-    let events = progress::events_of_letters(tx, ids).await?;
+    let events = progress::events_by_dead_letter(tx, ids).await?;
 
-    let mut progress = Progress::default();
+    let mut progress = CollectiveProgress::default();
     progress.read(tx, events.values().copied()).await?;
     Ok((events, progress))
 }

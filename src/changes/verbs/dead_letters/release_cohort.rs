@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::Author;
+use super::NoteAuthor;
 use crate::base::duration::exact;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
-use crate::domain::replay::earlier::Requeue;
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -27,21 +27,21 @@ pub struct CohortOptions {
     pub stagger_seconds: i32,
 }
 
-pub struct Releasing {
+pub struct ReleaseCohortVerb {
     pub options: CohortOptions,
-    pub handover: Handover,
-    pub author: Author,
+    pub handover: HandoverChecks,
+    pub author: NoteAuthor,
 }
 
-impl Verb for Releasing {
+impl Verb for ReleaseCohortVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::ReleaseCohort
+    fn action(&self) -> ChangeAction {
+        ChangeAction::ReleaseCohort
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.handover.given()
+        self.handover.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -57,7 +57,7 @@ impl Verb for Releasing {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let seconds = u64::try_from(self.options.stagger_seconds).unwrap_or_default();
         let period = exact(Duration::from_secs(seconds));
@@ -80,9 +80,9 @@ impl Verb for Releasing {
         }
 
         let requeue = if self.options.stagger_seconds > 0 {
-            Requeue::AtRandom
+            RequeueTime::AtRandom
         } else {
-            Requeue::AtNextScan
+            RequeueTime::AtNextScan
         };
         self.handover.check(tx, &mut planned, requeue).await?;
         handover::warn_of_consequences(
@@ -94,14 +94,14 @@ impl Verb for Releasing {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<ResolvedLetter>], overrides: &[&'static str]) {
-        if planned.iter().all(|item| item.ready(overrides)) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<ResolvedLetter>], overrides: &[&'static str]) {
+        if planned.iter().all(|item| item.is_ready(overrides)) {
             return;
         }
 
         let message = "the service releases all dead letters held for an error together, and some \
                        of these can't be released";
-        for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
+        for item in planned.iter_mut().filter(|item| item.is_ready(overrides)) {
             item.objections
                 .push(Objection::new("whole-cohort", message));
         }
@@ -114,8 +114,8 @@ impl Verb for Releasing {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let outcomes = dead_letters::release_cohort(tx, items, &self.options, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
         wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;

@@ -7,22 +7,22 @@ use uuid::Uuid;
 use crate::changes::engine::side_effects;
 use crate::changes::verbs::guards::rerun;
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
 use crate::error::Result;
-use crate::store::operator::retention::{self, Pruned};
-use crate::store::service::writes::purges::{self, Purged};
+use crate::store::operator::retention::{self, PruneSummary};
+use crate::store::service::writes::purges::{self, PurgedLetter};
 use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
-pub struct Restoring {
+pub struct RestoreVerb {
     pub purge: Uuid,
 }
 
-impl Verb for Restoring {
-    type Facts = Purged;
+impl Verb for RestoreVerb {
+    type Facts = PurgedLetter;
 
-    fn action(&self) -> Action {
-        Action::Restore
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Restore
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -33,7 +33,11 @@ impl Verb for Restoring {
         json!(self)
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Purged>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<PurgedLetter>>> {
         let mut purged = purges::purged(tx, self.purge, ids).await?;
         let pruned = retention::pruned(tx, self.purge).await?;
 
@@ -44,7 +48,7 @@ impl Verb for Restoring {
                 None => {
                     let message =
                         format!("operation {} did not delete this dead letter", self.purge);
-                    Planned::unknown(id, message)
+                    PlannedItem::unknown(id, message)
                 }
             });
         }
@@ -61,16 +65,16 @@ impl Verb for Restoring {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Purged>)],
-    ) -> Result<Vec<Outcome>> {
-        let purged: Vec<&Purged> = items
+        items: &[(i32, &PlannedItem<PurgedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let purged: Vec<&PurgedLetter> = items
             .iter()
             .filter_map(|(_, item)| item.facts.as_ref())
             .collect();
         let restored = purges::restore(tx, self.purge, &purged).await?;
 
-        let outcome = |item: &Planned<Purged>| {
-            if restored.contains(&item.named) {
+        let outcome = |item: &PlannedItem<PurgedLetter>| {
+            if restored.contains(&item.requested_id) {
                 let after = json!({"status": "restored", "purge": self.purge});
                 done(item, item.effect.clone(), after)
             } else {
@@ -82,7 +86,7 @@ impl Verb for Restoring {
     }
 }
 
-fn plan_item(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
+fn plan_item(purged: PurgedLetter, pruned: Option<PruneSummary>) -> PlannedItem<PurgedLetter> {
     let mut objections = Vec::new();
     if purged.there {
         objections.push(Objection::new(
@@ -115,9 +119,9 @@ fn plan_item(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
         );
     }
 
-    Planned {
-        named: purged.dead_letter_id,
-        target: Some(Target {
+    PlannedItem {
+        requested_id: purged.dead_letter_id,
+        target: Some(ItemTarget {
             source_table: purged.source_table.clone(),
             message_id: purged.message_id,
             dead_letter_id: Some(purged.dead_letter_id),

@@ -3,41 +3,41 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Author, DispositionGuard};
+use super::{DispositionGuard, NoteAuthor};
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::verbs::work_rows::retry::RetryOptions;
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::policy;
-use crate::domain::replay::earlier::Requeue;
+use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::flags::time::Moment;
-use crate::store::operator::bulk::Members;
+use crate::flags::time::FutureTime;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::health::instances;
-use crate::store::service::writes::dispositions::Decision;
-use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::service::writes::dispositions::OperatorDecision;
+use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Retrying {
-    pub at: Moment,
+pub struct RetryByServiceVerb {
+    pub at: FutureTime,
     pub guard: DispositionGuard,
-    pub handover: Handover,
-    pub author: Author,
+    pub handover: HandoverChecks,
+    pub author: NoteAuthor,
 }
 
-impl Verb for Retrying {
+impl Verb for RetryByServiceVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::RetryByService
+    fn action(&self) -> ChangeAction {
+        ChangeAction::RetryByService
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guard.override_flags(), self.handover.given()].concat()
+        [self.guard.override_flags(), self.handover.override_flags()].concat()
     }
 
     fn parameters(&self) -> Value {
@@ -46,7 +46,7 @@ impl Verb for Retrying {
         })
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected
             .one_per_message(false)
             .without(NoOp::closed(self.guard.override_disposition))
@@ -57,17 +57,20 @@ impl Verb for Retrying {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
-        let at = self.at.fix(tx.now())?;
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
+        let at = self.at.resolve(tx.now())?;
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let live_instances = instances::live(tx).await?.len();
 
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            item.objections.extend(dead_letters::given_up(letter));
             item.objections
-                .extend(handover::never_tried(tx.capabilities().recovery(), letter));
+                .extend(dead_letters::object_if_given_up(letter));
+            item.objections.extend(handover::object_if_never_recovered(
+                tx.capabilities().recovery(),
+                letter,
+            ));
 
             let reason = letter.failure_reason;
             item.effect = match at {
@@ -85,7 +88,10 @@ impl Verb for Retrying {
                     "due now, but it will wait until an instance of the service is running"
                         .to_owned()
                 }
-                None => format!("due now; {}", Notified::Everyone(live_instances).phrase()),
+                None => format!(
+                    "due now; {}",
+                    WokenInstances::Everyone(live_instances).phrase()
+                ),
             };
 
             if letter.recovery_status == RecoveryStatus::RECOVERING {
@@ -96,7 +102,7 @@ impl Verb for Retrying {
         }
 
         self.handover
-            .check(tx, &mut planned, Requeue::AtNextScan)
+            .check(tx, &mut planned, RequeueTime::AtNextScan)
             .await?;
         handover::warn_of_consequences(
             tx.capabilities().recovery(),
@@ -109,16 +115,16 @@ impl Verb for Retrying {
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         // Reject a time in the past before waiting for a lock.
-        self.at.fix(tx.now())?;
+        self.at.resolve(tx.now())?;
         dead_letters::lock(tx, ids).await
     }
 
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
-        let decision = Decision::Recover;
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let decision = OperatorDecision::Recover;
         let disposition = Disposition::RETRY_NOW;
         let at = self.at.at();
         let outcomes =

@@ -4,13 +4,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Author, dead_letter_id};
+use super::{NoteAuthor, dead_letter_id};
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::replay::earlier::Requeue;
+use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -22,21 +22,21 @@ pub struct SweepOptions {
     pub generation: String,
 }
 
-pub struct Sweeping {
+pub struct SweepVerb {
     pub options: SweepOptions,
-    pub handover: Handover,
-    pub author: Author,
+    pub handover: HandoverChecks,
+    pub author: NoteAuthor,
 }
 
-impl Verb for Sweeping {
+impl Verb for SweepVerb {
     type Facts = ResolvedLetter;
 
-    fn action(&self) -> Action {
-        Action::Sweep
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Sweep
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.handover.given()
+        self.handover.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -47,7 +47,7 @@ impl Verb for Sweeping {
         &self,
         tx: &mut ReadTx<'_>,
         ids: &[Uuid],
-    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+    ) -> Result<Vec<PlannedItem<ResolvedLetter>>> {
         let mut planned = dead_letters::find_unrecovered(tx, ids).await?;
         let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
         let sweepable = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
@@ -68,7 +68,7 @@ impl Verb for Sweeping {
         }
 
         self.handover
-            .check(tx, &mut planned, Requeue::AtNextScan)
+            .check(tx, &mut planned, RequeueTime::AtNextScan)
             .await?;
         handover::warn_of_consequences(
             tx.capabilities().recovery(),
@@ -86,8 +86,8 @@ impl Verb for Sweeping {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<ResolvedLetter>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ResolvedLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let outcomes =
             dead_letters::sweep(tx, items, &self.options.generation, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
@@ -96,7 +96,7 @@ impl Verb for Sweeping {
     }
 }
 
-impl Sweeping {
+impl SweepVerb {
     /// Why the service's sweep would not take a dead letter.
     fn why_not_swept(&self, letter: &DeadLetter) -> Objection {
         if letter.recovery_status == RecoveryStatus::GIVEN_UP {

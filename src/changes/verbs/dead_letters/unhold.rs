@@ -2,27 +2,27 @@
 
 use uuid::Uuid;
 
-use super::{Author, DispositionGuard};
+use super::{DispositionGuard, NoteAuthor};
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
-use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::guards::handover::{self, HandoverChecks, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
-use crate::domain::dead_letter::{Next, RecoveryRules};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
+use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
-use crate::domain::replay::earlier::Requeue;
+use crate::domain::replay::earlier::RequeueTime;
 use crate::domain::status::Disposition;
 use crate::error::Result;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::writes::dispositions::{self, Decision};
+use crate::store::service::writes::dispositions::{self, OperatorDecision};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Unholding {
+pub struct UnholdVerb {
     pub guard: DispositionGuard,
-    pub handover: Handover,
-    pub author: Author,
+    pub handover: HandoverChecks,
+    pub author: NoteAuthor,
 }
 
 /// A dead letter with its recovery time from before the hold, if that is still in the future.
@@ -31,24 +31,28 @@ pub struct HeldLetter {
     next_at: Option<Instant>,
 }
 
-impl Verb for Unholding {
+impl Verb for UnholdVerb {
     type Facts = HeldLetter;
 
-    fn action(&self) -> Action {
-        Action::Unhold
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Unhold
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guard.override_flags(), self.handover.given()].concat()
+        [self.guard.override_flags(), self.handover.override_flags()].concat()
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected
             .without(NoOp::closed(self.guard.override_disposition))
             .without([NoOp::Requeued, NoOp::NotHeld])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<HeldLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<HeldLetter>>> {
         let now = tx.now();
         let recovery = tx.capabilities().recovery();
         let found = dead_letters::find_unrecovered(tx, ids).await?;
@@ -67,7 +71,7 @@ impl Verb for Unholding {
             });
             if let Some(held) = &item.facts {
                 item.objections
-                    .extend(dead_letters::given_up(&held.found.letter));
+                    .extend(dead_letters::object_if_given_up(&held.found.letter));
                 item.objections.extend(held.object_if_not_held(recovery));
                 item.effect = held.effect();
             }
@@ -75,7 +79,7 @@ impl Verb for Unholding {
         }
 
         self.handover
-            .check(tx, &mut planned, Requeue::AtNextScan)
+            .check(tx, &mut planned, RequeueTime::AtNextScan)
             .await?;
         handover::warn_of_consequences(
             tx.capabilities().recovery(),
@@ -93,12 +97,12 @@ impl Verb for Unholding {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<HeldLetter>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<HeldLetter>)],
+    ) -> Result<Vec<ItemOutcome>> {
         dead_letters::decide(
             tx,
             items,
-            Decision::Recover,
+            OperatorDecision::Recover,
             Disposition::NONE,
             &self.author,
             |facts| facts.next_at,
@@ -110,8 +114,8 @@ impl Verb for Unholding {
 impl HeldLetter {
     fn object_if_not_held(&self, recovery: RecoveryRules) -> Option<Objection> {
         let message = match self.found.letter.next(recovery) {
-            Next::Service(_) => "it is not held; the service will recover it automatically",
-            Next::Interrupted => {
+            NextRecovery::Service(_) => "it is not held; the service will recover it automatically",
+            NextRecovery::Interrupted => {
                 "it is not held; the service started to recover it but did not finish"
             }
             _ => return None,

@@ -3,22 +3,22 @@
 
 use uuid::Uuid;
 
-use crate::domain::change::Planned;
-use crate::domain::saga::Definition;
+use crate::domain::change::PlannedItem;
+use crate::domain::saga::SagaDefinition;
 use crate::error::Result;
 use crate::settings::{FileSetting, Settings, Sourced};
 use crate::store::ReadTx;
-use crate::store::operator::closed_sagas::{self, Sought};
+use crate::store::operator::closed_sagas::{self, SagaLookup};
 use crate::store::service::dead_letters::ResolvedLetter;
 
-pub struct ClosedSagas {
-    definitions: FileSetting<Sourced<Vec<Definition>>>,
+pub struct ClosedSagaGuard {
+    definitions: FileSetting<Sourced<Vec<SagaDefinition>>>,
     library: bool,
     /// `--include-closed-sagas`.
     pub included: bool,
 }
 
-impl ClosedSagas {
+impl ClosedSagaGuard {
     pub fn new(settings: &Settings, included: bool) -> Self {
         Self {
             definitions: settings.sagas.clone(),
@@ -34,7 +34,7 @@ impl ClosedSagas {
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
         tx: &mut ReadTx<'_>,
-        planned: &mut [Planned<F>],
+        planned: &mut [PlannedItem<F>],
     ) -> Result<()> {
         let letters: Vec<(Uuid, Option<Uuid>)> = planned
             .iter()
@@ -49,18 +49,18 @@ impl ClosedSagas {
         }
 
         let definitions = if self.included {
-            self.definitions.shown()
+            self.definitions.or_default()
         } else {
             self.definitions
-                .known("which sagas have ended (their messages must not run again)")?
+                .require("which sagas have ended (their messages must not run again)")?
         };
 
-        let sought = Sought {
+        let sought = SagaLookup {
             configured: &definitions.value,
             library: self.library,
             may_be_unknown: self.included,
         };
-        let sagas = closed_sagas::of_letters(tx, sought, &letters).await?;
+        let sagas = closed_sagas::by_dead_letter(tx, sought, &letters).await?;
 
         for item in planned {
             let Some(found) = &item.facts else { continue };

@@ -9,19 +9,20 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::closed_sagas::ClosedSagas;
+use super::closed_sagas::ClosedSagaGuard;
 use super::rerun;
 use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
-use crate::domain::change::{Objection, Planned};
+use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::recovery_policy::{PolicyStep, next_step, policy};
 use crate::domain::replay::choice::{
-    Candidate, Rivalry, only_by_service, replay_table, rivalry, unrecovered,
+    DeadLetterCandidate, DeadLetterConflict, conflict, is_unrecovered, only_by_service,
+    replay_table,
 };
-use crate::domain::replay::earlier::Requeue;
-use crate::domain::replay::objections::{has_run, not_ours};
-use crate::domain::replay::ownership::Owner;
-use crate::domain::rerun::{Route, refused_row_remains};
+use crate::domain::replay::earlier::RequeueTime;
+use crate::domain::replay::objections::{already_ran, ownership_objection};
+use crate::domain::replay::ownership::DeadLetterOwner;
+use crate::domain::rerun::{RerunRoute, refused_row_remains};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -52,16 +53,16 @@ overrides! {
 }
 
 /// The checks before a handover, with the flags that override them.
-pub struct Handover {
+pub struct HandoverChecks {
     guard: HandoverGuard,
-    sagas: ClosedSagas,
+    sagas: ClosedSagaGuard,
 }
 
-impl Handover {
+impl HandoverChecks {
     pub fn new(guard: HandoverGuard, settings: &Settings) -> Self {
         Self {
             guard,
-            sagas: ClosedSagas::new(settings, guard.include_closed_sagas),
+            sagas: ClosedSagaGuard::new(settings, guard.include_closed_sagas),
         }
     }
 
@@ -69,7 +70,7 @@ impl Handover {
         Self::new(HandoverGuard::recorded(parameters), settings)
     }
 
-    pub fn given(&self) -> Vec<&'static str> {
+    pub fn override_flags(&self) -> Vec<&'static str> {
         self.guard.override_flags()
     }
 
@@ -78,12 +79,17 @@ impl Handover {
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
         tx: &mut ReadTx<'_>,
-        planned: &mut [Planned<F>],
-        requeue: Requeue,
+        planned: &mut [PlannedItem<F>],
+        requeue: RequeueTime,
     ) -> Result<()> {
-        let evidence =
-            rerun::check_dead_letters(tx, planned, Route::Recovery, Some(requeue), open_letter)
-                .await?;
+        let evidence = rerun::check_dead_letters(
+            tx,
+            planned,
+            RerunRoute::Recovery,
+            Some(requeue),
+            open_letter,
+        )
+        .await?;
         object(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
@@ -93,7 +99,7 @@ impl Handover {
 /// once.
 pub async fn object<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<F>],
+    planned: &mut [PlannedItem<F>],
     evidence: &EvidenceById,
 ) -> Result<()> {
     let several_services = tx.capabilities().services.len() > 1;
@@ -112,7 +118,7 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
         let letter = &found.letter;
         let owner = owners.get(&letter.dead_letter_id);
         item.objections
-            .extend(owner.and_then(|candidate| not_ours(candidate, several_services)));
+            .extend(owner.and_then(|candidate| ownership_objection(candidate, several_services)));
 
         match in_work_table.get(&letter.dead_letter_id) {
             Some(RowInWork::Live) => item.objections.push(already_back(letter)),
@@ -124,7 +130,7 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
             .get(&letter.dead_letter_id)
             .is_some_and(|evidence| evidence.completed == Some(false));
         if still_queued.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
-            item.objections.push(has_run(replay_table(letter)));
+            item.objections.push(already_ran(replay_table(letter)));
         }
 
         let rival = owners.values().find_map(|other| runs_from(letter, other));
@@ -141,9 +147,9 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     Ok(())
 }
 
-fn open_letter<F: AsRef<ResolvedLetter>>(item: &Planned<F>) -> Option<Uuid> {
+fn open_letter<F: AsRef<ResolvedLetter>>(item: &PlannedItem<F>) -> Option<Uuid> {
     let letter = &item.facts.as_ref()?.as_ref().letter;
-    unrecovered(letter).then_some(letter.dead_letter_id)
+    is_unrecovered(letter).then_some(letter.dead_letter_id)
 }
 
 fn already_back(letter: &DeadLetter) -> Objection {
@@ -153,10 +159,10 @@ fn already_back(letter: &DeadLetter) -> Objection {
 }
 
 /// Objects if the message can also run from another dead letter, or already has.
-fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
+fn runs_from(letter: &DeadLetter, other: &DeadLetterCandidate) -> Option<Objection> {
     let id = other.letter.dead_letter_id;
-    match rivalry(letter, other)? {
-        Rivalry::Unrecovered => {
+    match conflict(letter, other)? {
+        DeadLetterConflict::Unrecovered => {
             let message = format!(
                 "the message has another dead letter, {id} ({}), and would run twice; give up on \
                  one of them first",
@@ -164,7 +170,7 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
             );
             Some(Objection::new("other-incarnation", message))
         }
-        Rivalry::RecoveredSince => {
+        DeadLetterConflict::RecoveredSince => {
             let message = format!(
                 "the message was recovered from a newer dead letter, {id}, and would run twice"
             );
@@ -178,18 +184,18 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
 fn newer_in_batch(
     letter: &DeadLetter,
     batch: &[Uuid],
-    owners: &BTreeMap<Uuid, Candidate>,
+    owners: &BTreeMap<Uuid, DeadLetterCandidate>,
 ) -> Option<Objection> {
     let is_newer = |other: &&DeadLetter| {
         let same_work =
             other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
         let died_later = other.chronological_key() > letter.chronological_key();
-        same_work && unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
+        same_work && is_unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
     };
 
     let newer = owners
         .values()
-        .filter(|other| other.owner != Owner::Foreign)
+        .filter(|other| other.owner != DeadLetterOwner::Foreign)
         .map(|other| &*other.letter)
         .find(is_newer)?
         .dead_letter_id;
@@ -222,7 +228,7 @@ pub enum RecoveryAttempts {
 /// Warns about what the service's recovery will do and what it loses.
 pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
     rules: RecoveryRules,
-    planned: &mut [Planned<F>],
+    planned: &mut [PlannedItem<F>],
     attempts: RecoveryAttempts,
 ) {
     for item in planned {
@@ -245,7 +251,7 @@ pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
 /// from running twice.
 pub async fn check_deletion(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<ResolvedLetter>],
+    planned: &mut [PlannedItem<ResolvedLetter>],
 ) -> Result<()> {
     let several_services = tx.capabilities().services.len() > 1;
     let (owners, _) = owners(tx, planned).await?;
@@ -257,11 +263,11 @@ pub async fn check_deletion(
         };
 
         item.objections
-            .extend(not_ours(candidate, several_services));
+            .extend(ownership_objection(candidate, several_services));
 
         let dependent = owners.values().find(|other| {
-            unrecovered(&other.letter)
-                && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
+            is_unrecovered(&other.letter)
+                && conflict(&other.letter, candidate) == Some(DeadLetterConflict::RecoveredSince)
         });
         if let Some(other) = dependent {
             let message = format!(
@@ -279,14 +285,17 @@ pub async fn check_deletion(
 
 /// Warns about dead letters that may belong to another service, for decisions that hand nothing
 /// over.
-pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+pub async fn warn_about_ownership(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [PlannedItem<ResolvedLetter>],
+) -> Result<()> {
     let several_services = tx.capabilities().services.len() > 1;
     let (owners, _) = owners(tx, planned).await?;
 
     for item in planned {
         if let Some(found) = &item.facts
             && let Some(candidate) = owners.get(&found.letter.dead_letter_id)
-            && let Some(objection) = not_ours(candidate, several_services)
+            && let Some(objection) = ownership_objection(candidate, several_services)
         {
             item.warnings.push(objection.message);
         }
@@ -294,7 +303,9 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
     Ok(())
 }
 
-fn letters<F: AsRef<ResolvedLetter>>(planned: &[Planned<F>]) -> impl Iterator<Item = &DeadLetter> {
+fn letters<F: AsRef<ResolvedLetter>>(
+    planned: &[PlannedItem<F>],
+) -> impl Iterator<Item = &DeadLetter> {
     planned
         .iter()
         .filter_map(|item| item.facts.as_ref())
@@ -305,8 +316,8 @@ fn letters<F: AsRef<ResolvedLetter>>(planned: &[Planned<F>]) -> impl Iterator<It
 /// returned separately.
 async fn owners<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
-    planned: &[Planned<F>],
-) -> Result<(BTreeMap<Uuid, Candidate>, Vec<UnreadableLetter>)> {
+    planned: &[PlannedItem<F>],
+) -> Result<(BTreeMap<Uuid, DeadLetterCandidate>, Vec<UnreadableLetter>)> {
     let ids: Vec<Uuid> = letters(planned)
         .map(|letter| letter.dead_letter_id)
         .collect();
@@ -415,7 +426,7 @@ fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
 }
 
 /// Objects if only the service can requeue the message, and its policy never does.
-pub fn never_tried(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
+pub fn object_if_never_recovered(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
     let reason = letter.failure_reason;
     if only_by_service(rules, letter) && policy(reason).max_attempts == 0 {
         let message = format!(

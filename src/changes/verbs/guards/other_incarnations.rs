@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use crate::domain::change::Planned;
+use crate::domain::change::PlannedItem;
 use crate::domain::replay::choice::replay_table;
 use crate::error::Result;
 use crate::store::ReadTx;
@@ -12,7 +12,7 @@ use crate::store::service::dead_letters::{self, ResolvedLetter};
 
 /// Warns if the service will bring a message back from another dead letter, whatever is decided
 /// about this one.
-pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<ResolvedLetter>]) -> Result<()> {
     let letters = || {
         planned
             .iter()
@@ -36,7 +36,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
             let comes_back = other.source_id == letter.source_id
                 && !decided.contains(&other.dead_letter_id)
                 && replay_table(other) == replay_table(letter)
-                && other.next(recovery).comes_back();
+                && other.next(recovery).may_be_recovered();
             if comes_back {
                 item.warnings.push(format!(
                     "the service {} requeue the message from its other dead letter {}",

@@ -4,10 +4,10 @@
 use uuid::Uuid;
 
 use crate::changes::verbs::replay::StreamOrder;
-use crate::domain::change::Planned;
-use crate::domain::replay::earlier::{Batch, Requeue};
+use crate::domain::change::PlannedItem;
+use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
 use crate::domain::replay::order::LaterRan;
-use crate::domain::rerun::{Purge, Route, objections, out_of_order, purged};
+use crate::domain::rerun::{RerunRoute, StreamPurge, objections, out_of_order, purged};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -32,10 +32,10 @@ overrides! {
 /// only causes a warning.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<F>],
-    route: Route,
-    requeue: Option<Requeue>,
-    letter: impl Fn(&Planned<F>) -> Option<Uuid>,
+    planned: &mut [PlannedItem<F>],
+    route: RerunRoute,
+    requeue: Option<RequeueTime>,
+    letter: impl Fn(&PlannedItem<F>) -> Option<Uuid>,
 ) -> Result<EvidenceById> {
     let letters: Vec<Uuid> = planned.iter().filter_map(&letter).collect();
     if letters.is_empty() {
@@ -43,11 +43,11 @@ pub async fn check_dead_letters<F>(
     }
 
     let order = StreamOrder::read(tx, &letters).await?;
-    let batch: Batch = letters
+    let batch: RequeueBatch = letters
         .iter()
-        .map(|&letter| (letter, requeue.unwrap_or(Requeue::Now)))
+        .map(|&letter| (letter, requeue.unwrap_or(RequeueTime::Now)))
         .collect();
-    let evidence = rerun::of_dead_letters(tx, letters).await?;
+    let evidence = rerun::for_dead_letters(tx, letters).await?;
 
     for item in planned {
         let Some(letter) = letter(item) else { continue };
@@ -72,11 +72,11 @@ pub async fn check_dead_letters<F>(
             ));
         }
 
-        if route == Route::InPlace && requeue.is_some() {
+        if route == RerunRoute::InPlace && requeue.is_some() {
             item.objections.extend(order.earlier_requeued(letter));
         }
 
-        if later == LaterRan::Unknown && route == Route::InPlace {
+        if later == LaterRan::Unknown && route == RerunRoute::InPlace {
             item.warnings.push(format!(
                 "can't tell whether newer messages in its stream have already run: {why}"
             ));
@@ -92,32 +92,34 @@ pub async fn check_dead_letters<F>(
 /// prevent nothing.
 pub async fn check_work_rows<F>(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<F>],
+    planned: &mut [PlannedItem<F>],
     row: impl Fn(&F) -> Option<(WorkTable, Uuid)>,
 ) -> Result<()> {
-    let row = |item: &Planned<F>| item.facts.as_ref().and_then(&row);
+    let row = |item: &PlannedItem<F>| item.facts.as_ref().and_then(&row);
     let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row).collect();
-    let evidence = rerun::of_work_rows(tx, &rows).await?;
+    let evidence = rerun::for_work_rows(tx, &rows).await?;
 
     for item in planned {
         if let Some((_, id)) = row(item)
             && let Some(evidence) = evidence.get(&id)
         {
-            item.objections.extend(objections(evidence, Route::InPlace));
+            item.objections
+                .extend(objections(evidence, RerunRoute::InPlace));
         }
     }
     Ok(())
 }
 
 /// Refuses the items of purged streams, for changes that would store a copy of their messages.
-pub async fn refuse_purged<F>(tx: &mut ReadTx<'_>, planned: &mut [Planned<F>]) -> Result<()> {
-    let stream = |item: &Planned<F>| item.target.as_ref()?.stream_id;
+pub async fn refuse_purged<F>(tx: &mut ReadTx<'_>, planned: &mut [PlannedItem<F>]) -> Result<()> {
+    let stream = |item: &PlannedItem<F>| item.target.as_ref()?.stream_id;
     let purged_at = rerun::purged(tx, planned.iter().filter_map(stream).collect()).await?;
     for item in planned {
         if let Some(stream_id) = stream(item)
             && let Some(&at) = purged_at.get(&stream_id)
         {
-            item.objections.insert(0, purged(Purge { stream_id, at }));
+            item.objections
+                .insert(0, purged(StreamPurge { stream_id, at }));
         }
     }
     Ok(())

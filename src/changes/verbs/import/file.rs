@@ -20,11 +20,11 @@ use crate::base::text::abbreviate;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::limits::{MESSAGE_BYTES, exceeded};
-use crate::input::records::{Records, unreadable};
+use crate::input::records::{RecordReader, unreadable};
 use crate::input::times;
-use crate::input::unicode::{Encoding, utf8};
-use crate::output::terminal::{Console, Progress};
-use crate::store::service::dead_letters::copies::ColumnName;
+use crate::input::unicode::{Encoding, utf8_reader};
+use crate::output::terminal::{Console, ProgressIndicator};
+use crate::store::service::dead_letters::copies::DeadLetterColumn;
 
 const BUFFER_BYTES: usize = 256 * 1024;
 /// The scan yields this often, so that Ctrl-C is noticed.
@@ -53,7 +53,7 @@ pub(super) struct LineError {
 }
 
 impl LineError {
-    pub(super) fn with(column: &str, why: impl Into<String>) -> Self {
+    pub(super) fn in_column(column: &str, why: impl Into<String>) -> Self {
         Self {
             column: Some(column.to_owned()),
             why: why.into(),
@@ -139,9 +139,9 @@ fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
     (&file).take(4).read_to_end(&mut head).map_err(failure)?;
     file.rewind().map_err(failure)?;
 
-    match Encoding::of(&head) {
+    match Encoding::detect(&head) {
         Ok(Encoding::Utf8) => Ok(file),
-        _ => utf8(file)
+        _ => utf8_reader(file)
             .and_then(|mut text| temporary_copy(&mut text))
             .map_err(failure),
     }
@@ -224,10 +224,10 @@ impl LineIndex {
     /// Reads all records. `csv_columns` is set if the file is CSV.
     async fn build<R: BufRead>(
         name: &str,
-        records: &mut Records<R>,
+        records: &mut RecordReader<R>,
         csv_columns: Option<&CsvColumns>,
-        table_columns: &[ColumnName],
-        progress: &Progress,
+        table_columns: &[DeadLetterColumn],
+        progress: &ProgressIndicator,
     ) -> Result<Self> {
         let mut index = Self::default();
         let mut yielded_at = 0;
@@ -271,10 +271,10 @@ impl LineIndex {
 /// Reads the heading if the file is CSV. Returns `None` for ndjson.
 fn read_csv_columns<R: BufRead>(
     name: &str,
-    records: &mut Records<R>,
-    table_columns: &[ColumnName],
+    records: &mut RecordReader<R>,
+    table_columns: &[DeadLetterColumn],
 ) -> Result<Option<CsvColumns>> {
-    match records.first_sign()? {
+    match records.peek_non_whitespace()? {
         Some(b'{') | None => Ok(None),
         Some(b'[') => {
             let message = format!("{name} is a JSON array, but import expects one object per line");
@@ -286,7 +286,7 @@ fn read_csv_columns<R: BufRead>(
 
 /// Returns the current record as a line of ndjson, or `None` if it is an empty CSV record.
 fn record_as_json<'r, R: BufRead>(
-    records: &'r Records<R>,
+    records: &'r RecordReader<R>,
     csv_columns: Option<&CsvColumns>,
 ) -> Result<Option<Cow<'r, str>>, LineError> {
     Ok(match csv_columns {
@@ -303,8 +303,8 @@ impl ImportFile {
     pub(super) async fn scan(
         name: &str,
         file: File,
-        table_columns: Vec<ColumnName>,
-        progress: &Progress,
+        table_columns: Vec<DeadLetterColumn>,
+        progress: &ProgressIndicator,
     ) -> Result<(Self, Vec<Uuid>)> {
         let name = display_name(name);
         let mut hasher = Sha256::new();
@@ -313,7 +313,7 @@ impl ImportFile {
             hasher: &mut hasher,
         };
         let reader = BufReader::with_capacity(BUFFER_BYTES, source);
-        let mut records = Records::new(name, reader, MESSAGE_BYTES)?;
+        let mut records = RecordReader::new(name, reader, MESSAGE_BYTES)?;
 
         let columns = read_csv_columns(name, &mut records, &table_columns)?;
         let LineIndex {
@@ -392,7 +392,7 @@ impl ImportFile {
     }
 
     /// Splits the ids into batches whose lines fit in memory together.
-    pub(super) fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
+    pub(super) fn batches<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
         let mut batches = Vec::new();
         let mut from = 0;
         let mut bytes = 0;
@@ -433,7 +433,10 @@ fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
 ///
 /// The outer error is an unknown column or a missing required one. The inner error affects only
 /// this line.
-fn validate_line(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
+fn validate_line(
+    line: &str,
+    columns: &[DeadLetterColumn],
+) -> Result<Result<Uuid, LineError>, String> {
     let fields: BTreeMap<String, &RawValue> = match serde_json::from_str(line) {
         Ok(fields) => fields,
         Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),
@@ -461,17 +464,17 @@ fn validate_line(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, Line
 
         if value == "null" {
             if column.required {
-                return Ok(Err(LineError::with(&column.name, "must not be null")));
+                return Ok(Err(LineError::in_column(&column.name, "must not be null")));
             }
         } else if column.is_time {
             let time: String = serde_json::from_str(value).unwrap_or_else(|_| value.to_owned());
             if let Err(why) = times::check(&time) {
-                return Ok(Err(LineError::with(&column.name, why)));
+                return Ok(Err(LineError::in_column(&column.name, why)));
             }
         }
     }
 
     let id = fields.get("dead_letter_id").map_or("", |id| id.get());
     Ok(serde_json::from_str(id)
-        .map_err(|_| LineError::with("dead_letter_id", format!("{id} is not a valid id"))))
+        .map_err(|_| LineError::in_column("dead_letter_id", format!("{id} is not a valid id"))))
 }

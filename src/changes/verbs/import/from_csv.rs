@@ -9,26 +9,26 @@ use serde_json::value::RawValue;
 
 use super::file::LineError;
 use crate::error::Result;
-use crate::input::records::{self, Records};
-use crate::input::table::{Heading, same_name};
-use crate::store::service::dead_letters::copies::ColumnName;
+use crate::input::records::{self, RecordReader};
+use crate::input::table::{TableHeader, same_name};
+use crate::store::service::dead_letters::copies::DeadLetterColumn;
 
 /// The columns of a file, matched to those of wh_dead_letters.
 #[derive(Debug)]
 pub(super) struct CsvColumns {
-    heading: Heading,
+    heading: TableHeader,
     /// In file order. A column that the table lacks keeps the name from the file.
-    columns: Vec<ColumnName>,
+    columns: Vec<DeadLetterColumn>,
 }
 
 impl CsvColumns {
     /// Reads up to the heading, and fails if there is none. The columns are validated later, for
     /// each dead letter.
     pub(super) fn find<R: BufRead>(
-        records: &mut Records<R>,
-        table_columns: &[ColumnName],
+        records: &mut RecordReader<R>,
+        table_columns: &[DeadLetterColumn],
     ) -> Result<Self> {
-        let heading = Heading::find(records, &["dead_letter_id"]).map_err(|error| {
+        let heading = TableHeader::find(records, &["dead_letter_id"]).map_err(|error| {
             error.hint("import expects the ndjson or csv output of `dlq export`")
         })?;
 
@@ -37,9 +37,9 @@ impl CsvColumns {
             let in_table = table_columns
                 .iter()
                 .find(|column| same_name(&column.name, name));
-            columns.push(in_table.cloned().unwrap_or_else(|| ColumnName {
+            columns.push(in_table.cloned().unwrap_or_else(|| DeadLetterColumn {
                 name: name.clone(),
-                ..ColumnName::default()
+                ..DeadLetterColumn::default()
             }));
         }
 
@@ -55,9 +55,12 @@ impl CsvColumns {
         let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
         for (column, field) in self.columns.iter().zip(fields) {
             let value = RawValue::from_string(self.value(column, field))
-                .map_err(|_| LineError::with(&column.name, "invalid JSON"))?;
+                .map_err(|_| LineError::in_column(&column.name, "invalid JSON"))?;
             if line.insert(&column.name, value).is_some() {
-                return Err(LineError::with(&column.name, "appears twice in the header"));
+                return Err(LineError::in_column(
+                    &column.name,
+                    "appears twice in the header",
+                ));
             }
         }
 
@@ -70,7 +73,7 @@ impl CsvColumns {
     ///
     /// Quotes normally distinguish an empty string from NULL. Where they do not, the column
     /// decides: only text can be empty, and a required column cannot be NULL.
-    fn value(&self, column: &ColumnName, field: Option<String>) -> String {
+    fn value(&self, column: &DeadLetterColumn, field: Option<String>) -> String {
         let empty_is_a_value = column.is_text && !self.heading.is_quoted();
         match field.filter(|text| !text.is_empty() || empty_is_a_value) {
             Some(text) if column.is_json => text,

@@ -12,18 +12,18 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use self::file::ImportFile;
-use super::dead_letters::Author;
+use super::dead_letters::NoteAuthor;
 use super::guards::rerun::{self, RerunGuard};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
-use crate::domain::rerun::{Route, objections};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemTarget, Objection, PlannedItem};
+use crate::domain::rerun::{RerunRoute, objections};
 use crate::domain::tables::{SourceTable, table_name};
 use crate::error::{Error, Result};
 use crate::flags::recorded;
 use crate::invocation::suggest::command;
 use crate::session::context::Context;
-use crate::store::service::dead_letters::copies::{self, Arrival};
-use crate::store::service::messages::rerun::of_exported;
+use crate::store::service::dead_letters::copies::{self, ImportCandidate};
+use crate::store::service::messages::rerun::for_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -44,9 +44,9 @@ pub async fn scan(
 ///
 /// Fails if the file is missing or has changed. An import from standard input needs the same input
 /// again.
-pub async fn importing(
+pub async fn from_plan(
     parameters: &Value,
-    author: Author,
+    author: NoteAuthor,
     context: &mut Context<'_>,
 ) -> Result<impl Verb + use<>> {
     let ImportOptions {
@@ -79,7 +79,7 @@ pub async fn importing(
         )));
     }
 
-    Ok(Importing {
+    Ok(ImportVerb {
         lines,
         name,
         as_they_were,
@@ -96,21 +96,21 @@ struct ImportOptions {
     content: String,
 }
 
-pub struct Importing {
+pub struct ImportVerb {
     pub lines: ImportFile,
     pub name: String,
     pub as_they_were: bool,
     pub rerun: RerunGuard,
-    pub author: Author,
+    pub author: NoteAuthor,
 }
 
-impl Importing {
+impl ImportVerb {
     /// Checks the dead letters that the service would recover by itself. Those of purged streams
     /// are never imported.
     async fn check_rerun(
         &self,
         tx: &mut ReadTx<'_>,
-        planned: &mut [Planned<Arrival>],
+        planned: &mut [PlannedItem<ImportCandidate>],
     ) -> Result<()> {
         rerun::refuse_purged(tx, planned).await?;
         if !self.as_they_were {
@@ -121,29 +121,33 @@ impl Importing {
             .iter()
             .filter(|item| item.objections.is_empty())
             .filter(|item| item.facts.as_ref().is_some_and(|arrival| arrival.due))
-            .map(|item| item.named)
+            .map(|item| item.requested_id)
             .collect();
         if ids.is_empty() {
             return Ok(());
         }
 
-        let evidence = of_exported(tx, self.lines.lines(&ids)?).await?;
+        let evidence = for_exported(tx, self.lines.lines(&ids)?).await?;
         for item in planned {
-            if let Some(evidence) = evidence.get(&item.named) {
+            if let Some(evidence) = evidence.get(&item.requested_id) {
                 item.objections
-                    .extend(objections(evidence, Route::Recovery));
+                    .extend(objections(evidence, RerunRoute::Recovery));
             }
         }
 
         Ok(())
     }
 
-    fn judge(&self, id: Uuid, arrival: std::result::Result<Arrival, String>) -> Planned<Arrival> {
+    fn judge(
+        &self,
+        id: Uuid,
+        arrival: std::result::Result<ImportCandidate, String>,
+    ) -> PlannedItem<ImportCandidate> {
         let arrival = match arrival {
             Ok(arrival) => arrival,
             Err(why) => {
                 let mut item =
-                    Planned::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
+                    PlannedItem::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
                 for objection in &mut item.objections {
                     objection.code = "malformed";
                 }
@@ -179,9 +183,9 @@ impl Importing {
             "added and held"
         };
 
-        Planned {
-            named: id,
-            target: Some(Target {
+        PlannedItem {
+            requested_id: id,
+            target: Some(ItemTarget {
                 source_table: table_name(&arrival.source_table),
                 message_id: arrival.source_id,
                 dead_letter_id: Some(arrival.dead_letter_id),
@@ -195,11 +199,11 @@ impl Importing {
     }
 }
 
-impl Verb for Importing {
-    type Facts = Arrival;
+impl Verb for ImportVerb {
+    type Facts = ImportCandidate;
 
-    fn action(&self) -> Action {
-        Action::Import
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Import
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -214,10 +218,14 @@ impl Verb for Importing {
         })
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Arrival>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<ImportCandidate>>> {
         let mut planned = Vec::with_capacity(ids.len());
-        for batch in self.lines.portions(ids) {
-            let arrivals = copies::arrivals(tx, &self.lines.lines(batch)?).await?;
+        for batch in self.lines.batches(ids) {
+            let arrivals = copies::import_candidates(tx, &self.lines.lines(batch)?).await?;
             let mut items: Vec<_> = batch
                 .iter()
                 .zip(arrivals)
@@ -237,15 +245,15 @@ impl Verb for Importing {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Arrival>)],
-    ) -> Result<Vec<Outcome>> {
-        let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
+        items: &[(i32, &PlannedItem<ImportCandidate>)],
+    ) -> Result<Vec<ItemOutcome>> {
+        let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.requested_id).collect();
         let mut imported = BTreeMap::new();
-        for batch in self.lines.portions(&ids) {
+        for batch in self.lines.batches(&ids) {
             let lines = self.lines.lines(batch)?;
-            let arrivals: Vec<&Arrival> = items
+            let arrivals: Vec<&ImportCandidate> = items
                 .iter()
-                .filter(|(_, item)| batch.contains(&item.named))
+                .filter(|(_, item)| batch.contains(&item.requested_id))
                 .filter_map(|(_, item)| item.facts.as_ref())
                 .collect();
             let hold = !self.as_they_were;
@@ -253,14 +261,14 @@ impl Verb for Importing {
             imported.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
         }
 
-        let outcome = |item: &Planned<Arrival>| {
-            if let Some(after) = imported.get(&item.named) {
+        let outcome = |item: &PlannedItem<ImportCandidate>| {
+            if let Some(after) = imported.get(&item.requested_id) {
                 return done(item, item.effect.clone(), after.clone());
             }
 
             let message =
                 "another session added it first, or the broker message already has a dead letter";
-            Outcome {
+            ItemOutcome {
                 code: Some("already-there".to_owned()),
                 message: message.to_owned(),
                 ..moved(item)

@@ -10,7 +10,7 @@ use super::file::{BadLines, ImportFile, LineError};
 use crate::error::Result;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letters::copies::{arrivals, fits};
+use crate::store::service::dead_letters::copies::{fits, import_candidates};
 
 /// A batch with a bad value is checked again line by line, so batches are small.
 const BATCH_LINES: usize = 500;
@@ -26,10 +26,10 @@ pub async fn check_values(
         .console
         .progress("checking dead letters", Some(ids.len() as u64));
 
-    for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.portions(ids)) {
+    for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.batches(ids)) {
         let lines = file.lines(batch)?;
         let check = async |tx: &mut ReadTx<'_>| {
-            let arrivals = arrivals(tx, &lines).await?;
+            let arrivals = import_candidates(tx, &lines).await?;
             let mut bad = BadLines::default();
             for ((id, line), arrival) in batch.iter().zip(&lines).zip(arrivals) {
                 let Err(why) = arrival else { continue };
@@ -56,7 +56,7 @@ async fn bad_column(tx: &mut ReadTx<'_>, line: &str) -> Result<Option<LineError>
         let alone = format!("{{{}: {value}}}", serde_json::Value::from(column.as_str()));
         if !fits(tx, alone).await? {
             let why = format!("{value} is not a valid value for this column");
-            return Ok(Some(LineError::with(&column, why)));
+            return Ok(Some(LineError::in_column(&column, why)));
         }
     }
     Ok(None)

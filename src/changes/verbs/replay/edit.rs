@@ -3,26 +3,26 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::options::Options;
-use super::plan::Item;
-use super::verb::{Replaying, replayed};
+use super::options::ReplayOptions;
+use super::plan::ReplayItem;
+use super::verb::{ReplayVerb, replayed};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::replay::facts::Body;
+use crate::domain::replay::facts::DeadLetterBody;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::error::{Error, Result};
 use crate::store::operator::images;
-use crate::store::service::writes::dispositions::{self, Decision, Entry};
+use crate::store::service::writes::dispositions::{self, OperatorDecision, OperatorNote};
 use crate::store::service::writes::edits::{self, EditOutcome};
 use crate::store::service::writes::{replay, result_check, wakeups};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Editing {
-    pub replay: Replaying,
-    pub options: Options,
-    pub edit: edits::Edit,
+pub struct EditVerb {
+    pub replay: ReplayVerb,
+    pub options: ReplayOptions,
+    pub edit: edits::BodyEdit,
     /// The JSON paths that differ.
     pub changed: Vec<String>,
     pub actor: String,
@@ -30,11 +30,11 @@ pub struct Editing {
     pub note: String,
 }
 
-impl Verb for Editing {
-    type Facts = Item;
+impl Verb for EditVerb {
+    type Facts = ReplayItem;
 
-    fn action(&self) -> Action {
-        Action::Edit
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Edit
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -47,7 +47,11 @@ impl Verb for Editing {
         parameters
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let mut planned = self.replay.plan(tx, ids).await?;
         object_to_uneditable(&mut planned, tx.capabilities().recovery());
         for item in &mut planned {
@@ -78,7 +82,7 @@ impl Verb for Editing {
         Ok(planned)
     }
 
-    fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
+    fn rows(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
         self.replay.rows(item)
     }
 
@@ -90,8 +94,8 @@ impl Verb for Editing {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Item>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ReplayItem>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let mut outcomes = Vec::with_capacity(items.len());
         for (ordinal, item) in items {
             outcomes.push(self.send(tx, *ordinal, item).await?);
@@ -100,14 +104,14 @@ impl Verb for Editing {
     }
 }
 
-impl Editing {
+impl EditVerb {
     /// Inserts the edited message, gives up its dead letters, and wakes the workers.
     async fn send(
         &self,
         tx: &mut AuditedTx<'_>,
         ordinal: i32,
-        planned: &Planned<Item>,
-    ) -> Result<Outcome> {
+        planned: &PlannedItem<ReplayItem>,
+    ) -> Result<ItemOutcome> {
         let Some(item) = &planned.facts else {
             return Ok(moved(planned));
         };
@@ -122,7 +126,7 @@ impl Editing {
             letter.dead_letter_id,
             table_name(&letter.source_table),
         );
-        images::of_dead_letters(tx, &[image]).await?;
+        images::save_dead_letters(tx, &[image]).await?;
 
         let restore_priority = self.options.restore_priority;
         match edits::send(tx, table, &replayed(item), &self.edit, restore_priority).await? {
@@ -164,14 +168,19 @@ impl Editing {
         ordinal: i32,
         letter: &DeadLetter,
     ) -> Result<Value> {
-        let entry = Entry {
+        let entry = OperatorNote {
             actor: &self.actor,
             text: &self.note,
         };
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        let given_up =
-            dispositions::decide(tx, Decision::GiveUp, &[(letter, None)], disposition, entry)
-                .await?;
+        let given_up = dispositions::decide(
+            tx,
+            OperatorDecision::GiveUp,
+            &[(letter, None)],
+            disposition,
+            entry,
+        )
+        .await?;
         let Some(written) = given_up.get(&letter.dead_letter_id) else {
             return Err(Error::bug(
                 "could not mark the edited message's dead letter as given up",
@@ -187,7 +196,7 @@ impl Editing {
 
 /// Objects to messages without a body of their own, and to stored events, of which the service
 /// would keep both versions.
-pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRules) {
+pub fn object_to_uneditable(planned: &mut [PlannedItem<ReplayItem>], recovery: RecoveryRules) {
     for item in planned {
         let Some(replay) = &item.facts else { continue };
         if replay.facts.table == Some(WorkTable::Perspective) {
@@ -198,7 +207,7 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
                            accept an edited body";
             item.objections
                 .push(Objection::new("service-only", message));
-        } else if replay.facts.details.body == Body::InEventStore {
+        } else if replay.facts.details.body == DeadLetterBody::InEventStore {
             let message = "its body exists only in the event store, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && replay.facts.details.event.is_some() {

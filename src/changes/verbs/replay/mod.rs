@@ -9,8 +9,8 @@ mod sagas;
 mod unknown_ids;
 mod verb;
 
-pub use edit::{Editing, object_to_uneditable};
-pub use options::Options;
+pub use edit::{EditVerb, object_to_uneditable};
+pub use options::ReplayOptions;
 pub use order::StreamOrder;
-pub use prediction::{Outlook, outlooks};
-pub use verb::{Replaying, replaying};
+pub use prediction::{ReplayOutlook, outlooks};
+pub use verb::{ReplayVerb, from_plan};

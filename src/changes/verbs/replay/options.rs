@@ -15,7 +15,7 @@ const MAX_INCARNATIONS: u32 = 2;
 overrides! {
     // Flags that override objections to a replay.
     #[command(next_help_heading = "Replay")]
-    pub struct Overrides {
+    pub struct ReplayOverrides {
         /// Give up older dead letters of the same message, from which the service could run it
         /// again
         supersede_older = "supersede-older",
@@ -39,7 +39,7 @@ overrides! {
 
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
 #[command(next_help_heading = "Replay")]
-pub struct Options {
+pub struct ReplayOptions {
     /// The filter's `--table`, which picks one dead letter if a message has dead letters from
     /// several tables.
     #[arg(skip)]
@@ -51,7 +51,7 @@ pub struct Options {
     pub skip_held: bool,
     #[command(flatten)]
     #[serde(skip)]
-    pub overrides: Overrides,
+    pub overrides: ReplayOverrides,
     /// Require --again for messages that have failed this many times with the same error
     #[arg(
         long,
@@ -74,12 +74,12 @@ pub struct Options {
     pub reset_observations: bool,
 }
 
-impl Default for Options {
+impl Default for ReplayOptions {
     fn default() -> Self {
         Self {
             table: None,
             skip_held: false,
-            overrides: Overrides::default(),
+            overrides: ReplayOverrides::default(),
             max_incarnations: MAX_INCARNATIONS,
             at_tail: false,
             restore_priority: false,
@@ -88,12 +88,12 @@ impl Default for Options {
     }
 }
 
-impl Options {
+impl ReplayOptions {
     /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are
     /// ignored.
     pub fn recorded(parameters: &Value) -> Result<Self> {
         Ok(Self {
-            overrides: Overrides::recorded(parameters),
+            overrides: ReplayOverrides::recorded(parameters),
             ..recorded::options(parameters)?
         })
     }

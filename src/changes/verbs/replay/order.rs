@@ -9,11 +9,11 @@ use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
-use crate::domain::replay::earlier::{Batch, DeadLetterQueues, StreamLetter};
-use crate::domain::replay::facts::{Details, Habits};
-use crate::domain::replay::order::{LaterMessages, LaterRan, ran};
-use crate::domain::replay::ownership::Owner;
-use crate::domain::replay::placement::{FormerPlace, Neighbours};
+use crate::domain::replay::earlier::{DeadLetterQueues, RequeueBatch, StreamLetter};
+use crate::domain::replay::facts::{ReplayDetails, TypicalColumns};
+use crate::domain::replay::order::{LaterMessages, LaterRan, later_ran};
+use crate::domain::replay::ownership::DeadLetterOwner;
+use crate::domain::replay::placement::{FormerPlace, WaitingNeighbours};
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -25,12 +25,12 @@ use crate::store::service::dead_letters::{replay_facts, replay_order};
 /// The earlier and later messages in the streams of some dead letters.
 pub struct StreamOrder {
     queues: DeadLetterQueues,
-    neighbours: BTreeMap<Uuid, Neighbours>,
+    neighbours: BTreeMap<Uuid, WaitingNeighbours>,
     former_places: BTreeMap<Uuid, FormerPlace>,
     later: BTreeMap<Uuid, LaterMessages>,
     later_ran: BTreeMap<Uuid, (LaterRan, String)>,
     /// What is usual for the types of the received messages that the event store doesn't have.
-    habits: BTreeMap<String, Habits>,
+    habits: BTreeMap<String, TypicalColumns>,
 }
 
 impl StreamOrder {
@@ -38,9 +38,9 @@ impl StreamOrder {
         let found = replay_owners::find(tx, letters).await?;
         let ids: BTreeSet<&Uuid> = letters.iter().collect();
         let requested = letters_among(&found, |id| ids.contains(id));
-        let mut queries = vec![replay_facts::ask_details(tx, &found, letters)];
-        queries.extend(replay_order::ask_stream_letters(tx, &requested));
-        tx.foresee(queries).await;
+        let mut queries = vec![replay_facts::details_query(tx, &found, letters)];
+        queries.extend(replay_order::stream_letters_query(tx, &requested));
+        tx.prefetch(queries).await;
 
         let (details, _) = replay_facts::details(tx, &found, letters).await?;
         Self::read_with(tx, &found, &details).await
@@ -50,7 +50,7 @@ impl StreamOrder {
     pub(super) async fn read_with(
         tx: &mut ReadTx<'_>,
         found: &ReplayCandidates,
-        details: &BTreeMap<Uuid, Details>,
+        details: &BTreeMap<Uuid, ReplayDetails>,
     ) -> Result<Self> {
         let letters = letters_among(found, |id| details.contains_key(id));
         let ids: Vec<Uuid> = details.keys().copied().collect();
@@ -73,15 +73,16 @@ impl StreamOrder {
         let later_events = replay_order::later_events(tx, arrivals).await?;
 
         let mut later = BTreeMap::new();
-        let mut later_ran = BTreeMap::new();
+        let mut later_ran_by_letter = BTreeMap::new();
         for letter in letters {
             let id = letter.dead_letter_id;
             let messages = LaterMessages {
                 events: later_events.get(&id).copied(),
-                ..surroundings.later_of(id, &details[&id])
+                ..surroundings.later_messages(id, &details[&id])
             };
             if let Some(table) = replay_table(letter) {
-                later_ran.insert(id, ran(table, letter.stream().is_some(), &messages));
+                later_ran_by_letter
+                    .insert(id, later_ran(table, letter.stream().is_some(), &messages));
             }
             later.insert(id, messages);
         }
@@ -94,7 +95,7 @@ impl StreamOrder {
                 .filter_map(|(&id, details)| Some((id, details.before?.place()?)))
                 .collect(),
             later,
-            later_ran,
+            later_ran: later_ran_by_letter,
             habits,
         })
     }
@@ -105,7 +106,7 @@ impl StreamOrder {
     }
 
     /// Objects if an earlier message of the stream is still a dead letter.
-    pub fn earlier_letters(&self, letter: Uuid, batch: &Batch) -> Option<Objection> {
+    pub fn earlier_letters(&self, letter: Uuid, batch: &RequeueBatch) -> Option<Objection> {
         self.queues.objection(letter, batch)
     }
 
@@ -137,11 +138,11 @@ impl StreamOrder {
         self.later.get(&letter).copied().unwrap_or_default()
     }
 
-    pub(super) fn neighbours(&self, letter: Uuid) -> Neighbours {
+    pub(super) fn neighbours(&self, letter: Uuid) -> WaitingNeighbours {
         self.neighbours.get(&letter).copied().unwrap_or_default()
     }
 
-    pub(super) fn habits(&self, message_type: &str) -> Habits {
+    pub(super) fn habits(&self, message_type: &str) -> TypicalColumns {
         self.habits.get(message_type).cloned().unwrap_or_default()
     }
 
@@ -166,7 +167,7 @@ fn letters_among(found: &ReplayCandidates, is_wanted: impl Fn(&Uuid) -> bool) ->
 /// time at which it first arrived, if that is known.
 fn unstored_inbox_events(
     in_streams: &[StreamLetter],
-    details: &BTreeMap<Uuid, Details>,
+    details: &BTreeMap<Uuid, ReplayDetails>,
 ) -> Vec<(Uuid, Option<Instant>)> {
     in_streams
         .iter()
@@ -184,7 +185,7 @@ fn unstored_inbox_events(
 /// open.
 fn types_to_sample(
     letters: &[&DeadLetter],
-    details: &BTreeMap<Uuid, Details>,
+    details: &BTreeMap<Uuid, ReplayDetails>,
     in_streams: &[StreamLetter],
 ) -> BTreeSet<String> {
     let needs_columns = |letter: &&&DeadLetter| {
@@ -215,7 +216,7 @@ fn types_to_sample(
 async fn drop_foreign(
     tx: &mut ReadTx<'_>,
     letters: &mut Vec<StreamLetter>,
-    requested: &BTreeMap<Uuid, Details>,
+    requested: &BTreeMap<Uuid, ReplayDetails>,
 ) -> Result<()> {
     let others: Vec<Uuid> = letters
         .iter()
@@ -230,7 +231,7 @@ async fn drop_foreign(
     let foreign: BTreeSet<Uuid> = found
         .candidates
         .iter()
-        .filter(|candidate| candidate.owner == Owner::Foreign)
+        .filter(|candidate| candidate.owner == DeadLetterOwner::Foreign)
         .map(|candidate| candidate.letter.dead_letter_id)
         .collect();
     letters.retain(|letter| !foreign.contains(&letter.dead_letter_id));

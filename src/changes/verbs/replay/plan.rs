@@ -6,30 +6,30 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::options::Options;
+use super::options::ReplayOptions;
 use super::order::StreamOrder;
 use super::unknown_ids::UnknownIds;
 use crate::base::instant::Instant;
 use crate::changes::verbs::dead_letters;
 use crate::changes::verbs::guards::handover::unknown_rival;
-use crate::domain::change::{Planned, Target};
+use crate::domain::change::{ItemTarget, PlannedItem};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::recovery_policy::policy;
-use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
-use crate::domain::replay::earlier::{Batch, Requeue};
-use crate::domain::replay::facts::{BeforeImage, Details, Facts};
+use crate::domain::replay::choice::{DeadLetterChoice, choose, is_unrecovered, replay_table};
+use crate::domain::replay::earlier::{RequeueBatch, RequeueTime};
+use crate::domain::replay::facts::{BeforeImage, ReplayDetails, ReplayFacts};
 use crate::domain::replay::objections::{
-    Rules, objections, overtaken, overtaken_in_inbox, warnings,
+    ReplayRules, objections, overtaken, overtaken_in_inbox, warnings,
 };
 use crate::domain::replay::order::LaterRan;
-use crate::domain::replay::placement::{Place, Unplaced, place};
-use crate::domain::replay::restore::{Restoration, restoration};
+use crate::domain::replay::placement::{StreamPlacement, UnplacedMessage, place};
+use crate::domain::replay::restore::{ColumnRestoration, restoration};
 use crate::domain::saga::closed::MessageSagas;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{WorkTable, table_name};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::ReadTx;
-use crate::store::operator::closed_sagas::Sought;
+use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::service::dead_letters::{
     UnreadableLetter, campaigns, replay_facts, replay_owners,
 };
@@ -39,25 +39,25 @@ use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::service_settings;
 
 #[derive(Clone, Debug)]
-pub struct Item {
-    pub facts: Facts,
+pub struct ReplayItem {
+    pub facts: ReplayFacts,
     /// Which columns are restored and which are lost.
-    pub restoration: Restoration,
+    pub restoration: ColumnRestoration,
 }
 
 /// Each id with the dead letter that it refers to, if any.
-type Choices = Vec<(Uuid, Option<Choice>)>;
+type Choices = Vec<(Uuid, Option<DeadLetterChoice>)>;
 
 async fn resolve(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: &Options,
+    options: &ReplayOptions,
 ) -> Result<(replay_owners::ReplayCandidates, Choices)> {
     tx.capabilities().require_work_columns()?;
     let found = replay_owners::find(tx, ids).await?;
     let choices = ids
         .iter()
-        .map(|&id| (id, choose(id, options.table, found.of(id))))
+        .map(|&id| (id, choose(id, options.table, found.for_message(id))))
         .collect();
     Ok((found, choices))
 }
@@ -66,17 +66,17 @@ async fn resolve(
 pub(super) async fn locate(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: &Options,
-) -> Result<Vec<Planned<Choice>>> {
+    options: &ReplayOptions,
+) -> Result<Vec<PlannedItem<DeadLetterChoice>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
-    let locate = |(named, choice): (Uuid, Option<Choice>)| {
+    let locate = |(named, choice): (Uuid, Option<DeadLetterChoice>)| {
         if let Some(letter) = unreadable(&found.unreadable, named) {
             return dead_letters::unreadable(named, letter);
         }
 
         let choice = choice.filter(|choice| choice.ambiguous.is_empty());
-        Planned {
-            named,
+        PlannedItem {
+            requested_id: named,
             target: choice.as_ref().map(|choice| target(&choice.chosen.letter)),
             objections: Vec::new(),
             warnings: Vec::new(),
@@ -98,9 +98,9 @@ fn unreadable(letters: &[UnreadableLetter], named: Uuid) -> Option<&UnreadableLe
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: &Options,
-    sagas: Sought<'_>,
-) -> Result<Vec<Planned<Item>>> {
+    options: &ReplayOptions,
+    sagas: SagaLookup<'_>,
+) -> Result<Vec<PlannedItem<ReplayItem>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
     let letters: Vec<&DeadLetter> = choices
         .iter()
@@ -118,7 +118,7 @@ pub async fn plan(
             .collect());
     }
 
-    let planner = Planner::read(tx, options, sagas, &found, &letters, &chosen).await?;
+    let planner = ReplayPlanner::read(tx, options, sagas, &found, &letters, &chosen).await?;
     let mut planned = planner.judge_all(choices, &found.unreadable, &unknown)?;
     planner.check_earlier_letters(&mut planned);
     planner.place(&mut planned);
@@ -133,9 +133,9 @@ pub async fn plan(
 async fn warn_about_campaigns(
     tx: &mut ReadTx<'_>,
     letters: &[Uuid],
-    planned: &mut [Planned<Item>],
+    planned: &mut [PlannedItem<ReplayItem>],
 ) -> Result<()> {
-    let campaigns = campaigns::of_dead_letters(tx, letters, false).await?;
+    let campaigns = campaigns::by_dead_letter(tx, letters, false).await?;
     for item in planned {
         if let Some(target) = &item.target
             && let Some(letter) = target.dead_letter_id
@@ -148,7 +148,7 @@ async fn warn_about_campaigns(
 }
 
 /// Refuses a message id that has dead letters from several tables.
-fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> Planned<Item> {
+fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> PlannedItem<ReplayItem> {
     let candidates: Vec<String> = letters
         .iter()
         .map(|letter| {
@@ -166,11 +166,11 @@ fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> Planned<Item> {
          {candidates}"
     );
 
-    Planned::ambiguous(named, message)
+    PlannedItem::ambiguous(named, message)
 }
 
-fn target(letter: &DeadLetter) -> Target {
-    Target {
+fn target(letter: &DeadLetter) -> ItemTarget {
+    ItemTarget {
         source_table: table_name(&letter.source_table),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
@@ -179,16 +179,16 @@ fn target(letter: &DeadLetter) -> Target {
 }
 
 /// The facts that were read from the database for all items.
-struct Planner<'a> {
+struct ReplayPlanner<'a> {
     /// Whether only the service can requeue inbox messages, and one of its instances is alive.
     service_takes_inbox: bool,
-    options: &'a Options,
-    rules: Rules,
+    options: &'a ReplayOptions,
+    rules: ReplayRules,
     capabilities: Capabilities,
     now: Instant,
     /// An inbox row that was received after this time keeps its `received_at`.
     keeps_time_after: Instant,
-    details: BTreeMap<Uuid, Details>,
+    details: BTreeMap<Uuid, ReplayDetails>,
     /// Why the details of a dead letter could not be read, by its id.
     unreadable_details: BTreeMap<Uuid, String>,
     order: StreamOrder,
@@ -197,12 +197,12 @@ struct Planner<'a> {
     sagas: BTreeMap<Uuid, MessageSagas>,
 }
 
-impl<'a> Planner<'a> {
+impl<'a> ReplayPlanner<'a> {
     /// Reads the facts about the chosen dead letters. `ids` are their ids, sorted and distinct.
     async fn read(
         tx: &mut ReadTx<'_>,
-        options: &'a Options,
-        sagas: Sought<'_>,
+        options: &'a ReplayOptions,
+        sagas: SagaLookup<'_>,
         found: &replay_owners::ReplayCandidates,
         letters: &[&DeadLetter],
         ids: &[Uuid],
@@ -210,9 +210,9 @@ impl<'a> Planner<'a> {
         let (details, unreadable_details) = replay_facts::details(tx, found, ids).await?;
         let order = StreamOrder::read_with(tx, found, &details).await?;
         let deaths = replay_facts::deaths(tx, found, ids).await?;
-        let evidence = rerun::of_dead_letters(tx, ids.to_vec()).await?;
+        let evidence = rerun::for_dead_letters(tx, ids.to_vec()).await?;
         let retention = service_settings::stuck_inbox_retention(tx).await?;
-        let sagas = super::sagas::of(tx, sagas, letters.iter().copied()).await?;
+        let sagas = super::sagas::by_dead_letter(tx, sagas, letters.iter().copied()).await?;
 
         let follows_message = tx.capabilities().recovery().follows_message;
         let has_inbox_letters = letters
@@ -224,7 +224,7 @@ impl<'a> Planner<'a> {
         Ok(Self {
             service_takes_inbox,
             options,
-            rules: Rules {
+            rules: ReplayRules {
                 several_services: tx.capabilities().services.len() > 1,
                 max_incarnations: usize::try_from(options.max_incarnations).unwrap_or(usize::MAX),
                 reset_observations: options.reset_observations,
@@ -251,7 +251,7 @@ impl<'a> Planner<'a> {
         choices: Choices,
         unreadable_letters: &[UnreadableLetter],
         unknown: &UnknownIds,
-    ) -> Result<Vec<Planned<Item>>> {
+    ) -> Result<Vec<PlannedItem<ReplayItem>>> {
         let mut first_by_message: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
         let mut planned = Vec::with_capacity(choices.len());
         for (named, choice) in choices {
@@ -269,7 +269,7 @@ impl<'a> Planner<'a> {
             }
             let letter = &choice.chosen.letter;
             if let Some(why) = self.unreadable_details.get(&letter.dead_letter_id) {
-                planned.push(Planned::unreadable(named, target(letter), why));
+                planned.push(PlannedItem::unreadable(named, target(letter), why));
                 continue;
             }
 
@@ -301,9 +301,9 @@ impl<'a> Planner<'a> {
     fn judge(
         &self,
         named: Uuid,
-        choice: Choice,
+        choice: DeadLetterChoice,
         duplicate_of: Option<Uuid>,
-    ) -> Result<Planned<Item>> {
+    ) -> Result<PlannedItem<ReplayItem>> {
         let letter = &choice.chosen.letter;
         let id = letter.dead_letter_id;
         let Some(details) = self.details.get(&id).cloned() else {
@@ -313,19 +313,19 @@ impl<'a> Planner<'a> {
 
         let table = replay_table(letter);
         let target = target(letter);
-        let mut facts = Facts {
+        let mut facts = ReplayFacts {
             table,
             handed_over: false,
             stream_id: letter.stream(),
-            habits: self.order.habits(&letter.message_type),
-            ran: self
+            typical_columns: self.order.habits(&letter.message_type),
+            later_ran: self
                 .order
                 .later_ran(id)
                 .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
-            place: Place::Alone(self.time_without_neighbours(table, &details)),
+            place: StreamPlacement::Alone(self.time_without_neighbours(table, &details)),
             position: None,
-            deaths: self.deaths.get(&id).copied().unwrap_or_default(),
-            twice: duplicate_of,
+            same_error_incarnations: self.deaths.get(&id).copied().unwrap_or_default(),
+            duplicate_item: duplicate_of,
             details,
             evidence: self.evidence.get(&id).cloned().unwrap_or_default(),
             choice,
@@ -336,23 +336,23 @@ impl<'a> Planner<'a> {
         let mut restoration = restoration(&facts, has_column);
         if self.hands_over(&facts, &restoration) {
             facts.handed_over = true;
-            restoration = Restoration::by_service();
+            restoration = ColumnRestoration::by_service();
         }
 
         let objections = objections(&facts, &restoration, self.rules);
-        Ok(Planned {
-            named,
+        Ok(PlannedItem {
+            requested_id: named,
             target: Some(target),
             objections,
             warnings: Vec::new(),
             effect: String::new(),
-            facts: Some(Item { facts, restoration }),
+            facts: Some(ReplayItem { facts, restoration }),
         })
     }
 
     /// Whether to leave an inbox message to the service. `restoration` is what we could do
     /// ourselves.
-    fn hands_over(&self, facts: &Facts, restoration: &Restoration) -> bool {
+    fn hands_over(&self, facts: &ReplayFacts, restoration: &ColumnRestoration) -> bool {
         let letter = &facts.choice.chosen.letter;
         // If its policy allows no attempts, the service would only hold the message again.
         let service_can = self.service_takes_inbox
@@ -368,16 +368,16 @@ impl<'a> Planner<'a> {
 
     /// Objects to the items that would overtake a dead letter, which depends on how the other items
     /// are requeued.
-    fn check_earlier_letters(&self, planned: &mut [Planned<Item>]) {
-        let member = |item: &Planned<Item>| {
+    fn check_earlier_letters(&self, planned: &mut [PlannedItem<ReplayItem>]) {
+        let member = |item: &PlannedItem<ReplayItem>| {
             let requeue = if item.facts.as_ref()?.facts.handed_over {
-                Requeue::AtNextScan
+                RequeueTime::AtNextScan
             } else {
-                Requeue::Now
+                RequeueTime::Now
             };
             Some((item.dead_letter_id()?, requeue))
         };
-        let batch: Batch = planned.iter().filter_map(member).collect();
+        let batch: RequeueBatch = planned.iter().filter_map(member).collect();
 
         for item in planned.iter_mut().filter(|item| item.facts.is_some()) {
             let objection = item
@@ -391,7 +391,11 @@ impl<'a> Planner<'a> {
     ///
     /// An inbox row keeps its original time only if that is too recent for maintenance to delete it
     /// soon (facts §6.11).
-    fn time_without_neighbours(&self, table: Option<WorkTable>, details: &Details) -> Instant {
+    fn time_without_neighbours(
+        &self,
+        table: Option<WorkTable>,
+        details: &ReplayDetails,
+    ) -> Instant {
         let original = details.before.and_then(|before| before.created_at);
         match table {
             // The service's function always uses the current time.
@@ -405,17 +409,17 @@ impl<'a> Planner<'a> {
     }
 
     /// Places the accepted outbox rows of each stream in id order.
-    fn place(&self, planned: &mut [Planned<Item>]) {
+    fn place(&self, planned: &mut [PlannedItem<ReplayItem>]) {
         let overrides = self.options.overrides.override_flags();
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
             let may_be_replayed = item.objections.iter().all(|objection| {
-                objection.ask
+                objection.can_be_confirmed
                     || objection.lapses_with.is_some()
                     || objection.flag.is_some_and(|flag| overrides.contains(&flag))
             });
             if may_be_replayed
-                && let Some(Item { facts, .. }) = &item.facts
+                && let Some(ReplayItem { facts, .. }) = &item.facts
                 && facts.table == Some(WorkTable::Outbox)
                 && let Some(stream) = facts.stream_id
             {
@@ -427,7 +431,7 @@ impl<'a> Planner<'a> {
         for mut members in streams.into_values() {
             members.sort_unstable();
             let indexes: Vec<usize> = members.into_iter().map(|(_, index)| index).collect();
-            let unplaced: Vec<Unplaced> = indexes
+            let unplaced: Vec<UnplacedMessage> = indexes
                 .iter()
                 .filter_map(|&index| planned[index].facts.as_ref())
                 .map(|item| self.unplaced(item))
@@ -444,7 +448,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Adds the objections, the warnings and the effect, which depend on where an item is placed.
-    fn finish(&self, item: &mut Planned<Item>) {
+    fn finish(&self, item: &mut PlannedItem<ReplayItem>) {
         let Some(replay) = &item.facts else { return };
         let facts = &replay.facts;
 
@@ -477,7 +481,7 @@ impl<'a> Planner<'a> {
         item.effect = replay.effect();
     }
 
-    fn unplaced(&self, item: &Item) -> Unplaced {
+    fn unplaced(&self, item: &ReplayItem) -> UnplacedMessage {
         let letter = &item.facts.choice.chosen.letter;
         let details = &item.facts.details;
 
@@ -489,7 +493,7 @@ impl<'a> Planner<'a> {
         let id_time = crate::base::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
 
-        Unplaced {
+        UnplacedMessage {
             message_id: letter.source_id,
             saved,
             // Without a before-image, guess the time from the event or the id. The neighbours limit
@@ -503,7 +507,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-impl Item {
+impl ReplayItem {
     fn effect(&self) -> String {
         let facts = &self.facts;
         let mut effect = match facts.table {
@@ -525,7 +529,7 @@ impl Item {
         };
 
         let given_up = facts.choice.others.len();
-        if given_up > 0 && unrecovered(&facts.choice.chosen.letter) {
+        if given_up > 0 && is_unrecovered(&facts.choice.chosen.letter) {
             let what = if given_up == 1 {
                 "dead letter for this message is"
             } else {
@@ -565,8 +569,8 @@ impl Item {
             "lost": self.restoration.lost,
             "owner": facts.choice.chosen.owner.name(),
             "owner_evidence": facts.choice.chosen.evidence,
-            "later_ran": facts.ran.0.name(),
-            "later_ran_evidence": facts.ran.1,
+            "later_ran": facts.later_ran.0.name(),
+            "later_ran_evidence": facts.later_ran.1,
             "superseded": superseded,
         })
     }
@@ -577,9 +581,12 @@ impl Item {
         for &name in &self.restoration.inferred {
             let value = match name {
                 "is_event" => {
-                    json!(self.facts.evidence.is_event || self.facts.habits.is_event == Some(true))
+                    json!(
+                        self.facts.evidence.is_event
+                            || self.facts.typical_columns.is_event == Some(true)
+                    )
                 }
-                "flags" => json!(self.facts.habits.flags),
+                "flags" => json!(self.facts.typical_columns.flags),
                 _ => continue,
             };
             columns.insert(name.to_owned(), value);

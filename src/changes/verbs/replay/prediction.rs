@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::options::Options;
-use super::verb::Replaying;
+use super::options::ReplayOptions;
+use super::verb::ReplayVerb;
 use crate::changes::Verb;
-use crate::domain::change::Planned;
+use crate::domain::change::PlannedItem;
 use crate::error::{ExitStatus, Result};
 use crate::settings::Settings;
 use crate::store::{ReadTx, Store};
@@ -18,7 +18,7 @@ const STATEMENT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a replay without further flags would do with a dead letter.
 #[derive(Clone, Debug)]
-pub struct Outlook {
+pub struct ReplayOutlook {
     pub replayable: bool,
     /// The effect, or the reason for the refusal, without a full stop.
     pub why: String,
@@ -28,11 +28,11 @@ pub struct Outlook {
     pub flags: Option<Vec<&'static str>>,
 }
 
-impl Outlook {
-    fn of<F>(item: &Planned<F>) -> Self {
+impl ReplayOutlook {
+    fn from_planned<F>(item: &PlannedItem<F>) -> Self {
         // Judge each dead letter as if it were replayed alone, even if another one in the batch has
         // the same message.
-        let mut decisive = item.decisive(&[]);
+        let mut decisive = item.decisive_objections(&[]);
         decisive.retain(|objection| objection.code != "twice");
         if decisive.is_empty() {
             return Self {
@@ -88,7 +88,7 @@ pub async fn outlooks(
     store: &mut Store,
     settings: &Settings,
     letters: &[(String, Uuid)],
-) -> Result<BTreeMap<Uuid, Outlook>> {
+) -> Result<BTreeMap<Uuid, ReplayOutlook>> {
     let mut services: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
     for (service, letter) in letters {
         services.entry(service).or_default().push(*letter);
@@ -97,15 +97,19 @@ pub async fn outlooks(
     let mut outlooks = BTreeMap::new();
     for (service, letters) in services {
         let judge = async |tx: &mut ReadTx<'_>| {
-            tx.limit(STATEMENT_TIMEOUT).await?;
-            Replaying::new(Options::default(), settings)?
+            tx.set_timeout(STATEMENT_TIMEOUT).await?;
+            ReplayVerb::new(ReplayOptions::default(), settings)?
                 .plan(tx, &letters)
                 .await
         };
 
-        match store.read_of(service, judge).await {
+        match store.read_service(service, judge).await {
             Ok(planned) => {
-                outlooks.extend(planned.iter().map(|item| (item.named, Outlook::of(item))));
+                outlooks.extend(
+                    planned
+                        .iter()
+                        .map(|item| (item.requested_id, ReplayOutlook::from_planned(item))),
+                );
             }
             Err(error) if prevents_prediction(error.status()) => {}
             Err(error) => return Err(error),

@@ -4,27 +4,30 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::options::Options;
+use super::options::ReplayOptions;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
-use crate::domain::saga::Definition;
+use crate::domain::saga::SagaDefinition;
 use crate::domain::saga::closed::MessageSagas;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::ReadTx;
-use crate::store::operator::closed_sagas::{self, Sought};
+use crate::store::operator::closed_sagas::{self, SagaLookup};
 
 /// Returns the saga definitions to check against. An unreadable configuration is an error, unless
 /// closed sagas are included.
-pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&'s [Definition]> {
+pub(super) fn definitions_to_check<'s>(
+    settings: &'s Settings,
+    options: &ReplayOptions,
+) -> Result<&'s [SagaDefinition]> {
     if options.overrides.include_closed_sagas {
-        return Ok(&settings.sagas.shown().value);
+        return Ok(&settings.sagas.or_default().value);
     }
 
     let definitions = settings
         .sagas
-        .known("which sagas have ended (their messages must not run again)")?;
+        .require("which sagas have ended (their messages must not run again)")?;
     Ok(&definitions.value)
 }
 
@@ -32,14 +35,14 @@ pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&
 ///
 /// Projections are exempt, because they only follow what happened and must catch up. An unreadable
 /// saga is an error, unless closed sagas are included; then it is reported as unknown.
-pub(super) async fn of(
+pub(super) async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
-    sought: Sought<'_>,
+    sought: SagaLookup<'_>,
     letters: impl Iterator<Item = &DeadLetter>,
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let streams: BTreeMap<Uuid, Option<Uuid>> = letters
         .filter(|letter| replay_table(letter) != Some(WorkTable::Perspective))
         .map(|letter| (letter.dead_letter_id, letter.stream()))
         .collect();
-    closed_sagas::of_letters(tx, sought, &Vec::from_iter(streams)).await
+    closed_sagas::by_dead_letter(tx, sought, &Vec::from_iter(streams)).await
 }

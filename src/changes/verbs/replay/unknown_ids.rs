@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::options::Options;
-use super::plan::Item;
-use crate::domain::change::Planned;
-use crate::domain::other_id::{OtherId, nowhere};
-use crate::domain::replay::choice::Choice;
+use super::options::ReplayOptions;
+use super::plan::ReplayItem;
+use crate::domain::change::PlannedItem;
+use crate::domain::other_id::{OtherId, not_found_message};
+use crate::domain::replay::choice::DeadLetterChoice;
 use crate::domain::tables::SourceTable;
 use crate::error::Result;
 use crate::store::ReadTx;
@@ -23,8 +23,8 @@ pub(super) struct UnknownIds {
 impl UnknownIds {
     pub(super) async fn read(
         tx: &mut ReadTx<'_>,
-        choices: &[(Uuid, Option<Choice>)],
-        options: &Options,
+        choices: &[(Uuid, Option<DeadLetterChoice>)],
+        options: &ReplayOptions,
     ) -> Result<Self> {
         let ids: Vec<Uuid> = choices
             .iter()
@@ -38,7 +38,7 @@ impl UnknownIds {
         })
     }
 
-    pub(super) fn planned(&self, named: Uuid) -> Planned<Item> {
+    pub(super) fn planned(&self, named: Uuid) -> PlannedItem<ReplayItem> {
         // An id known only from the audit log may still have a dead letter that `--table` excluded.
         let may_be_elsewhere =
             |other: &&OtherId| self.table.is_some() && matches!(other, OtherId::Recorded { .. });
@@ -53,9 +53,9 @@ impl UnknownIds {
             (None, Some(table)) => {
                 format!("no dead letter from the {table} has this id or message id")
             }
-            (None, None) => nowhere(named),
+            (None, None) => not_found_message(named),
         };
 
-        Planned::unknown(named, message)
+        PlannedItem::unknown(named, message)
     }
 }

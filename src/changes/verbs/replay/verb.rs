@@ -7,39 +7,39 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::options::Options;
-use super::plan::{Item, locate, plan};
+use super::options::ReplayOptions;
+use super::plan::{ReplayItem, locate, plan};
 use super::sagas;
 use crate::base::duration::exact;
 use crate::changes::engine::bulk;
 use crate::changes::verbs::dead_letters::record_before;
-use crate::changes::{HANDED_OVER, Locks, OnLocked, Subject, Verb, done, moved};
-use crate::domain::change::{Action, Outcome, Planned};
+use crate::changes::{HANDED_OVER, ItemSubject, Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::longest_wait;
-use crate::domain::replay::choice::{Choice, replay_table};
-use crate::domain::saga::Definition;
+use crate::domain::replay::choice::{DeadLetterChoice, replay_table};
+use crate::domain::saga::SagaDefinition;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
-use crate::store::operator::bulk::Members;
-use crate::store::operator::closed_sagas::Sought;
+use crate::store::operator::bulk::MemberSelection;
+use crate::store::operator::closed_sagas::SagaLookup;
 use crate::store::operator::operations;
 use crate::store::service::dead_letters::{self, replay_facts};
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery;
-use crate::store::service::writes::replay::{self, Observed, Replayed};
-use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::service::writes::replay::{self, MessageToRequeue, ObservationChange};
+use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
 
 /// How many items are recorded at once. Their audit values are large.
 const RECORD_BATCH_SIZE: usize = 1_000;
 
-pub struct Replaying {
-    options: Options,
+pub struct ReplayVerb {
+    options: ReplayOptions,
     /// Messages of closed sagas of these kinds are not replayed.
-    sagas: Vec<Definition>,
+    sagas: Vec<SagaDefinition>,
     library_sagas: bool,
     /// The service's number of partitions, cached on first use.
     partitions: Cell<Option<i32>>,
@@ -49,9 +49,9 @@ pub struct Replaying {
 ///
 /// Fails if the configuration has lost a saga definition that the plan used, because its closed
 /// sagas would go unnoticed.
-pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
-    let options = Options::recorded(parameters)?;
-    let sagas = sagas::guarded(settings, &options)?;
+pub fn from_plan(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
+    let options = ReplayOptions::recorded(parameters)?;
+    let sagas = sagas::definitions_to_check(settings, &options)?;
     let planned = parameters["sagas"]
         .as_array()
         .into_iter()
@@ -69,13 +69,13 @@ pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
         }
     }
 
-    Replaying::new(options, settings)
+    ReplayVerb::new(options, settings)
 }
 
-impl Replaying {
+impl ReplayVerb {
     /// Fails if the saga definitions cannot be read.
-    pub fn new(options: Options, settings: &Settings) -> Result<Self> {
-        let sagas = sagas::guarded(settings, &options)?
+    pub fn new(options: ReplayOptions, settings: &Settings) -> Result<Self> {
+        let sagas = sagas::definitions_to_check(settings, &options)?
             .iter()
             .filter(|saga| saga.messages.is_some())
             .cloned()
@@ -90,26 +90,26 @@ impl Replaying {
     }
 }
 
-fn dead_letter_id(item: &Item) -> Uuid {
+fn dead_letter_id(item: &ReplayItem) -> Uuid {
     item.facts.choice.chosen.letter.dead_letter_id
 }
 
-fn message_id(item: &Item) -> Uuid {
+fn message_id(item: &ReplayItem) -> Uuid {
     item.facts.choice.chosen.letter.source_id
 }
 
 /// The dead letters that an item changes.
-fn affected_dead_letters(choice: &Choice) -> impl Iterator<Item = Uuid> {
+fn affected_dead_letters(choice: &DeadLetterChoice) -> impl Iterator<Item = Uuid> {
     std::iter::once(&choice.chosen)
         .chain(&choice.others)
         .map(|candidate| candidate.letter.dead_letter_id)
 }
 
-impl Verb for Replaying {
-    type Facts = Item;
+impl Verb for ReplayVerb {
+    type Facts = ReplayItem;
 
-    fn action(&self) -> Action {
-        Action::Replay
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Replay
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -125,7 +125,7 @@ impl Verb for Replaying {
         parameters
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         let overrides = self.options.overrides;
         selected
             .one_per_message(overrides.again)
@@ -133,8 +133,12 @@ impl Verb for Replaying {
             .without([NoOp::Requeued])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
-        let sagas = Sought {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<PlannedItem<ReplayItem>>> {
+        let sagas = SagaLookup {
             configured: &self.sagas,
             library: self.library_sagas,
             may_be_unknown: self.options.overrides.include_closed_sagas,
@@ -143,12 +147,12 @@ impl Verb for Replaying {
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
-    fn judge_batch(&self, planned: &mut [Planned<Item>], overrides: &[&'static str]) {
-        let handed_over = |item: &Planned<Item>| {
+    fn judge_batch(&self, planned: &mut [PlannedItem<ReplayItem>], overrides: &[&'static str]) {
+        let handed_over = |item: &PlannedItem<ReplayItem>| {
             item.facts
                 .as_ref()
                 .is_some_and(|replay| replay.facts.handed_over)
-                && item.ready(overrides)
+                && item.is_ready(overrides)
         };
         let count = planned.iter().filter(|item| handed_over(item)).count();
         let wait = exact(longest_wait(count as u64));
@@ -164,11 +168,11 @@ impl Verb for Replaying {
     async fn subjects(
         &self,
         tx: &mut ReadTx<'_>,
-        planned: &[Planned<Item>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
-        let items: Vec<(Uuid, &Item)> = planned
+        planned: &[PlannedItem<ReplayItem>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
+        let items: Vec<(Uuid, &ReplayItem)> = planned
             .iter()
-            .filter_map(|item| Some((item.named, item.facts.as_ref()?)))
+            .filter_map(|item| Some((item.requested_id, item.facts.as_ref()?)))
             .collect();
         let ids = items.iter().map(|(_, item)| dead_letter_id(item)).collect();
         let mut errors = replay_facts::error_texts(tx, ids).await?;
@@ -177,7 +181,7 @@ impl Verb for Replaying {
         for (named, item) in items {
             let letter = &item.facts.choice.chosen.letter;
             let error = errors.remove(&letter.dead_letter_id);
-            subjects.insert(named, Subject::of_letter(letter, error));
+            subjects.insert(named, ItemSubject::from_dead_letter(letter, error));
         }
         Ok(subjects)
     }
@@ -189,9 +193,9 @@ impl Verb for Replaying {
     /// connections would wait for each other.
     fn chunk(&self, capabilities: &Capabilities) -> u32 {
         if capabilities.outbox_stream_index() {
-            bulk::CHUNK
+            bulk::DEFAULT_CHUNK_SIZE
         } else {
-            4 * bulk::CHUNK
+            4 * bulk::DEFAULT_CHUNK_SIZE
         }
     }
 
@@ -199,7 +203,7 @@ impl Verb for Replaying {
         true
     }
 
-    fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
+    fn rows(&self, item: &PlannedItem<ReplayItem>) -> Vec<Uuid> {
         item.facts
             .iter()
             .flat_map(|item| affected_dead_letters(&item.facts.choice))
@@ -236,8 +240,8 @@ impl Verb for Replaying {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Item>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<ReplayItem>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let recording = ReplayRecording::for_schema(tx.capabilities());
         if recording != ReplayRecording::InOneStatement {
             record_before(tx, items).await?;
@@ -245,7 +249,7 @@ impl Verb for Replaying {
 
         let mut effects = ReplayEffects::default();
         for table in WorkTable::ALL {
-            let (for_service, for_us): (Vec<&Item>, Vec<&Item>) =
+            let (for_service, for_us): (Vec<&ReplayItem>, Vec<&ReplayItem>) =
                 items_in_stream_order(items, table)
                     .into_iter()
                     .partition(|item| item.facts.handed_over);
@@ -293,7 +297,7 @@ impl ReplayRecording {
 /// An item whose message was requeued or handed to the service.
 struct RequeuedItem<'a> {
     ordinal: i32,
-    item: &'a Item,
+    item: &'a ReplayItem,
     /// The position of its outcome among those of the batch.
     outcome_index: usize,
 }
@@ -302,11 +306,11 @@ struct RequeuedItem<'a> {
 #[derive(Default)]
 struct ReplayEffects {
     /// Who was woken for each message that was requeued or handed to the service.
-    notified: BTreeMap<(WorkTable, Uuid), Notified>,
+    notified: BTreeMap<(WorkTable, Uuid), WokenInstances>,
     /// The earlier state of the dead letters that were given up.
     superseded: BTreeMap<Uuid, Value>,
     /// The earlier observation counts, by message.
-    observed: BTreeMap<Uuid, Observed>,
+    observed: BTreeMap<Uuid, ObservationChange>,
 }
 
 impl ReplayEffects {
@@ -314,8 +318,8 @@ impl ReplayEffects {
     /// requeued.
     fn outcomes<'a>(
         &self,
-        items: &[(i32, &'a Planned<Item>)],
-    ) -> (Vec<Outcome>, Vec<RequeuedItem<'a>>) {
+        items: &[(i32, &'a PlannedItem<ReplayItem>)],
+    ) -> (Vec<ItemOutcome>, Vec<RequeuedItem<'a>>) {
         let mut outcomes = Vec::with_capacity(items.len());
         let mut requeued = Vec::with_capacity(items.len());
         for &(ordinal, planned) in items {
@@ -338,7 +342,7 @@ impl ReplayEffects {
     }
 
     /// Builds an item's `after` value for the audit log.
-    fn after(&self, item: &Item) -> Value {
+    fn after(&self, item: &ReplayItem) -> Value {
         let mut after = item.after(&self.superseded);
         if let Some(observed) = self.observed.get(&message_id(item)) {
             after["observations"] = observed.recorded();
@@ -350,10 +354,10 @@ impl ReplayEffects {
 /// Returns the items that go to `table`. They are sorted because messages that go to the end of a
 /// stream are placed in insertion order.
 fn items_in_stream_order<'a>(
-    items: &[(i32, &'a Planned<Item>)],
+    items: &[(i32, &'a PlannedItem<ReplayItem>)],
     table: WorkTable,
-) -> Vec<&'a Item> {
-    let mut in_table: Vec<&Item> = items
+) -> Vec<&'a ReplayItem> {
+    let mut in_table: Vec<&ReplayItem> = items
         .iter()
         .filter_map(|(_, planned)| planned.facts.as_ref())
         .filter(|item| item.facts.table == Some(table))
@@ -362,13 +366,13 @@ fn items_in_stream_order<'a>(
     in_table
 }
 
-impl Replaying {
+impl ReplayVerb {
     /// Leaves it to the service's recovery to requeue the messages, and wakes it.
     async fn hand_to_service(
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        items: &[&Item],
+        items: &[&ReplayItem],
         effects: &mut ReplayEffects,
     ) -> Result<()> {
         if items.is_empty() {
@@ -383,7 +387,7 @@ impl Replaying {
         self.update_related_rows_and_wake(tx, table, items, effects)
             .await?;
 
-        let everyone = Notified::Everyone(wakeups::everyone(tx, wakeups::DEAD_LETTER).await?);
+        let everyone = WokenInstances::Everyone(wakeups::everyone(tx, wakeups::DEAD_LETTER).await?);
         for item in items {
             effects.notified.insert((table, message_id(item)), everyone);
         }
@@ -396,22 +400,22 @@ impl Replaying {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        items: &[&Item],
+        items: &[&ReplayItem],
         effects: &mut ReplayEffects,
     ) -> Result<()> {
         if items.is_empty() {
             return Ok(());
         }
 
-        let replays: Vec<Replayed> = items.iter().map(|item| replayed(item)).collect();
+        let replays: Vec<MessageToRequeue> = items.iter().map(|item| replayed(item)).collect();
         let inserted_ids = if tx.capabilities().recovery().follows_message {
             self.recover(tx, table, &replays).await?;
             replays.iter().map(|replay| replay.message_id).collect()
         } else {
-            replay::put_back(tx, table, &replays, self.options.restore_priority).await?
+            replay::requeue(tx, table, &replays, self.options.restore_priority).await?
         };
 
-        let inserted: Vec<&Item> = items
+        let inserted: Vec<&ReplayItem> = items
             .iter()
             .copied()
             .filter(|item| inserted_ids.contains(&message_id(item)))
@@ -434,7 +438,7 @@ impl Replaying {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        replays: &[Replayed],
+        replays: &[MessageToRequeue],
     ) -> Result<()> {
         let partitions = match self.partitions.get() {
             Some(cached) => cached,
@@ -450,9 +454,9 @@ impl Replaying {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        items: &[&Item],
+        items: &[&ReplayItem],
         effects: &mut ReplayEffects,
-    ) -> Result<Notified> {
+    ) -> Result<WokenInstances> {
         // If the service's own function requeues the messages, it also updates their observation
         // counts.
         let service_counts = tx.capabilities().recovery().follows_message;
@@ -484,13 +488,13 @@ async fn record_recovering(
     tx: &mut AuditedTx<'_>,
     requeued: &[RequeuedItem<'_>],
     effects: &ReplayEffects,
-    outcomes: &mut [Outcome],
+    outcomes: &mut [ItemOutcome],
 ) -> Result<()> {
     let letters: Vec<Uuid> = requeued
         .iter()
         .map(|entry| dead_letter_id(entry.item))
         .collect();
-    let mut left = recovery::left(tx, &letters).await?;
+    let mut left = recovery::current_images(tx, &letters).await?;
 
     for entry in requeued {
         let handed_over = entry.item.facts.handed_over;
@@ -515,7 +519,7 @@ async fn settle_dead_letters(
     recording: ReplayRecording,
     requeued: &[RequeuedItem<'_>],
     effects: &ReplayEffects,
-    outcomes: &mut [Outcome],
+    outcomes: &mut [ItemOutcome],
 ) -> Result<()> {
     let records_here = recording == ReplayRecording::InOneStatement;
     for batch in requeued.chunks(RECORD_BATCH_SIZE) {
@@ -524,7 +528,7 @@ async fn settle_dead_letters(
         }
 
         if records_here {
-            let records: Vec<(i32, Uuid, &Outcome)> = batch
+            let records: Vec<(i32, Uuid, &ItemOutcome)> = batch
                 .iter()
                 .map(|entry| {
                     let outcome = &outcomes[entry.outcome_index];
@@ -550,10 +554,10 @@ async fn settle_dead_letters(
     Ok(())
 }
 
-pub(super) fn replayed(item: &Item) -> Replayed {
+pub(super) fn replayed(item: &ReplayItem) -> MessageToRequeue {
     let letter = &item.facts.choice.chosen.letter;
     let details = &item.facts.details;
-    Replayed {
+    MessageToRequeue {
         dead_letter_id: letter.dead_letter_id,
         message_id: letter.source_id,
         placed_at: item.facts.place.at(),

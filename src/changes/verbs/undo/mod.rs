@@ -11,18 +11,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use uuid::Uuid;
 
-pub use self::verb::Undoing;
+pub use self::verb::UndoVerb;
 use super::guards::rerun::RerunGuard;
 use crate::changes::verbs::work_rows::attempt_limit;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded::{self, was_given};
 use crate::invocation::suggest::command;
-use crate::store::operator::bulk::Operation;
+use crate::store::operator::bulk::OperationProgress;
 use crate::store::operator::undo::undone_operation;
 
-pub fn items(count: u64) -> String {
+pub fn item_count(count: u64) -> String {
     if count == 1 {
         "1 item".to_owned()
     } else {
@@ -31,13 +31,13 @@ pub fn items(count: u64) -> String {
 }
 
 /// Checks that the operation has ended and can be undone, and returns the method.
-pub fn check(id: Uuid, operation: &Operation) -> Result<(UndoMethod, Action)> {
+pub fn check(id: Uuid, operation: &OperationProgress) -> Result<(UndoMethod, ChangeAction)> {
     if operation.is_open() {
         let message = format!(
             "the {} has not finished: {} of {} remaining",
             operation.action,
             operation.pending,
-            items(operation.tally().matched())
+            item_count(operation.tally().matched())
         );
         let resume = command!("operation resume {id}");
         let cancel = command!("operation cancel {id}");
@@ -57,21 +57,21 @@ pub fn check(id: Uuid, operation: &Operation) -> Result<(UndoMethod, Action)> {
         .hint("use the version that made the change")
     })?;
 
-    let method =
-        UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &operation.parameters))?;
+    let method = UndoMethod::for_action(action)
+        .ok_or_else(|| cannot_undo(action, id, &operation.parameters))?;
     Ok((method, action))
 }
 
 #[derive(Deserialize, Serialize)]
-struct UndoOptions {
+struct RecordedUndoOptions {
     operation: Uuid,
     undoes: String,
     max_attempts: Option<i32>,
 }
 
 /// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
-pub fn undoing(parameters: &Value) -> Result<Undoing> {
-    let UndoOptions {
+pub fn from_plan(parameters: &Value) -> Result<UndoVerb> {
+    let RecordedUndoOptions {
         operation,
         undoes,
         max_attempts,
@@ -79,12 +79,12 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
     let options = undoes
         .parse()
         .ok()
-        .and_then(|action| Options::new(operation, action))
+        .and_then(|action| UndoSettings::new(operation, action))
         .ok_or_else(|| {
             Error::schema("this version of whizbang can't tell what the plan should undo")
         })?;
 
-    Ok(Undoing::new(Options {
+    Ok(UndoVerb::new(UndoSettings {
         reset_attempts: was_given(parameters, attempt_limit::RESET),
         max_attempts: max_attempts.unwrap_or(options.max_attempts),
         rerun: RerunGuard::recorded(parameters),
@@ -92,13 +92,13 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
     }))
 }
 
-impl Options {
+impl UndoSettings {
     /// The default options for undoing an operation. `None` if its action cannot be undone.
-    pub fn new(operation: Uuid, action: Action) -> Option<Self> {
+    pub fn new(operation: Uuid, action: ChangeAction) -> Option<Self> {
         Some(Self {
             operation,
             action,
-            method: UndoMethod::of(action)?,
+            method: UndoMethod::for_action(action)?,
             reset_attempts: false,
             max_attempts: DEFAULT_MAX_ATTEMPTS,
             rerun: RerunGuard::default(),
@@ -108,7 +108,7 @@ impl Options {
 }
 
 /// Explains why an action has no undo, and what to do instead.
-fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
+fn cannot_undo(action: ChangeAction, id: Uuid, parameters: &Value) -> Error {
     let message = format!(
         "'{}' can't be undone: {}",
         action.name(),
@@ -117,24 +117,24 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
     Error::new(ExitStatus::Conflict, message).hint(alternative_to_undo(action, id, parameters))
 }
 
-fn why_no_undo(action: Action) -> &'static str {
+fn why_no_undo(action: ChangeAction) -> &'static str {
     match action {
-        Action::Purge => "there is a separate command for restoring dead letters",
-        Action::Erase => "no copy was kept",
-        Action::Restore => "only a purge can remove the finished dead letters it restored",
-        Action::Undo => "it is an undo operation",
-        Action::Compensate | Action::Complete | Action::Reconcile => {
+        ChangeAction::Purge => "there is a separate command for restoring dead letters",
+        ChangeAction::Erase => "no copy was kept",
+        ChangeAction::Restore => "only a purge can remove the finished dead letters it restored",
+        ChangeAction::Undo => "it is an undo operation",
+        ChangeAction::Compensate | ChangeAction::Complete | ChangeAction::Reconcile => {
             "the service made the changes, and whizbang can't reverse them"
         }
-        Action::Policy => "a rule stays in effect until it is changed",
-        Action::Look => "it changed nothing",
-        Action::Prune => {
+        ChangeAction::Policy => "a rule stays in effect until it is changed",
+        ChangeAction::Look => "it changed nothing",
+        ChangeAction::Prune => {
             "the saved rows were deleted, but the audit log still lists each change and its \
              messages"
         }
-        Action::Runbook => "each step is a separate change",
-        Action::Acknowledge => "it expires automatically",
-        Action::Migrate => {
+        ChangeAction::Runbook => "each step is a separate change",
+        ChangeAction::Acknowledge => "it expires automatically",
+        ChangeAction::Migrate => {
             "the `whizbang_operator` schema holds the audit log, including this change, and only \
              migrates forward"
         }
@@ -142,42 +142,42 @@ fn why_no_undo(action: Action) -> &'static str {
     }
 }
 
-fn alternative_to_undo(action: Action, id: Uuid, parameters: &Value) -> String {
+fn alternative_to_undo(action: ChangeAction, id: Uuid, parameters: &Value) -> String {
     let show = command!("audit show {id}");
     let list = command!("audit list");
     match action {
-        Action::Purge => {
+        ChangeAction::Purge => {
             let restore = command!("dlq restore {id}");
             format!("run {restore} to restore them from the audit log")
         }
-        Action::Erase => format!("{show} shows what was erased"),
-        Action::Restore => {
+        ChangeAction::Erase => format!("{show} shows what was erased"),
+        ChangeAction::Restore => {
             let purge = command!("dlq purge --older-than ..");
             format!("delete them again with {purge}")
         }
-        Action::Undo => match undone_operation(parameters) {
+        ChangeAction::Undo => match undone_operation(parameters) {
             Some(original) => {
                 let show = command!("audit show {original}");
                 format!("find the original command with {show}, then run it again")
             }
             None => format!("{list} shows what was done"),
         },
-        Action::Compensate | Action::Complete | Action::Reconcile => {
+        ChangeAction::Compensate | ChangeAction::Complete | ChangeAction::Reconcile => {
             format!("{show} shows what was done")
         }
-        Action::Policy => format!(
+        ChangeAction::Policy => format!(
             "{} lists the rules, and {} changes them",
             command!("policy show"),
             command!("policy set replay --over 1000")
         ),
-        Action::Look => format!("{show} shows which messages were viewed"),
-        Action::Prune => format!("{list} shows what was done, by whom and why"),
-        Action::Runbook => format!("list them with {list}, then undo them in reverse order"),
-        Action::Acknowledge => {
+        ChangeAction::Look => format!("{show} shows which messages were viewed"),
+        ChangeAction::Prune => format!("{list} shows what was done, by whom and why"),
+        ChangeAction::Runbook => format!("list them with {list}, then undo them in reverse order"),
+        ChangeAction::Acknowledge => {
             let name = parameters["check"].as_str().unwrap_or("NAME");
             format!("{} ends it now", command!("check --ack {name} --until +1s"))
         }
-        Action::Migrate => "to remove it, restore a database backup".to_owned(),
+        ChangeAction::Migrate => "to remove it, restore a database backup".to_owned(),
         _ => format!("{show} shows what was decided"),
     }
 }
@@ -200,34 +200,37 @@ pub enum UndoMethod {
 }
 
 impl UndoMethod {
-    fn of(action: Action) -> Option<Self> {
+    fn for_action(action: ChangeAction) -> Option<Self> {
         match action {
-            Action::Park | Action::Unpark | Action::Retry | Action::Release => Some(Self::Row),
-            Action::Promote => Some(Self::PutBack),
-            Action::Replay => Some(Self::TakeOut),
-            Action::Edit => Some(Self::Unsend),
-            Action::Hold
-            | Action::Unhold
-            | Action::GiveUp
-            | Action::RetryByService
-            | Action::Note
-            | Action::Sweep
-            | Action::ReleaseCohort => Some(Self::Letter),
-            Action::Import => Some(Self::Remove),
-            Action::Purge
-            | Action::Erase
-            | Action::Restore
-            | Action::Resolve
-            | Action::Compensate
-            | Action::Complete
-            | Action::Reconcile
-            | Action::Undo
-            | Action::Runbook
-            | Action::Acknowledge
-            | Action::Policy
-            | Action::Look
-            | Action::Prune
-            | Action::Migrate => None,
+            ChangeAction::Park
+            | ChangeAction::Unpark
+            | ChangeAction::Retry
+            | ChangeAction::Release => Some(Self::Row),
+            ChangeAction::Promote => Some(Self::PutBack),
+            ChangeAction::Replay => Some(Self::TakeOut),
+            ChangeAction::Edit => Some(Self::Unsend),
+            ChangeAction::Hold
+            | ChangeAction::Unhold
+            | ChangeAction::GiveUp
+            | ChangeAction::RetryByService
+            | ChangeAction::Note
+            | ChangeAction::Sweep
+            | ChangeAction::ReleaseCohort => Some(Self::Letter),
+            ChangeAction::Import => Some(Self::Remove),
+            ChangeAction::Purge
+            | ChangeAction::Erase
+            | ChangeAction::Restore
+            | ChangeAction::Resolve
+            | ChangeAction::Compensate
+            | ChangeAction::Complete
+            | ChangeAction::Reconcile
+            | ChangeAction::Undo
+            | ChangeAction::Runbook
+            | ChangeAction::Acknowledge
+            | ChangeAction::Policy
+            | ChangeAction::Look
+            | ChangeAction::Prune
+            | ChangeAction::Migrate => None,
         }
     }
 
@@ -248,9 +251,9 @@ impl UndoMethod {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Options {
+pub struct UndoSettings {
     pub operation: Uuid,
-    pub action: Action,
+    pub action: ChangeAction,
     pub method: UndoMethod,
     pub reset_attempts: bool,
     pub max_attempts: i32,

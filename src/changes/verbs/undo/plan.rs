@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::{Options, UndoMethod};
+use super::{UndoMethod, UndoSettings};
 use crate::base::instant::Instant;
 use crate::changes::engine::side_effects;
 use crate::changes::verbs;
 use crate::changes::verbs::guards::{handover, rerun};
 use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
-use crate::domain::change::{Action, Objection, Planned, Target};
-use crate::domain::replay::earlier::Requeue;
-use crate::domain::rerun::Route;
+use crate::domain::change::{ChangeAction, ItemTarget, Objection, PlannedItem};
+use crate::domain::replay::earlier::RequeueTime;
+use crate::domain::rerun::RerunRoute;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -21,20 +21,20 @@ use crate::invocation::suggest::command;
 use crate::store::operator::retention as retained;
 use crate::store::operator::undo::{self, DoneItem};
 use crate::store::service::health::instances;
-use crate::store::service::messages::rerun::{EvidenceById, ask_of_dead_letters};
+use crate::store::service::messages::rerun::{EvidenceById, dead_letters_query};
 use crate::store::service::writes::result_check::{self, ByOrdinal, RowDifference};
 use crate::store::service::{dead_letters, service_settings};
 use crate::store::{ReadTx, Statement};
 
 /// A recorded item, with the current state of its rows.
 #[derive(Clone, Debug)]
-pub struct Item {
+pub struct UndoItem {
     pub done: DoneItem,
     pub table: WorkTable,
     /// Whether the work row is in `table` now.
-    pub row_here: bool,
+    pub row_exists: bool,
     /// Whether the dead letter still exists.
-    pub letter_here: bool,
+    pub letter_exists: bool,
     /// Whether the service will recover the dead letter by itself after the undo.
     pub due: bool,
     /// The `created_at` or `received_at` for a row that is requeued.
@@ -45,26 +45,26 @@ pub struct Item {
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: Options,
-) -> Result<Vec<Planned<Item>>> {
+    options: UndoSettings,
+) -> Result<Vec<PlannedItem<UndoItem>>> {
     let by_message = options.method.by_message();
     let recorded = undo::done(tx, options.operation, ids, by_message).await?;
     let chosen = match_to_ids(recorded, ids, options.method);
 
-    let mut queries = Drift::queries(tx, chosen.iter().flatten(), options);
-    queries.push(retained::ask_pruned(tx, options.operation));
+    let mut queries = RowDrift::queries(tx, chosen.iter().flatten(), options);
+    queries.push(retained::pruned_query(tx, options.operation));
     let streams = withdrawn_from(chosen.iter().flatten(), options.action);
     if !streams.is_empty() {
-        queries.push(undo::ask_requeued_since(options.operation, &streams));
+        queries.push(undo::requeued_since_query(options.operation, &streams));
     }
-    tx.foresee(queries).await;
+    tx.prefetch(queries).await;
 
     let requeued_since = undo::requeued_since(tx, options.operation, &streams).await?;
-    let drift = Drift::read(tx, chosen.iter().flatten(), options).await?;
+    let drift = RowDrift::read(tx, chosen.iter().flatten(), options).await?;
     let pruned = retained::pruned(tx, options.operation).await?;
 
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
-        let unknown = || Planned::unknown(id, "the operation did not change it");
+        let unknown = || PlannedItem::unknown(id, "the operation did not change it");
         let Some(done) = done else { return unknown() };
         let has_image = done.has_image;
         if !has_image && options.method != UndoMethod::Remove && pruned.is_none() {
@@ -128,13 +128,16 @@ fn match_to_ids(
 }
 
 /// The streams from which undoing `action` withdraws a message that was going to run.
-fn withdrawn_from<'a>(items: impl Iterator<Item = &'a DoneItem>, action: Action) -> BTreeSet<Uuid> {
+fn withdrawn_from<'a>(
+    items: impl Iterator<Item = &'a DoneItem>,
+    action: ChangeAction,
+) -> BTreeSet<Uuid> {
     match action {
-        Action::Replay
-        | Action::Unhold
-        | Action::RetryByService
-        | Action::Sweep
-        | Action::ReleaseCohort => items.filter_map(|item| item.stream_id).collect(),
+        ChangeAction::Replay
+        | ChangeAction::Unhold
+        | ChangeAction::RetryByService
+        | ChangeAction::Sweep
+        | ChangeAction::ReleaseCohort => items.filter_map(|item| item.stream_id).collect(),
         _ => BTreeSet::new(),
     }
 }
@@ -142,10 +145,10 @@ fn withdrawn_from<'a>(items: impl Iterator<Item = &'a DoneItem>, action: Action)
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    options: Options,
-) -> Result<Vec<Planned<Item>>> {
-    let done = undo::ask_done(options.operation, ids, options.method.by_message());
-    tx.foresee(vec![done, service_settings::ask_inbox_retention(tx)])
+    options: UndoSettings,
+) -> Result<Vec<PlannedItem<UndoItem>>> {
+    let done = undo::done_query(options.operation, ids, options.method.by_message());
+    tx.prefetch(vec![done, service_settings::inbox_retention_query(tx)])
         .await;
 
     let mut planned = find(tx, ids, options).await?;
@@ -172,8 +175,8 @@ pub async fn plan(
 /// it.
 fn plan_restored_row(
     tx: &ReadTx<'_>,
-    item: &mut Planned<Item>,
-    options: Options,
+    item: &mut PlannedItem<UndoItem>,
+    options: UndoSettings,
     retention: Duration,
 ) {
     let Some(facts) = &mut item.facts else { return };
@@ -182,7 +185,7 @@ fn plan_restored_row(
     };
     let now = tx.now();
 
-    if row.parked() && !options.reset_attempts {
+    if row.is_parked() && !options.reset_attempts {
         item.warnings
             .extend(attempt_limit::fate_while_parked(&row, tx.capabilities()));
     }
@@ -203,24 +206,24 @@ fn plan_restored_row(
 /// stream.
 async fn check_rerun(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<Item>],
-    options: Options,
+    planned: &mut [PlannedItem<UndoItem>],
+    options: UndoSettings,
 ) -> Result<()> {
     // A note changes nothing about whether its message runs, and neither does a change to a dead
     // letter that was due.
     let revives = matches!(
         options.action,
-        Action::Promote | Action::Hold | Action::GiveUp | Action::Edit
+        ChangeAction::Promote | ChangeAction::Hold | ChangeAction::GiveUp | ChangeAction::Edit
     );
     let route = if options.method == UndoMethod::PutBack {
-        Route::InPlace
+        RerunRoute::InPlace
     } else {
-        Route::Recovery
+        RerunRoute::Recovery
     };
-    let letter_that_runs = |item: &Planned<Item>| {
+    let letter_that_runs = |item: &PlannedItem<UndoItem>| {
         let facts = item.facts.as_ref()?;
-        let runs = revives && (route == Route::InPlace || facts.due);
-        if runs && facts.letter_here && item.objections.is_empty() {
+        let runs = revives && (route == RerunRoute::InPlace || facts.due);
+        if runs && facts.letter_exists && item.objections.is_empty() {
             facts.done.dead_letter_id
         } else {
             None
@@ -230,22 +233,22 @@ async fn check_rerun(
     let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
 
     if !ids.is_empty() {
-        let mut queries = dead_letters::ask_history(tx, &ids);
-        queries.extend(dead_letters::ask_state(&ids));
-        queries.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
-        tx.foresee(queries).await;
+        let mut queries = dead_letters::history_queries(tx, &ids);
+        queries.extend(dead_letters::state_queries(&ids));
+        queries.extend([instances::list_query(tx), dead_letters_query(&ids)]);
+        tx.prefetch(queries).await;
     }
 
     // Other undos only hand a dead letter back to the service, in the state in which the service
     // had it.
-    let requeue =
-        (route == Route::InPlace && options.checks_earlier_letters).then_some(Requeue::Now);
+    let requeue = (route == RerunRoute::InPlace && options.checks_earlier_letters)
+        .then_some(RequeueTime::Now);
     let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter_that_runs).await?;
     object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
 
-    let unparked = |item: &Item| {
+    let unparked = |item: &UndoItem| {
         let was_parked = item.done.scheduled_after == Some(Instant::Infinity);
-        let will_run = item.done.row.as_ref().is_some_and(|row| !row.parked());
+        let will_run = item.done.row.as_ref().is_some_and(|row| !row.is_parked());
         (options.method == UndoMethod::Row && was_parked && will_run)
             .then_some((item.table, item.done.row_id))
     };
@@ -261,14 +264,14 @@ async fn check_rerun(
 /// Warns about side effects of the service's recovery that an undo cannot reverse.
 async fn warn_of_lasting_effects(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<Item>],
+    planned: &mut [PlannedItem<UndoItem>],
     operation: Uuid,
 ) -> Result<()> {
     let ordinals_in = |table: WorkTable| -> Vec<i32> {
         planned
             .iter()
             .filter_map(|item| item.facts.as_ref())
-            .filter(|item| item.table == table && item.row_here)
+            .filter(|item| item.table == table && item.row_exists)
             .map(|item| item.done.ordinal)
             .collect()
     };
@@ -296,17 +299,17 @@ async fn warn_of_lasting_effects(
 }
 
 /// How the rows differ from what the operation left.
-struct Drift {
+struct RowDrift {
     rows: ByOrdinal<RowDifference>,
     letters: ByOrdinal<RowDifference>,
 }
 
-impl Drift {
+impl RowDrift {
     /// The queries behind [`read`](Self::read), for prefetching.
     fn queries<'d>(
         tx: &ReadTx<'_>,
         items: impl Iterator<Item = &'d DoneItem> + Clone,
-        options: Options,
+        options: UndoSettings,
     ) -> Vec<Statement> {
         // `None` stands for the dead letters.
         let mut tables = Vec::new();
@@ -325,7 +328,12 @@ impl Drift {
                 .map(|done| done.ordinal)
                 .collect();
             if !ordinals.is_empty() {
-                queries.push(result_check::ask(tx, table, options.operation, &ordinals));
+                queries.push(result_check::compare_query(
+                    tx,
+                    table,
+                    options.operation,
+                    &ordinals,
+                ));
             }
         }
         queries
@@ -334,7 +342,7 @@ impl Drift {
     async fn read(
         tx: &mut ReadTx<'_>,
         items: impl Iterator<Item = &DoneItem> + Clone,
-        options: Options,
+        options: UndoSettings,
     ) -> Result<Self> {
         let mut drift = Self {
             rows: BTreeMap::new(),
@@ -367,8 +375,8 @@ impl Drift {
         named: Uuid,
         done: DoneItem,
         table: WorkTable,
-        options: Options,
-    ) -> Planned<Item> {
+        options: UndoSettings,
+    ) -> PlannedItem<UndoItem> {
         let row = self.rows.get(&done.ordinal);
         let letter = self.letters.get(&done.ordinal);
         let letter_here = letter.is_some_and(|letter| letter.here);
@@ -381,9 +389,9 @@ impl Drift {
             object_if_changed_since(&done, table, row, letter, options)
         };
 
-        Planned {
-            named,
-            target: Some(Target {
+        PlannedItem {
+            requested_id: named,
+            target: Some(ItemTarget {
                 source_table: done.source_table.clone(),
                 message_id: done.message_id,
                 dead_letter_id: done.dead_letter_id,
@@ -396,12 +404,12 @@ impl Drift {
                 .filter_map(side_effects::not_undone)
                 .collect(),
             effect: effect(&done, table, letter_here, options),
-            facts: Some(Item {
+            facts: Some(UndoItem {
                 due: letter.is_some_and(|letter| letter.due),
                 done,
                 table,
-                row_here: row.is_some_and(|row| row.here),
-                letter_here,
+                row_exists: row.is_some_and(|row| row.here),
+                letter_exists: letter_here,
                 placed_at: None,
             }),
         }
@@ -414,7 +422,7 @@ fn object_if_changed_since(
     table: WorkTable,
     row: Option<&RowDifference>,
     letter: Option<&RowDifference>,
-    options: Options,
+    options: UndoSettings,
 ) -> Option<Objection> {
     if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
@@ -474,7 +482,7 @@ fn changed_columns(subject: &str, difference: &RowDifference) -> Option<String> 
     ))
 }
 
-fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options) -> String {
+fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: UndoSettings) -> String {
     let action = options.action.name();
     let table = table.name();
     match options.method {
@@ -511,9 +519,9 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
 ///
 /// These are not objections, because the same would have happened without the change.
 fn warn_of_fate(
-    item: &mut Planned<Item>,
+    item: &mut PlannedItem<UndoItem>,
     row: WorkRow,
-    options: Options,
+    options: UndoSettings,
     retention: Duration,
     now: Instant,
 ) {
@@ -526,15 +534,15 @@ fn warn_of_fate(
     // Warn about the next claim only if the undo brings it forward. It does not if the row will
     // wait at least as long as it does now, or gets its lease back.
     let sooner = match options.action {
-        Action::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
-        Action::Release => false,
+        ChangeAction::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
+        ChangeAction::Release => false,
         _ => current.is_some_and(|current| due.is_none_or(|due| due < current)),
     };
     let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
 
     if sooner {
         item.warnings
-            .extend(work_rows::at_most_once(&row).map(|objection| objection.message));
+            .extend(work_rows::object_if_at_most_once(&row).map(|objection| objection.message));
         if !options.reset_attempts && row.is_at_cap(options.max_attempts) {
             item.warnings
                 .push(attempt_limit::fate(&row, options.max_attempts));
@@ -543,7 +551,7 @@ fn warn_of_fate(
 
     if !leased {
         item.warnings
-            .extend(retention::fate(&row, due, retention, now, None));
+            .extend(retention::deletion_warning(&row, due, retention, now, None));
     }
 }
 
@@ -551,13 +559,13 @@ fn warn_of_fate(
 /// or has come back since. `letters` has the dead letter of each item that would run.
 async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<Item>],
+    planned: &mut [PlannedItem<UndoItem>],
     letters: &[Option<Uuid>],
     evidence: &EvidenceById,
-    action: Action,
+    action: ChangeAction,
 ) -> Result<()> {
     let relevant_codes: &[&str] = match action {
-        Action::Promote => &["ran-since"],
+        ChangeAction::Promote => &["ran-since"],
         _ => &[
             "already-back",
             "other-incarnation",
@@ -572,12 +580,12 @@ async fn object_to_second_run(
     }
 
     let mut found = verbs::dead_letters::find_unrecovered(tx, &ids).await?;
-    tx.foresee(dead_letters::ask_history(tx, &ids)).await;
+    tx.prefetch(dead_letters::history_queries(tx, &ids)).await;
     handover::object(tx, &mut found, evidence).await?;
 
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = found
         .into_iter()
-        .map(|item| (item.named, item.objections))
+        .map(|item| (item.requested_id, item.objections))
         .collect();
 
     for (item, letter) in planned.iter_mut().zip(letters) {

@@ -5,21 +5,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::plan::{Item, find, plan};
-use super::{Options, UndoMethod};
+use super::plan::{UndoItem, find, plan};
+use super::{UndoMethod, UndoSettings};
 use crate::changes::verbs::work_rows::{attempt_limit, is_due, with_notified};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
-use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::operator::{self, images};
-use crate::store::service::writes::undo::{self, Promoted};
-use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::service::writes::undo::{self, PromotedItem};
+use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Undoing {
-    options: Options,
+pub struct UndoVerb {
+    options: UndoSettings,
 }
 
 #[derive(Default)]
@@ -27,11 +27,11 @@ struct UndoResults {
     /// Ordinals of the items that were undone.
     done: BTreeSet<i32>,
     /// Which workers were notified, for each table.
-    notified: BTreeMap<WorkTable, Notified>,
+    notified: BTreeMap<WorkTable, WokenInstances>,
 }
 
-impl Undoing {
-    pub fn new(options: Options) -> Self {
+impl UndoVerb {
+    pub fn new(options: UndoSettings) -> Self {
         Self { options }
     }
 
@@ -40,7 +40,7 @@ impl Undoing {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        items: &[(i32, &Item)],
+        items: &[(i32, &UndoItem)],
         results: &mut UndoResults,
     ) -> Result<()> {
         self.record_before(tx, table, items).await?;
@@ -67,9 +67,9 @@ impl Undoing {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        items: &[(i32, &Item)],
+        items: &[(i32, &UndoItem)],
     ) -> Result<BTreeSet<i32>> {
-        let Options {
+        let UndoSettings {
             operation,
             reset_attempts,
             method,
@@ -92,13 +92,13 @@ impl Undoing {
                     .collect())
             }
             UndoMethod::PutBack => {
-                let promoted: Vec<Promoted> = items()
+                let promoted: Vec<PromotedItem> = items()
                     .filter_map(|item| {
                         Some((item.done.ordinal, item.done.message_id, item.placed_at?))
                     })
                     .collect();
                 let inserted =
-                    undo::put_back(tx, table, operation, &promoted, reset_attempts).await?;
+                    undo::requeue_promoted(tx, table, operation, &promoted, reset_attempts).await?;
                 Ok(promoted
                     .into_iter()
                     .filter(|(_, message, _)| inserted.contains(message))
@@ -108,10 +108,10 @@ impl Undoing {
             UndoMethod::TakeOut | UndoMethod::Unsend => {
                 let edited = method == UndoMethod::Unsend;
                 let deleted_letters: Vec<i32> = items()
-                    .filter(|item| !item.letter_here)
+                    .filter(|item| !item.letter_exists)
                     .map(|item| item.done.ordinal)
                     .collect();
-                undo::take_out(tx, table, operation, &ordinals, &deleted_letters, edited).await
+                undo::revert_replay(tx, table, operation, &ordinals, &deleted_letters, edited).await
             }
             UndoMethod::Letter => undo::restore_decisions(tx, operation, &ordinals).await,
             UndoMethod::Remove => undo::remove_imported(tx, operation, &ordinals).await,
@@ -123,7 +123,7 @@ impl Undoing {
         &self,
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
-        items: &[(i32, &Item)],
+        items: &[(i32, &UndoItem)],
     ) -> Result<()> {
         let by_rows = self.options.method == UndoMethod::Row || self.options.method.takes_out();
         // A message that was handed to the service has no work row yet.
@@ -134,7 +134,7 @@ impl Undoing {
         if !rows.is_empty() {
             let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
             let ids: Vec<Uuid> = rows.iter().map(|(_, item)| item.done.row_id).collect();
-            images::of_work_rows(tx, table, &ordinals, &ids).await?;
+            images::save_work_rows(tx, table, &ordinals, &ids).await?;
         }
 
         if letters.is_empty() {
@@ -152,10 +152,10 @@ impl Undoing {
             })
             .collect();
 
-        images::of_dead_letters(tx, &letters).await
+        images::save_dead_letters(tx, &letters).await
     }
 
-    fn outcome(&self, item: &Planned<Item>, results: &UndoResults) -> Outcome {
+    fn outcome(&self, item: &PlannedItem<UndoItem>, results: &UndoResults) -> ItemOutcome {
         let Some(facts) = &item.facts else {
             return moved(item);
         };
@@ -177,7 +177,7 @@ impl Undoing {
         }
 
         if self.options.method.takes_out() {
-            let letter = if facts.letter_here {
+            let letter = if facts.letter_exists {
                 "restored"
             } else {
                 "made anew"
@@ -198,7 +198,7 @@ impl Undoing {
     /// Returns `None` if a message is in two tables, because only [`find`] can then tell whether a
     /// row that we failed to lock is busy or gone.
     async fn lock_recorded(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Option<Locks>> {
-        let Options {
+        let UndoSettings {
             operation, method, ..
         } = self.options;
         let recorded = operator::undo::done(tx, operation, ids, method.by_message()).await?;
@@ -228,11 +228,11 @@ impl Undoing {
     }
 }
 
-impl Verb for Undoing {
-    type Facts = Item;
+impl Verb for UndoVerb {
+    type Facts = UndoItem;
 
-    fn action(&self) -> Action {
-        Action::Undo
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Undo
     }
 
     fn overrides(&self) -> Vec<&'static str> {
@@ -245,34 +245,34 @@ impl Verb for Undoing {
     }
 
     fn parameters(&self) -> Value {
-        let Options {
+        let UndoSettings {
             operation,
             action,
             max_attempts,
             ..
         } = self.options;
 
-        json!(super::UndoOptions {
+        json!(super::RecordedUndoOptions {
             operation,
             undoes: action.name().to_owned(),
             max_attempts: Some(max_attempts)
         })
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<UndoItem>>> {
         plan(tx, ids, self.options).await
     }
 
-    fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
+    fn rows(&self, item: &PlannedItem<UndoItem>) -> Vec<Uuid> {
         let Some(facts) = &item.facts else {
             return Vec::new();
         };
 
         let mut rows = Vec::new();
-        if facts.row_here {
+        if facts.row_exists {
             rows.push(facts.done.row_id);
         }
-        if facts.letter_here {
+        if facts.letter_exists {
             rows.extend(facts.done.dead_letter_id);
         }
         rows
@@ -294,11 +294,11 @@ impl Verb for Undoing {
         let found = find(tx, ids, self.options).await?;
         let items = || found.iter().filter_map(|item| item.facts.as_ref());
         let rows: Vec<_> = items()
-            .filter(|item| item.row_here)
+            .filter(|item| item.row_exists)
             .map(|item| (item.table, item.done.row_id))
             .collect();
         let letters: Vec<_> = items()
-            .filter(|item| item.letter_here)
+            .filter(|item| item.letter_exists)
             .filter_map(|item| item.done.dead_letter_id)
             .collect();
 
@@ -310,11 +310,11 @@ impl Verb for Undoing {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<Item>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<UndoItem>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let mut results = UndoResults::default();
         for table in WorkTable::ALL {
-            let in_table: Vec<(i32, &Item)> = items
+            let in_table: Vec<(i32, &UndoItem)> = items
                 .iter()
                 .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
                 .filter(|(_, item)| item.table == table)
@@ -330,7 +330,7 @@ impl Verb for Undoing {
             .filter_map(|(_, item)| item.facts.as_ref())
             .any(|facts| facts.due);
         if matches!(self.options.method, UndoMethod::Letter | UndoMethod::Unsend)
-            && self.options.action != Action::Note
+            && self.options.action != ChangeAction::Note
             && any_is_due
         {
             wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;

@@ -5,7 +5,7 @@ use clap::Args;
 use serde::{Deserialize, Serialize};
 
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Objection, Planned};
+use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
@@ -16,7 +16,7 @@ pub const RESET: &str = "--reset-attempts";
 // How to treat the attempt count of a row that will run again.
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
 #[command(next_help_heading = "Guards")]
-pub struct CapFlags {
+pub struct AttemptLimitArgs {
     /// Reset the attempt count to zero
     #[arg(long, conflicts_with = "keep_attempts")]
     #[serde(default)]
@@ -35,8 +35,8 @@ pub struct CapFlags {
     pub max_attempts: i32,
 }
 
-impl CapFlags {
-    pub fn given(self) -> Vec<&'static str> {
+impl AttemptLimitArgs {
+    pub fn override_flags(self) -> Vec<&'static str> {
         if self.reset_attempts {
             vec![RESET]
         } else {
@@ -45,7 +45,7 @@ impl CapFlags {
     }
 
     /// Objects to running a row at the cap, or only warns with `--keep-attempts`.
-    pub fn check(self, item: &mut Planned<WorkRow>) {
+    pub fn check(self, item: &mut PlannedItem<WorkRow>) {
         let Some(row) = item.facts.as_ref() else {
             return;
         };

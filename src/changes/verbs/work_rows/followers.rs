@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::rows;
 use crate::base::instant::Instant;
-use crate::domain::change::Planned;
+use crate::domain::change::PlannedItem;
 use crate::domain::followers::{self, QueuedRow, RemainingRows, RowsBehind};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
@@ -17,7 +17,7 @@ use crate::store::service::work_rows::followers as store;
 
 /// The queue of each affected stream, read once before any lock is taken.
 #[derive(Debug, Default)]
-pub struct Lines {
+pub struct StreamQueues {
     /// A table has no entry if its queues are too long to read.
     queues: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
     /// Rows whose own schedule lets them be claimed after the change.
@@ -26,9 +26,9 @@ pub struct Lines {
     grouped_rows_block: Cell<bool>,
 }
 
-impl Lines {
+impl StreamQueues {
     /// Reads the queues of the planned rows, unless they are cached.
-    pub async fn look(&self, tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<()> {
+    pub async fn load(&self, tx: &mut ReadTx<'_>, planned: &[PlannedItem<WorkRow>]) -> Result<()> {
         if self.queues.borrow().is_some() {
             return Ok(());
         }
@@ -41,7 +41,7 @@ impl Lines {
                 .filter(|row| row.table == table && row.can_have_followers())
                 .filter_map(|row| row.stream_id)
                 .collect();
-            if let Some(queue) = store::line(tx, table, &Vec::from_iter(streams)).await? {
+            if let Some(queue) = store::queued_rows(tx, table, &Vec::from_iter(streams)).await? {
                 queues.insert(table, queue);
             }
         }
@@ -51,7 +51,7 @@ impl Lines {
     }
 
     /// Clears the cache for the next batch.
-    pub fn forget(&self) {
+    pub fn clear(&self) {
         self.queues.take();
         self.due.take();
     }
@@ -59,7 +59,7 @@ impl Lines {
     fn rows_behind(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> Option<RowsBehind> {
         let queues = self.queues.borrow();
         let queue = queues.as_ref()?.get(&row.table)?;
-        followers::behind(queue, row.message_id, removed)
+        followers::count_behind(queue, row.message_id, removed)
     }
 
     /// The first few messages that wait behind this one. A promote records them, because rows leave
@@ -82,7 +82,7 @@ impl Lines {
 
     /// The warning before a row is scheduled for later: what it freezes, or that it freezes
     /// nothing.
-    pub fn freezes(&self, row: &WorkRow) -> Option<String> {
+    pub fn blocking_warning(&self, row: &WorkRow) -> Option<String> {
         row.stream_id?;
         if row.coalesce_group.is_some() {
             return None;
@@ -112,7 +112,7 @@ impl Lines {
     }
 
     /// Describes what happens to the followers once this row and those in `removed` are gone.
-    pub fn frees(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
+    pub fn describe_unblocked(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
         if !self.can_block(row) {
             return "nothing is waiting behind it".to_owned();
         }
@@ -151,15 +151,15 @@ impl Lines {
         }
     }
 
-    /// Whether rows behind this one may run once it is out of the way, as [`frees`](Self::frees)
+    /// Whether rows behind this one may run once it is out of the way, as [`describe_unblocked`](Self::describe_unblocked)
     /// says it.
-    pub fn frees_any(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> bool {
+    pub fn unblocks_any(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> bool {
         let freed = |behind: RowsBehind| behind.blocks && behind.freed > 0;
         self.can_block(row) && self.rows_behind(row, removed).is_none_or(freed)
     }
 
     /// Notes whether the row is due after the change. A row that is due blocks no other.
-    pub fn expect(&self, row: &WorkRow, due: bool) {
+    pub fn set_due(&self, row: &WorkRow, due: bool) {
         let mut due_rows = self.due.borrow_mut();
         if due {
             due_rows.insert(row.message_id);
@@ -169,7 +169,11 @@ impl Lines {
     }
 
     /// Warns about rows that stay blocked even after all ready items are changed.
-    pub fn warn_of_blockers(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    pub fn warn_of_blockers(
+        &self,
+        planned: &mut [PlannedItem<WorkRow>],
+        overrides: &[&'static str],
+    ) {
         let due = self.due.borrow();
         let claimable: BTreeSet<Uuid> = ready(planned, overrides)
             .map(|row| row.message_id)
@@ -214,10 +218,10 @@ impl Lines {
 
 /// The rows that will change under the given override flags.
 pub fn ready<'a>(
-    planned: &'a [Planned<WorkRow>],
+    planned: &'a [PlannedItem<WorkRow>],
     overrides: &'a [&'static str],
 ) -> impl Iterator<Item = &'a WorkRow> {
-    rows(planned.iter().filter(move |item| item.ready(overrides)))
+    rows(planned.iter().filter(move |item| item.is_ready(overrides)))
 }
 
 /// Describes what the `left` remaining rows wait for. If nothing blocks them, they are leased.

@@ -21,10 +21,10 @@ use uuid::Uuid;
 
 pub use self::reschedule::reschedule;
 use crate::base::instant::Instant;
-use crate::changes::verbs::work_rows::followers::Lines;
-use crate::changes::{Locks, Subject};
-use crate::domain::change::{Action, Objection, Planned, Target};
-use crate::domain::other_id::{OtherId, nowhere};
+use crate::changes::verbs::work_rows::followers::StreamQueues;
+use crate::changes::{ItemSubject, Locks};
+use crate::domain::change::{ChangeAction, ItemTarget, Objection, PlannedItem};
+use crate::domain::other_id::{OtherId, not_found_message};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -36,19 +36,19 @@ use crate::store::service::messages::other_ids;
 use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::work_rows;
 use crate::store::service::work_rows::parks;
-use crate::store::service::writes::wakeups::Notified;
-use crate::store::{AuditedTx, Decoded, ReadTx};
+use crate::store::service::writes::wakeups::WokenInstances;
+use crate::store::{AuditedTx, DecodedRow, ReadTx};
 
 /// The hint for a time in the past.
-pub const RETRY_NOW: &str = "to run a message now, use `retry` without a time";
+pub const RETRY_NOW_HINT: &str = "to run a message now, use `retry` without a time";
 /// The hint for a plan whose time passed before it was applied.
-pub const PLAN_ANEW: &str = "cancel the operation and plan it again";
+pub const REPLAN_HINT: &str = "cancel the operation and plan it again";
 pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
 overrides! {
     // Overrides for the guards on work rows.
     #[command(next_help_heading = "Guards")]
-    pub struct GuardFlags {
+    pub struct WorkRowOverrides {
         /// Also messages that a live instance is working on; what it reports may overwrite the
         /// change
         steal = "steal",
@@ -59,13 +59,13 @@ overrides! {
 
 // Flags of every verb on work rows.
 #[derive(Args, Clone, Debug, Default)]
-pub struct Guards {
+pub struct WorkRowGuardArgs {
     /// The table to use if an id is in two tables: the selection's `--table`, or the table that
     /// holds a chunk's rows
     #[arg(skip)]
     table: Cell<Option<WorkTable>>,
     #[command(flatten)]
-    flags: GuardFlags,
+    flags: WorkRowOverrides,
 }
 
 #[derive(Deserialize, Serialize)]
@@ -73,9 +73,9 @@ struct GuardOptions {
     table: Option<WorkTable>,
 }
 
-impl Guards {
+impl WorkRowGuardArgs {
     /// Restricts later lookups to this table. `None` changes nothing.
-    pub fn only(&self, table: Option<WorkTable>) {
+    pub fn restrict_to(&self, table: Option<WorkTable>) {
         if table.is_some() {
             self.table.set(table);
         }
@@ -90,7 +90,7 @@ impl Guards {
         let GuardOptions { table } = recorded::options(parameters)?;
         Ok(Self {
             table: Cell::new(table),
-            flags: GuardFlags::recorded(parameters),
+            flags: WorkRowOverrides::recorded(parameters),
         })
     }
 
@@ -100,22 +100,27 @@ impl Guards {
         })
     }
 
-    pub fn given(&self) -> Vec<&'static str> {
+    pub fn override_flags(&self) -> Vec<&'static str> {
         self.flags.override_flags()
     }
 }
 
-pub fn subjects(planned: &[Planned<WorkRow>]) -> BTreeMap<Uuid, Subject> {
+pub fn subjects(planned: &[PlannedItem<WorkRow>]) -> BTreeMap<Uuid, ItemSubject> {
     planned
         .iter()
-        .filter_map(|item| Some((item.named, Subject::of_row(item.facts.as_ref()?))))
+        .filter_map(|item| {
+            Some((
+                item.requested_id,
+                ItemSubject::from_work_row(item.facts.as_ref()?),
+            ))
+        })
         .collect()
 }
 
 /// The rows of each id. An id can be in two tables.
-type RowsById = BTreeMap<Uuid, Vec<(WorkTable, Decoded<WorkRow>)>>;
+type RowsById = BTreeMap<Uuid, Vec<(WorkTable, DecodedRow<WorkRow>)>>;
 
-async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<RowsById> {
+async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &WorkRowGuardArgs) -> Result<RowsById> {
     let mut found = RowsById::new();
     for (key, row) in work_rows::by_id(tx, ids).await? {
         if guards.table().is_none_or(|table| table == key.table) {
@@ -133,8 +138,8 @@ async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<Row
 pub async fn locate(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    guards: &Guards,
-) -> Result<Vec<Planned<WorkRow>>> {
+    guards: &WorkRowGuardArgs,
+) -> Result<Vec<PlannedItem<WorkRow>>> {
     let mut found = by_id(tx, ids, guards).await?;
     let live = BTreeSet::new();
     let now = tx.now();
@@ -149,10 +154,10 @@ pub async fn locate(
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    guards: &Guards,
-    action: Action,
-) -> Result<Vec<Planned<WorkRow>>> {
-    tx.foresee(vec![work_rows::ask(ids), instances::ask(tx)])
+    guards: &WorkRowGuardArgs,
+    action: ChangeAction,
+) -> Result<Vec<PlannedItem<WorkRow>>> {
+    tx.prefetch(vec![work_rows::by_id_query(ids), instances::list_query(tx)])
         .await;
     let mut found = by_id(tx, ids, guards).await?;
 
@@ -191,7 +196,7 @@ pub async fn find(
             }
             Some(other) => format!("no work row has this id: {}", other.sentence(id, "")),
         };
-        planned.push(Planned::unknown(id, message));
+        planned.push(PlannedItem::unknown(id, message));
     }
     Ok(planned)
 }
@@ -201,7 +206,7 @@ fn not_found(
     id: Uuid,
     table: Option<WorkTable>,
     dead: Option<&LetterMatches>,
-    action: Action,
+    action: ChangeAction,
 ) -> String {
     let letters = || {
         dead.into_iter()
@@ -215,7 +220,7 @@ fn not_found(
         }
         return match table {
             Some(table) => format!("no row in the {table} table has this id"),
-            None => nowhere(id),
+            None => not_found_message(id),
         };
     };
 
@@ -231,12 +236,14 @@ fn not_found(
 
     let replay = command!("replay {dead_letter}");
     match action {
-        Action::Promote => format!("{what} already; see {}", command!("dlq show {dead_letter}")),
-        Action::Park => {
+        ChangeAction::Promote => {
+            format!("{what} already; see {}", command!("dlq show {dead_letter}"))
+        }
+        ChangeAction::Park => {
             let hold = command!("dlq hold {dead_letter}");
             format!("{what}; use {hold} to hold it")
         }
-        Action::Unpark => {
+        ChangeAction::Unpark => {
             let unhold = command!("dlq unhold {dead_letter}");
             format!("{what}; use {unhold} or {replay} to let it run")
         }
@@ -246,21 +253,21 @@ fn not_found(
 
 fn plan_row(
     id: Uuid,
-    mut rows: Vec<(WorkTable, Decoded<WorkRow>)>,
+    mut rows: Vec<(WorkTable, DecodedRow<WorkRow>)>,
     live: &BTreeSet<Uuid>,
     now: Instant,
-) -> Planned<WorkRow> {
+) -> PlannedItem<WorkRow> {
     let tables: Vec<_> = rows.iter().map(|(table, _)| table.name()).collect();
     let Some((table, row)) = rows.pop() else {
-        return Planned::unknown(id, "no work row has this id");
+        return PlannedItem::unknown(id, "no work row has this id");
     };
     if !rows.is_empty() {
         let tables = tables.join(" and ");
         let message = format!("the id is in {tables}; choose one with --table");
-        return Planned::ambiguous(id, message);
+        return PlannedItem::ambiguous(id, message);
     }
 
-    let target = |stream_id| Target {
+    let target = |stream_id| ItemTarget {
         source_table: table.name().to_owned(),
         message_id: id,
         dead_letter_id: None,
@@ -268,9 +275,9 @@ fn plan_row(
     };
 
     let row = match row {
-        Decoded::Read(row) => row,
-        Decoded::Unreadable(unreadable) => {
-            return Planned::unreadable(id, target(None), &unreadable.why);
+        DecodedRow::Read(row) => row,
+        DecodedRow::Unreadable(unreadable) => {
+            return PlannedItem::unreadable(id, target(None), &unreadable.why);
         }
     };
 
@@ -291,7 +298,7 @@ fn plan_row(
 
     // An event that waits for the head of its stream keeps its lease, but can't run until it is
     // stored (facts §4).
-    let may_be_running = row.leased(now) && !row.awaits_stream_head();
+    let may_be_running = row.is_leased(now) && !row.awaits_stream_head();
     if may_be_running
         && let Some(holder) = row.instance_id
         && live.contains(&holder)
@@ -303,8 +310,8 @@ fn plan_row(
         ));
     }
 
-    Planned {
-        named: id,
+    PlannedItem {
+        requested_id: id,
         target: Some(target(row.stream_id)),
         objections,
         warnings,
@@ -316,7 +323,7 @@ fn plan_row(
 /// Warns about parked rows that are about to run, saying who parked them, when and why.
 pub async fn warn_about_parked(
     tx: &mut ReadTx<'_>,
-    planned: &mut [Planned<WorkRow>],
+    planned: &mut [PlannedItem<WorkRow>],
 ) -> Result<()> {
     let now = tx.now();
     let parked: Vec<Uuid> = rows(planned.iter())
@@ -339,7 +346,7 @@ pub async fn warn_about_parked(
 }
 
 /// Objects to running an occurrence that must run at most once (facts §6.10).
-pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
+pub fn object_if_at_most_once(row: &WorkRow) -> Option<Objection> {
     let schedule = row.at_most_once.as_ref()?;
     let message = format!(
         "it belongs to schedule {schedule} and must run at most once; it may already have run and \
@@ -356,15 +363,15 @@ pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
 /// Objects to rescheduling a row that waits to be coalesced.
 ///
 /// Claims never take such a row, and its schedule belongs to the coalesce worker (facts §1.1).
-pub fn coalescing(row: &WorkRow) -> Option<Objection> {
-    let waiting = coalesces(row)?;
+pub fn object_if_coalescing(row: &WorkRow) -> Option<Objection> {
+    let waiting = coalescing_note(row)?;
     let message =
         format!("{waiting}; it is never claimed, and the grouping worker controls its schedule");
     Some(Objection::new("coalescing", message))
 }
 
 /// A sentence that says that the row waits to be coalesced, if it does.
-pub fn coalesces(row: &WorkRow) -> Option<String> {
+pub fn coalescing_note(row: &WorkRow) -> Option<String> {
     let group = row.coalesce_group.as_ref()?;
     Some(format!(
         "it is waiting to be grouped with other messages (group {group})"
@@ -373,12 +380,12 @@ pub fn coalesces(row: &WorkRow) -> Option<String> {
 
 /// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is
 /// the value of `--table`.
-pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
+pub fn object_if_state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
     if !row.state_missing {
         return None;
     }
 
-    let retry = instead("retry", row.message_id, table);
+    let retry = suggest_command("retry", row.message_id, table);
     let message = format!(
         "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create the \
          row"
@@ -387,7 +394,7 @@ pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objectio
 }
 
 /// Formats a command to suggest in a sentence. `table` is the value of `--table`.
-pub fn instead(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
+pub fn suggest_command(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
     command!("{verb} {id}{}", table_flag(table)).to_string()
 }
 
@@ -397,10 +404,10 @@ pub fn instead(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
 /// Fills `queues` first, so that long queues are not read while the locks are held.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
-    found: Vec<Planned<WorkRow>>,
-    queues: &Lines,
+    found: Vec<PlannedItem<WorkRow>>,
+    queues: &StreamQueues,
 ) -> Result<Locks> {
-    queues.look(tx, &found).await?;
+    queues.load(tx, &found).await?;
 
     let wait = found.len() == 1;
     let mut locked = BTreeSet::new();
@@ -416,14 +423,14 @@ pub async fn lock(
 }
 
 pub fn rows<'a>(
-    planned: impl Iterator<Item = &'a Planned<WorkRow>>,
+    planned: impl Iterator<Item = &'a PlannedItem<WorkRow>>,
 ) -> impl Iterator<Item = &'a WorkRow> {
     planned.filter_map(|item| item.facts.as_ref())
 }
 
 /// The rows of the items that are in `table`, each with its ordinal.
 fn rows_in_table<'a>(
-    items: &[(i32, &'a Planned<WorkRow>)],
+    items: &[(i32, &'a PlannedItem<WorkRow>)],
     table: WorkTable,
 ) -> Vec<(i32, &'a WorkRow)> {
     items
@@ -439,7 +446,7 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
 }
 
 /// Appends to the effect who was woken.
-pub fn with_notified(effect: &str, notified: Option<&Notified>) -> String {
+pub fn with_notified(effect: &str, notified: Option<&WokenInstances>) -> String {
     match notified {
         Some(notified) => format!("{effect}; {}", notified.phrase()),
         None => effect.to_owned(),

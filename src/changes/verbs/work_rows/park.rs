@@ -7,19 +7,19 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::changes::verbs::work_rows::followers::Lines;
-use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
+use crate::changes::verbs::work_rows::followers::StreamQueues;
+use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
-use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::{self, overrides};
-use crate::flags::time::Moment;
-use crate::store::operator::bulk::Members;
+use crate::flags::time::FutureTime;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The recorded end of a park without `--until`.
@@ -31,11 +31,11 @@ pub struct ParkOptions {
 }
 
 impl ParkOptions {
-    pub fn moment(self) -> Result<Moment> {
-        Moment::new(
+    pub fn moment(self) -> Result<FutureTime> {
+        FutureTime::new(
             "the plan's --until",
             self.until.filter(|until| until != INDEFINITELY),
-            work_rows::PLAN_ANEW,
+            work_rows::REPLAN_HINT,
         )
     }
 }
@@ -49,27 +49,27 @@ overrides! {
     }
 }
 
-pub struct Parking {
-    until: Moment,
+pub struct ParkVerb {
+    until: FutureTime,
     retention: RetentionFlag,
     reset: ResetFlag,
-    guards: work_rows::Guards,
-    queues: Lines,
+    guards: work_rows::WorkRowGuardArgs,
+    queues: StreamQueues,
 }
 
-impl Parking {
+impl ParkVerb {
     pub fn new(
-        until: Moment,
+        until: FutureTime,
         retention: RetentionFlag,
         reset: ResetFlag,
-        guards: work_rows::Guards,
+        guards: work_rows::WorkRowGuardArgs,
     ) -> Self {
         Self {
             until,
             retention,
             reset,
             guards,
-            queues: Lines::default(),
+            queues: StreamQueues::default(),
         }
     }
 
@@ -78,20 +78,20 @@ impl Parking {
     }
 }
 
-impl Verb for Parking {
+impl Verb for ParkVerb {
     type Facts = WorkRow;
 
-    fn action(&self) -> Action {
-        Action::Park
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Park
     }
 
     fn begin(&self, table: Option<WorkTable>) {
-        self.guards.only(table);
-        self.queues.forget();
+        self.guards.restrict_to(table);
+        self.queues.clear();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        let mut overrides = self.guards.given();
+        let mut overrides = self.guards.override_flags();
         overrides.extend(self.retention.override_flags());
         overrides.extend(self.reset.override_flags());
         overrides
@@ -108,7 +108,7 @@ impl Verb for Parking {
         ])
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         // Parking until a time changes the schedule of a parked row too.
         if self.until.recorded().is_some() {
             selected
@@ -117,13 +117,13 @@ impl Verb for Parking {
         }
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
-        self.until.fix(tx.now())?;
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
+        self.until.resolve(tx.now())?;
         let until = self.until();
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.look(tx, &planned).await?;
+        self.queues.load(tx, &planned).await?;
 
-        let retention = retention::of(tx, &planned).await?;
+        let retention = retention::inbox_retention(tx, &planned).await?;
 
         let now = tx.now();
         for item in &mut planned {
@@ -136,7 +136,7 @@ impl Verb for Parking {
                 time => format!("parked until {}", time.rfc3339()),
             };
 
-            if row.parked() && until == Instant::Infinity {
+            if row.is_parked() && until == Instant::Infinity {
                 item.objections
                     .push(Objection::new("parked", "it is already parked"));
             }
@@ -146,16 +146,18 @@ impl Verb for Parking {
             let may_run_sooner =
                 row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
             if until != Instant::Infinity && may_run_sooner {
-                item.objections.extend(work_rows::at_most_once(row));
+                item.objections
+                    .extend(work_rows::object_if_at_most_once(row));
             }
 
             item.objections
-                .extend(work_rows::state_missing(row, self.guards.table()));
-            item.objections.extend(work_rows::coalescing(row));
-            item.warnings.extend(self.queues.freezes(row));
+                .extend(work_rows::object_if_state_missing(row, self.guards.table()));
+            item.objections.extend(work_rows::object_if_coalescing(row));
+            item.warnings.extend(self.queues.blocking_warning(row));
 
             if let Some(fate) = attempt_limit::fate_while_parked(row, tx.capabilities()) {
-                let promote = work_rows::instead("promote", row.message_id, self.guards.table());
+                let promote =
+                    work_rows::suggest_command("promote", row.message_id, self.guards.table());
                 let message = format!("{fate}; use {promote} to hold it as a dead letter instead");
                 item.objections
                     .push(Objection::unless(attempt_limit::RESET, "past-cap", message));
@@ -176,14 +178,14 @@ impl Verb for Parking {
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
-        planned: &[Planned<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
+        planned: &[PlannedItem<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
         Ok(work_rows::subjects(planned))
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         // Reject a time in the past before waiting for a lock.
-        self.until.fix(tx.now())?;
+        self.until.resolve(tx.now())?;
         let found = work_rows::locate(tx, ids, &self.guards).await?;
         work_rows::lock(tx, found, &self.queues).await
     }
@@ -191,10 +193,17 @@ impl Verb for Parking {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<WorkRow>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<WorkRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let reset_attempts = self.reset.reset_attempts;
         let schedule = |_: &WorkRow| Some(self.until());
-        work_rows::reschedule(tx, items, reset_attempts, &Renewals::default(), schedule).await
+        work_rows::reschedule(
+            tx,
+            items,
+            reset_attempts,
+            &InboxRenewals::default(),
+            schedule,
+        )
+        .await
     }
 }

@@ -8,12 +8,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::dead_letters::NoteAuthor;
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::followers::{self, Lines};
-use crate::changes::{self, Locks, OnLocked, Subject, Verb, done};
-use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, Wait};
-use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
+use crate::changes::verbs::work_rows::followers::{self, StreamQueues};
+use crate::changes::{self, ItemSubject, Locks, OnLocked, Verb, done};
+use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, ScheduledWait};
+use crate::domain::change::{ChangeAction, ItemOutcome, ItemResult, Objection, PlannedItem};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
@@ -26,17 +26,17 @@ use crate::invocation::suggest::command;
 use crate::store::operator::images;
 use crate::store::postgres::quoting::quoted;
 use crate::store::service::dead_letters::{self, LetterMatches};
-use crate::store::service::writes::dispositions::{self, Decision, LetterState};
+use crate::store::service::writes::dispositions::{self, LetterState, OperatorDecision};
 use crate::store::service::writes::linked;
-use crate::store::service::writes::progress::{self, Progress};
-use crate::store::service::writes::promotion::{self, Move};
-use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::service::writes::progress::{self, CollectiveProgress};
+use crate::store::service::writes::promotion::{self, RowsToMove};
+use crate::store::service::writes::wakeups::{self, WokenInstances};
 use crate::store::{AuditedTx, ReadTx};
 
 /// What happens to the new dead letters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Fate {
+pub enum PromotedFate {
     /// Held, even across a deploy.
     Hold,
     GiveUp,
@@ -50,7 +50,7 @@ pub struct PromoteOptions {
     pub failure_reason: Option<FailureReason>,
     pub generation: Option<String>,
     pub max_attempts: i32,
-    pub fate: Fate,
+    pub fate: PromotedFate,
     /// The items are whole tails of streams, each listed from its last message to its first.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub with_followers: bool,
@@ -62,24 +62,28 @@ impl Default for PromoteOptions {
             failure_reason: None,
             generation: None,
             max_attempts: DEFAULT_MAX_ATTEMPTS,
-            fate: Fate::Hold,
+            fate: PromotedFate::Hold,
             with_followers: false,
         }
     }
 }
 
-pub struct Promoting {
+pub struct PromoteVerb {
     /// For the notes of the dead letters.
-    author: Author,
+    author: NoteAuthor,
     options: PromoteOptions,
     /// Taken from the options, or looked up on first use.
     generation: OnceCell<String>,
-    guards: work_rows::Guards,
-    queues: Lines,
+    guards: work_rows::WorkRowGuardArgs,
+    queues: StreamQueues,
 }
 
-impl Promoting {
-    pub fn new(author: Author, options: PromoteOptions, guards: work_rows::Guards) -> Self {
+impl PromoteVerb {
+    pub fn new(
+        author: NoteAuthor,
+        options: PromoteOptions,
+        guards: work_rows::WorkRowGuardArgs,
+    ) -> Self {
         let generation = options
             .generation
             .clone()
@@ -90,7 +94,7 @@ impl Promoting {
             options,
             generation,
             guards,
-            queues: Lines::default(),
+            queues: StreamQueues::default(),
         }
     }
 
@@ -124,26 +128,26 @@ impl Promoting {
     /// promoted too.
     fn effect(&self, row: &WorkRow, removed: &BTreeSet<Uuid>) -> String {
         let fate = match self.options.fate {
-            Fate::Hold => "held",
-            Fate::GiveUp => "given up",
-            Fate::Service => "left for the service to recover",
+            PromotedFate::Hold => "held",
+            PromotedFate::GiveUp => "given up",
+            PromotedFate::Service => "left for the service to recover",
         };
 
         format!(
             "{fate} as {}, generation {}; {}",
             self.reason(row),
             self.generation(),
-            self.queues.frees(row, removed)
+            self.queues.describe_unblocked(row, removed)
         )
     }
 
     /// Adds the objections and warnings that depend only on the row and the options.
-    fn check_row(&self, item: &mut Planned<WorkRow>, recovery: RecoveryRules, now: Instant) {
+    fn check_row(&self, item: &mut PlannedItem<WorkRow>, recovery: RecoveryRules, now: Instant) {
         let Some(row) = &item.facts else { return };
-        let left_to_service = self.options.fate == Fate::Service;
+        let left_to_service = self.options.fate == PromotedFate::Service;
 
         if row.state_missing {
-            let retry = work_rows::instead("retry", row.message_id, self.guards.table());
+            let retry = work_rows::suggest_command("retry", row.message_id, self.guards.table());
             let message = format!(
                 "its wh_inbox_state row is missing, so the service's function would destroy the \
                  message; run {retry} first to create the row"
@@ -163,7 +167,8 @@ impl Promoting {
         }
 
         if left_to_service {
-            item.objections.extend(work_rows::at_most_once(row));
+            item.objections
+                .extend(work_rows::object_if_at_most_once(row));
             if row.stream_id.is_some() {
                 item.warnings.push(UNORDERED.to_owned());
             }
@@ -189,7 +194,7 @@ impl Promoting {
         moved: &mut MoveResults,
     ) -> Result<()> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
-        let change = Move {
+        let change = RowsToMove {
             ids: rows.iter().map(|(_, row)| row.message_id).collect(),
             dead_letter_ids: rows.iter().map(|_| Uuid::now_v7()).collect(),
             failure_reasons: rows
@@ -197,14 +202,16 @@ impl Promoting {
                 .map(|(_, row)| self.reason(row).as_i32())
                 .collect(),
         };
-        images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
+        images::save_work_rows(tx, table, &ordinals, &change.ids).await?;
 
-        for other in linked::look(tx, &change.ids).await? {
+        for other in linked::snapshot(tx, &change.ids).await? {
             if let Some(message) = message_of(&other) {
                 moved.others.push((message, other));
             }
         }
-        let events = rows.iter().filter_map(|(_, row)| progress::event_of(row));
+        let events = rows
+            .iter()
+            .filter_map(|(_, row)| progress::collective_event(row));
         moved.progress.read(tx, events).await?;
 
         let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
@@ -276,7 +283,7 @@ fn earlier_letter_warnings(
         let source = SourceTable::from_wh_name(&letter.source_table);
         let comes_back = letter.source_id == row.message_id
             && source.is_some_and(|source| source.replay_table() == row.table)
-            && letter.next(recovery).comes_back();
+            && letter.next(recovery).may_be_recovered();
         if comes_back {
             let id = letter.dead_letter_id;
             let will = letter.next(recovery).certainty();
@@ -294,10 +301,11 @@ fn earlier_letter_warnings(
 ///
 /// A back-off does not count, because it is short and meant to end.
 fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
-    let planned = backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now)
-        == Wait::Planned;
+    let planned =
+        backoff::explain_wait(row.tries(), row.status.is_failed(), row.scheduled_for, now)
+            == ScheduledWait::Planned;
     let what = match row.scheduled_for {
-        _ if row.coalesce_group.is_some() => work_rows::coalesces(row)?,
+        _ if row.coalesce_group.is_some() => work_rows::coalescing_note(row)?,
         Some(Instant::Infinity) => "it is parked".to_owned(),
         Some(time) if planned => format!("it is scheduled for {}", time.rfc3339()),
         _ => return None,
@@ -313,7 +321,10 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
 
 /// Objects to the rows that have a follower which stays in the queue, because it would run without
 /// them.
-fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+fn keep_ahead_of_skipped_followers(
+    planned: &mut [PlannedItem<WorkRow>],
+    overrides: &[&'static str],
+) {
     let mut staying = BTreeMap::new();
     for item in planned {
         let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else {
@@ -324,7 +335,7 @@ fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: 
         };
 
         let queue = (row.table, stream, row.perspective_name.clone());
-        if !item.ready(overrides) {
+        if !item.is_ready(overrides) {
             staying.entry(queue).or_insert(row.message_id);
         } else if let Some(follower) = staying.get(&queue) {
             let message =
@@ -360,12 +371,12 @@ struct MoveResults {
     /// The reason for each message that was not moved.
     refused: BTreeMap<Uuid, String>,
     /// The workers that were woken.
-    notified: BTreeMap<WorkTable, Notified>,
+    notified: BTreeMap<WorkTable, WokenInstances>,
     /// Message ids and before-images of other dead letters, which the service settles when their
     /// message is moved.
     others: Vec<(Uuid, Value)>,
     /// The progress of collective events before the move marked it as abandoned.
-    progress: Progress,
+    progress: CollectiveProgress,
 }
 
 /// Reads the message id from the image of a dead letter.
@@ -373,20 +384,20 @@ fn message_of(letter: &Value) -> Option<Uuid> {
     letter["source_id"].as_str()?.parse().ok()
 }
 
-impl Verb for Promoting {
+impl Verb for PromoteVerb {
     type Facts = WorkRow;
 
-    fn action(&self) -> Action {
-        Action::Promote
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Promote
     }
 
     fn begin(&self, table: Option<WorkTable>) {
-        self.guards.only(table);
-        self.queues.forget();
+        self.guards.restrict_to(table);
+        self.queues.clear();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        self.guards.given()
+        self.guards.override_flags()
     }
 
     fn parameters(&self) -> Value {
@@ -397,11 +408,11 @@ impl Verb for Promoting {
         recorded::merge([json!(options), self.guards.parameters()])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         tx.capabilities().require_dead_letters()?;
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
         work_rows::warn_about_parked(tx, &mut planned).await?;
-        self.queues.look(tx, &planned).await?;
+        self.queues.load(tx, &planned).await?;
 
         let ids: Vec<Uuid> = work_rows::rows(planned.iter())
             .map(|row| row.message_id)
@@ -436,7 +447,7 @@ impl Verb for Promoting {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
         if self.options.with_followers {
             keep_ahead_of_skipped_followers(planned, overrides);
         }
@@ -448,9 +459,9 @@ impl Verb for Promoting {
         for item in planned {
             let Some(row) = &item.facts else { continue };
             item.effect = self.effect(row, &removed);
-            if self.options.fate != Fate::GiveUp
+            if self.options.fate != PromotedFate::GiveUp
                 && row.table != WorkTable::Perspective
-                && self.queues.frees_any(row, &removed)
+                && self.queues.unblocks_any(row, &removed)
             {
                 item.warnings.push(OVERTAKEN.to_owned());
             }
@@ -460,8 +471,8 @@ impl Verb for Promoting {
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
-        planned: &[Planned<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
+        planned: &[PlannedItem<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
         Ok(work_rows::subjects(planned))
     }
 
@@ -478,8 +489,8 @@ impl Verb for Promoting {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<WorkRow>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<WorkRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let mut moved = MoveResults::default();
         for table in WorkTable::ALL {
             let rows = work_rows::rows_in_table(items, table);
@@ -503,7 +514,7 @@ impl Verb for Promoting {
     }
 }
 
-impl Promoting {
+impl PromoteVerb {
     /// Applies the fate to the new dead letters, and returns their final state.
     ///
     /// A new dead letter is otherwise due for the service's own recovery at once (facts §6.21).
@@ -521,9 +532,12 @@ impl Promoting {
 
         let entry = self.author.entry();
         let decision = match self.options.fate {
-            Fate::Hold => Some((Decision::Hold, Disposition::HOLD_INDEFINITELY)),
-            Fate::GiveUp => Some((Decision::GiveUp, Disposition::MARK_PERMANENTLY_FAILED)),
-            Fate::Service => None,
+            PromotedFate::Hold => Some((OperatorDecision::Hold, Disposition::HOLD_INDEFINITELY)),
+            PromotedFate::GiveUp => Some((
+                OperatorDecision::GiveUp,
+                Disposition::MARK_PERMANENTLY_FAILED,
+            )),
+            PromotedFate::Service => None,
         };
         let settled = match decision {
             Some((decision, disposition)) => {
@@ -535,7 +549,7 @@ impl Promoting {
         if settled.len() != ids.len() {
             let message = format!(
                 "could not set the status of every new dead letter; {}",
-                tx.lost()
+                tx.rollback_summary()
             );
             return Err(Error::new(ExitStatus::Failed, message).hint(format!(
                 "the service's functions don't behave as this command expects; run {}",
@@ -549,12 +563,12 @@ impl Promoting {
     /// Builds the outcome of a row. It includes the dead letter's id only if `show_id` is set.
     fn outcome(
         &self,
-        item: &Planned<WorkRow>,
+        item: &PlannedItem<WorkRow>,
         moved: &MoveResults,
         removed: &BTreeSet<Uuid>,
         states: &BTreeMap<Uuid, LetterState>,
         show_id: bool,
-    ) -> Outcome {
+    ) -> ItemOutcome {
         let Some(row) = item.facts.as_ref() else {
             return changes::moved(item);
         };
@@ -563,7 +577,7 @@ impl Promoting {
                 .refused
                 .get(&row.message_id)
                 .map_or("", String::as_str);
-            return Outcome {
+            return ItemOutcome {
                 result: ItemResult::Failed,
                 code: Some("not-moved".to_owned()),
                 ..done(item, why, Value::Null)
@@ -574,7 +588,7 @@ impl Promoting {
         let reason = self.reason(row);
 
         let mut message = self.effect(row, removed);
-        if self.options.fate == Fate::Service {
+        if self.options.fate == PromotedFate::Service {
             message = format!("{message}; {}", next_recovery(reason, state));
         }
         if let Some(letter) = letter {
@@ -602,7 +616,9 @@ impl Promoting {
         if !followers.is_empty() {
             after["followers"] = json!(followers);
         }
-        moved.progress.record(progress::event_of(row), &mut after);
+        moved
+            .progress
+            .record(progress::collective_event(row), &mut after);
 
         let mut outcome = done(item, message, after);
         if let Some(target) = &mut outcome.target {

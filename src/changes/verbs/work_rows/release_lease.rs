@@ -6,36 +6,36 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::changes::verbs::work_rows::followers::Lines;
-use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
+use crate::changes::verbs::work_rows::followers::StreamQueues;
+use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
 use crate::changes::verbs::work_rows::{self, attempt_limit};
-use crate::changes::{Locks, OnLocked, Subject, Verb, done, moved};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb, done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::operator::bulk::Members;
+use crate::store::operator::bulk::MemberSelection;
 use crate::store::operator::images;
 use crate::store::service::writes::result_check::{self, AssignedValues};
 use crate::store::service::writes::{schedules, wakeups};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Releasing {
-    queues: Lines,
+pub struct ReleaseLeaseVerb {
+    queues: StreamQueues,
     retention: RetentionFlag,
-    renewals: Renewals,
-    guards: work_rows::Guards,
+    renewals: InboxRenewals,
+    guards: work_rows::WorkRowGuardArgs,
 }
 
-impl Releasing {
-    pub fn new(retention: RetentionFlag, guards: work_rows::Guards) -> Self {
+impl ReleaseLeaseVerb {
+    pub fn new(retention: RetentionFlag, guards: work_rows::WorkRowGuardArgs) -> Self {
         Self {
             retention,
             guards,
-            renewals: Renewals::default(),
-            queues: Lines::default(),
+            renewals: InboxRenewals::default(),
+            queues: StreamQueues::default(),
         }
     }
 
@@ -58,7 +58,7 @@ impl Releasing {
     ) -> Result<BTreeSet<Uuid>> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
         let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
-        images::of_work_rows(tx, table, &ordinals, &ids).await?;
+        images::save_work_rows(tx, table, &ordinals, &ids).await?;
 
         let assigned: Vec<AssignedValues> = rows
             .iter()
@@ -80,34 +80,38 @@ impl Releasing {
     }
 }
 
-impl Verb for Releasing {
+impl Verb for ReleaseLeaseVerb {
     type Facts = WorkRow;
 
-    fn action(&self) -> Action {
-        Action::Release
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Release
     }
 
     fn begin(&self, table: Option<WorkTable>) {
-        self.guards.only(table);
-        self.queues.forget();
+        self.guards.restrict_to(table);
+        self.queues.clear();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        [self.guards.given(), self.retention.override_flags()].concat()
+        [
+            self.guards.override_flags(),
+            self.retention.override_flags(),
+        ]
+        .concat()
     }
 
     fn parameters(&self) -> Value {
         self.guards.parameters()
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected.without([NoOp::NotLeased])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.look(tx, &planned).await?;
-        let retention = retention::of(tx, &planned).await?;
+        self.queues.load(tx, &planned).await?;
+        let retention = retention::inbox_retention(tx, &planned).await?;
         let now = tx.now();
 
         for item in &mut planned {
@@ -116,7 +120,7 @@ impl Verb for Releasing {
             };
             let Some(holder) = row.instance_id else {
                 item.objections
-                    .extend(work_rows::state_missing(row, self.guards.table()));
+                    .extend(work_rows::object_if_state_missing(row, self.guards.table()));
                 item.objections
                     .push(Objection::new("no-lease", "it is not leased"));
                 continue;
@@ -132,11 +136,12 @@ impl Verb for Releasing {
                 _ => "instance is gone".to_owned(),
             };
             item.effect = format!("lease of instance {holder} cleared ({why})");
-            item.objections.extend(work_rows::at_most_once(row));
-            item.warnings.extend(work_rows::coalesces(row));
+            item.objections
+                .extend(work_rows::object_if_at_most_once(row));
+            item.warnings.extend(work_rows::coalescing_note(row));
 
             let later = row.scheduled_for.filter(|time| *time > now);
-            self.queues.expect(row, later.is_none());
+            self.queues.set_due(row, later.is_none());
             if let Some(time) = later {
                 item.warnings.push(match time {
                     Instant::Infinity => "it stays parked".to_owned(),
@@ -160,15 +165,15 @@ impl Verb for Releasing {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
         self.queues.warn_of_blockers(planned, overrides);
     }
 
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
-        planned: &[Planned<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
+        planned: &[PlannedItem<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
         Ok(work_rows::subjects(planned))
     }
 
@@ -180,8 +185,8 @@ impl Verb for Releasing {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<WorkRow>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<WorkRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let mut changed = BTreeSet::new();
         let mut notified = BTreeMap::new();
         let now = tx.now();
@@ -197,7 +202,7 @@ impl Verb for Releasing {
             notified.insert(table, wakeups::work(tx, table, &streams).await?);
         }
 
-        let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
+        let outcome = |item: &PlannedItem<WorkRow>| match item.facts.as_ref() {
             Some(row) if changed.contains(&row.message_id) => {
                 let message = work_rows::with_notified(&item.effect, notified.get(&row.table));
                 done(item, message, self.assigned_values(row, now))

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::retention::Renewals;
+use super::retention::InboxRenewals;
 use super::{is_due, rows_in_table, with_notified};
 use crate::base::instant::Instant;
 use crate::changes::{done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Outcome, Planned};
+use crate::domain::change::{ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -25,11 +25,11 @@ use crate::store::service::writes::{schedules, wakeups};
 /// Wakes the instances that can claim a row immediately.
 pub async fn reschedule(
     tx: &mut AuditedTx<'_>,
-    items: &[(i32, &Planned<WorkRow>)],
+    items: &[(i32, &PlannedItem<WorkRow>)],
     reset_attempts: bool,
-    renewals: &Renewals,
+    renewals: &InboxRenewals,
     schedule: impl Fn(&WorkRow) -> Option<Instant>,
-) -> Result<Vec<Outcome>> {
+) -> Result<Vec<ItemOutcome>> {
     let change = ScheduleChange {
         schedule: &schedule,
         reset_attempts,
@@ -56,7 +56,7 @@ pub async fn reschedule(
         }
     }
 
-    let outcome = |item: &Planned<WorkRow>| match &item.facts {
+    let outcome = |item: &PlannedItem<WorkRow>| match &item.facts {
         Some(row) if changed.contains(&row.message_id) => {
             let notified = if change.makes_due(row) {
                 notified.get(&row.table)
@@ -74,7 +74,7 @@ pub async fn reschedule(
 struct ScheduleChange<'a> {
     schedule: &'a dyn Fn(&WorkRow) -> Option<Instant>,
     reset_attempts: bool,
-    renewals: &'a Renewals,
+    renewals: &'a InboxRenewals,
     now: Instant,
 }
 
@@ -122,7 +122,7 @@ impl ScheduleChange<'_> {
     ) -> Result<BTreeSet<Uuid>> {
         let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
         let ids: Vec<Uuid> = rows.iter().map(|(_, row)| row.message_id).collect();
-        images::of_work_rows(tx, table, &ordinals, &ids).await?;
+        images::save_work_rows(tx, table, &ordinals, &ids).await?;
 
         let assigned: Vec<AssignedValues> = rows
             .iter()
@@ -158,7 +158,7 @@ impl ScheduleChange<'_> {
                 .iter()
                 .map(|row| self.scheduled_for(row))
                 .collect();
-            changed.extend(schedules::give_state(tx, &ids, &times).await?);
+            changed.extend(schedules::insert_missing_states(tx, &ids, &times).await?);
         }
 
         self.renewals.apply(tx, rows(), &changed).await?;

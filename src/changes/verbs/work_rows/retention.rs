@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::{instead, rows};
+use super::{rows, suggest_command};
 use crate::base::instant::Instant;
-use crate::domain::change::{Objection, Planned};
+use crate::domain::change::{Objection, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -34,7 +34,10 @@ overrides! {
 /// The service's inbox retention, or unlimited if no item is an inbox row.
 ///
 /// A setting that is not a valid duration is a configuration error (78).
-pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Duration> {
+pub async fn inbox_retention(
+    tx: &mut ReadTx<'_>,
+    planned: &[PlannedItem<WorkRow>],
+) -> Result<Duration> {
     if rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
         service_settings::stuck_inbox_retention(tx).await
     } else {
@@ -45,17 +48,17 @@ pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Dur
 /// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete
 /// them before they run. Planning fills this set.
 #[derive(Debug, Default)]
-pub struct Renewals {
+pub struct InboxRenewals {
     ids: RefCell<BTreeSet<Uuid>>,
 }
 
-impl Renewals {
+impl InboxRenewals {
     /// Like [`check`], but renews the row instead if the service would then keep it until `due`.
     ///
     /// A row that has more than half of its retention left by then is not renewed.
     pub fn check(
         &self,
-        item: &mut Planned<WorkRow>,
+        item: &mut PlannedItem<WorkRow>,
         due: Option<Instant>,
         retention: Duration,
         now: Instant,
@@ -108,14 +111,14 @@ impl Renewals {
 ///
 /// Only warns if the row is due now (`None`, or a past time). `table` is the value of `--table`.
 pub fn check(
-    item: &mut Planned<WorkRow>,
+    item: &mut PlannedItem<WorkRow>,
     due: Option<Instant>,
     retention: Duration,
     now: Instant,
     table: Option<WorkTable>,
 ) {
     let Some(row) = &item.facts else { return };
-    match fate(row, due, retention, now, table) {
+    match deletion_warning(row, due, retention, now, table) {
         Some(message) if due.is_some_and(|due| due > now) => {
             item.objections
                 .push(Objection::unless(ACCEPT_DELETION, "deletion", message));
@@ -125,7 +128,7 @@ pub fn check(
 }
 
 /// Describes the deletion, if it would come before the row is due or shortly after.
-pub fn fate(
+pub fn deletion_warning(
     row: &WorkRow,
     due: Option<Instant>,
     retention: Duration,
@@ -140,7 +143,7 @@ pub fn fate(
 
     let deleted_at = deleted.rfc3339();
     Some(if due > now {
-        let promote = instead("promote", row.message_id, table);
+        let promote = suggest_command("promote", row.message_id, table);
         format!(
             "the service will delete this inbox row after {deleted_at}, even if it is unprocessed; \
              use {promote} to keep it permanently"

@@ -8,16 +8,16 @@ use uuid::Uuid;
 
 use crate::changes::verbs::guards::rerun::{self, RerunGuard};
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
-use crate::changes::verbs::work_rows::followers::Lines;
-use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
-use crate::changes::{Locks, OnLocked, Subject, Verb};
-use crate::domain::change::{Action, Outcome, Planned};
+use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
+use crate::changes::verbs::work_rows::followers::StreamQueues;
+use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
+use crate::domain::change::{ChangeAction, ItemOutcome, PlannedItem};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
-use crate::flags::time::Moment;
+use crate::flags::time::FutureTime;
 use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Deserialize, Serialize)]
@@ -26,27 +26,27 @@ pub struct RetryOptions {
 }
 
 impl RetryOptions {
-    pub fn moment(self) -> Result<Moment> {
-        Moment::new("the plan's --at", self.at, work_rows::PLAN_ANEW)
+    pub fn moment(self) -> Result<FutureTime> {
+        FutureTime::new("the plan's --at", self.at, work_rows::REPLAN_HINT)
     }
 }
 
-pub struct Retrying {
-    at: Moment,
+pub struct RetryVerb {
+    at: FutureTime,
     retention: RetentionFlag,
-    renewals: Renewals,
-    cap: CapFlags,
-    guards: work_rows::Guards,
+    renewals: InboxRenewals,
+    cap: AttemptLimitArgs,
+    guards: work_rows::WorkRowGuardArgs,
     rerun: RerunGuard,
-    queues: Lines,
+    queues: StreamQueues,
 }
 
-impl Retrying {
+impl RetryVerb {
     pub fn new(
-        at: Moment,
-        cap: CapFlags,
+        at: FutureTime,
+        cap: AttemptLimitArgs,
         retention: RetentionFlag,
-        guards: work_rows::Guards,
+        guards: work_rows::WorkRowGuardArgs,
         rerun: RerunGuard,
     ) -> Self {
         Self {
@@ -55,29 +55,29 @@ impl Retrying {
             retention,
             guards,
             rerun,
-            renewals: Renewals::default(),
-            queues: Lines::default(),
+            renewals: InboxRenewals::default(),
+            queues: StreamQueues::default(),
         }
     }
 }
 
-impl Verb for Retrying {
+impl Verb for RetryVerb {
     type Facts = WorkRow;
 
-    fn action(&self) -> Action {
-        Action::Retry
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Retry
     }
 
     fn begin(&self, table: Option<WorkTable>) {
-        self.guards.only(table);
-        self.queues.forget();
+        self.guards.restrict_to(table);
+        self.queues.clear();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        let mut overrides = self.guards.given();
+        let mut overrides = self.guards.override_flags();
         overrides.extend(self.rerun.override_flags());
         overrides.extend(self.retention.override_flags());
-        overrides.extend(self.cap.given());
+        overrides.extend(self.cap.override_flags());
         overrides
     }
 
@@ -91,12 +91,12 @@ impl Verb for Retrying {
         ])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         let now = tx.now();
-        let at = self.at.fix(now)?;
+        let at = self.at.resolve(now)?;
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.look(tx, &planned).await?;
-        let retention = retention::of(tx, &planned).await?;
+        self.queues.load(tx, &planned).await?;
+        let retention = retention::inbox_retention(tx, &planned).await?;
 
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
@@ -112,11 +112,12 @@ impl Verb for Retrying {
                     .push_str("; its missing wh_inbox_state row is created");
             }
 
-            self.queues.expect(row, at.is_none());
-            item.objections.extend(work_rows::at_most_once(row));
-            item.objections.extend(work_rows::coalescing(row));
+            self.queues.set_due(row, at.is_none());
+            item.objections
+                .extend(work_rows::object_if_at_most_once(row));
+            item.objections.extend(work_rows::object_if_coalescing(row));
             if at.is_some() {
-                item.warnings.extend(self.queues.freezes(row));
+                item.warnings.extend(self.queues.blocking_warning(row));
             }
 
             item.warnings
@@ -127,14 +128,14 @@ impl Verb for Retrying {
         }
 
         rerun::check_work_rows(tx, &mut planned, |row| {
-            row.parked().then_some((row.table, row.message_id))
+            row.is_parked().then_some((row.table, row.message_id))
         })
         .await?;
         work_rows::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
         if self.at.at().is_none() {
             self.queues.warn_of_blockers(planned, overrides);
         }
@@ -143,14 +144,14 @@ impl Verb for Retrying {
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
-        planned: &[Planned<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
+        planned: &[PlannedItem<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
         Ok(work_rows::subjects(planned))
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
         // Reject a time in the past before waiting for a lock.
-        self.at.fix(tx.now())?;
+        self.at.resolve(tx.now())?;
         let found = work_rows::locate(tx, ids, &self.guards).await?;
         work_rows::lock(tx, found, &self.queues).await
     }
@@ -158,8 +159,8 @@ impl Verb for Retrying {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<WorkRow>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<WorkRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
         // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock
         // is behind.
         let schedule = |_: &WorkRow| self.at.at();

@@ -8,26 +8,26 @@ use uuid::Uuid;
 use crate::base::instant::Instant;
 use crate::changes::verbs::guards::rerun::{self, RerunGuard};
 use crate::changes::verbs::work_rows;
-use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
-use crate::changes::verbs::work_rows::followers::Lines;
-use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
-use crate::changes::{Locks, OnLocked, Subject, Verb};
-use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::changes::verbs::work_rows::attempt_limit::AttemptLimitArgs;
+use crate::changes::verbs::work_rows::followers::StreamQueues;
+use crate::changes::verbs::work_rows::retention::{self, InboxRenewals, RetentionFlag};
+use crate::changes::{ItemSubject, Locks, OnLocked, Verb};
+use crate::domain::change::{ChangeAction, ItemOutcome, Objection, PlannedItem};
 use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
-use crate::store::operator::bulk::Members;
-use crate::store::service::work_rows::parks::{self, Park};
+use crate::store::operator::bulk::MemberSelection;
+use crate::store::service::work_rows::parks::{self, RecordedPark};
 use crate::store::{AuditedTx, ReadTx};
 
-pub struct Unparking {
-    queues: Lines,
-    cap: CapFlags,
+pub struct UnparkVerb {
+    queues: StreamQueues,
+    cap: AttemptLimitArgs,
     retention: RetentionFlag,
-    renewals: Renewals,
-    guards: work_rows::Guards,
+    renewals: InboxRenewals,
+    guards: work_rows::WorkRowGuardArgs,
     rerun: RerunGuard,
 }
 
@@ -57,7 +57,11 @@ async fn schedules_before(
 }
 
 /// `park` is the recorded park that holds the row, if whizbang parked it.
-fn restored_schedule(row: &WorkRow, park: Option<&Park>, now: Instant) -> Option<RestoredSchedule> {
+fn restored_schedule(
+    row: &WorkRow,
+    park: Option<&RecordedPark>,
+    now: Instant,
+) -> Option<RestoredSchedule> {
     match park {
         Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
             let scheduled_for = park.scheduled_before;
@@ -71,7 +75,7 @@ fn restored_schedule(row: &WorkRow, park: Option<&Park>, now: Instant) -> Option
                 effect: format!("{schedule}, as before {} parked it", park.actor),
             })
         }
-        _ if park.is_some() || row.parked() => Some(RestoredSchedule {
+        _ if park.is_some() || row.is_parked() => Some(RestoredSchedule {
             scheduled_for: Some(now),
             effect: "can run now".to_owned(),
         }),
@@ -79,11 +83,11 @@ fn restored_schedule(row: &WorkRow, park: Option<&Park>, now: Instant) -> Option
     }
 }
 
-impl Unparking {
+impl UnparkVerb {
     pub fn new(
-        cap: CapFlags,
+        cap: AttemptLimitArgs,
         retention: RetentionFlag,
-        guards: work_rows::Guards,
+        guards: work_rows::WorkRowGuardArgs,
         rerun: RerunGuard,
     ) -> Self {
         Self {
@@ -91,28 +95,28 @@ impl Unparking {
             retention,
             guards,
             rerun,
-            renewals: Renewals::default(),
-            queues: Lines::default(),
+            renewals: InboxRenewals::default(),
+            queues: StreamQueues::default(),
         }
     }
 }
 
-impl Verb for Unparking {
+impl Verb for UnparkVerb {
     type Facts = WorkRow;
 
-    fn action(&self) -> Action {
-        Action::Unpark
+    fn action(&self) -> ChangeAction {
+        ChangeAction::Unpark
     }
 
     fn begin(&self, table: Option<WorkTable>) {
-        self.guards.only(table);
-        self.queues.forget();
+        self.guards.restrict_to(table);
+        self.queues.clear();
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        let mut overrides = self.guards.given();
+        let mut overrides = self.guards.override_flags();
         overrides.extend(self.rerun.override_flags());
-        overrides.extend(self.cap.given());
+        overrides.extend(self.cap.override_flags());
         overrides.extend(self.retention.override_flags());
         overrides
     }
@@ -121,15 +125,15 @@ impl Verb for Unparking {
         recorded::merge([json!(self.cap), self.guards.parameters()])
     }
 
-    fn members(&self, selected: Members) -> Members {
+    fn members(&self, selected: MemberSelection) -> MemberSelection {
         selected.without([NoOp::NotParked])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<PlannedItem<WorkRow>>> {
         let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
-        self.queues.look(tx, &planned).await?;
+        self.queues.load(tx, &planned).await?;
         let schedules = schedules_before(tx, work_rows::rows(planned.iter())).await?;
-        let retention = retention::of(tx, &planned).await?;
+        let retention = retention::inbox_retention(tx, &planned).await?;
         let now = tx.now();
 
         for item in &mut planned {
@@ -138,13 +142,13 @@ impl Verb for Unparking {
             };
 
             item.objections
-                .extend(work_rows::state_missing(row, self.guards.table()));
+                .extend(work_rows::object_if_state_missing(row, self.guards.table()));
             let restored = schedules.get(&row.message_id);
             match restored {
                 Some(restored) => {
                     item.effect.clone_from(&restored.effect);
                     self.queues
-                        .expect(row, work_rows::is_due(restored.scheduled_for, now));
+                        .set_due(row, work_rows::is_due(restored.scheduled_for, now));
                 }
                 None if row.coalesce_group.is_some() => {
                     item.objections
@@ -154,13 +158,14 @@ impl Verb for Unparking {
                     "not-parked",
                     format!(
                         "it is not parked; if it is waiting for a retry, use {} to run it now",
-                        work_rows::instead("retry", row.message_id, self.guards.table())
+                        work_rows::suggest_command("retry", row.message_id, self.guards.table())
                     ),
                 )),
             }
 
-            item.objections.extend(work_rows::at_most_once(row));
-            item.objections.extend(work_rows::coalescing(row));
+            item.objections
+                .extend(work_rows::object_if_at_most_once(row));
+            item.objections.extend(work_rows::object_if_coalescing(row));
             item.warnings
                 .extend(work_rows::claim_warning(row, tx.capabilities()));
 
@@ -171,22 +176,22 @@ impl Verb for Unparking {
         }
 
         rerun::check_work_rows(tx, &mut planned, |row| {
-            row.parked().then_some((row.table, row.message_id))
+            row.is_parked().then_some((row.table, row.message_id))
         })
         .await?;
         work_rows::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [PlannedItem<WorkRow>], overrides: &[&'static str]) {
         self.queues.warn_of_blockers(planned, overrides);
     }
 
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
-        planned: &[Planned<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
+        planned: &[PlannedItem<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, ItemSubject>> {
         Ok(work_rows::subjects(planned))
     }
 
@@ -198,8 +203,8 @@ impl Verb for Unparking {
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<WorkRow>)],
-    ) -> Result<Vec<Outcome>> {
+        items: &[(i32, &PlannedItem<WorkRow>)],
+    ) -> Result<Vec<ItemOutcome>> {
         let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
         let schedules = schedules_before(tx, rows).await?;
         let schedule = |row: &WorkRow| schedules.get(&row.message_id)?.scheduled_for;

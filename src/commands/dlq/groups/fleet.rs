@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 
-use super::{ByError, ErrorLine, ServiceGroups, error_text, fetch};
+use super::{DlqGroupsArgs, ErrorLine, ServiceGroups, error_text, fetch};
 use crate::error::{ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::output::format::{Column, Field, NestedRows, ReportKind, ReportShape, Summary};
 use crate::reporting::{next_steps, partial_reads};
-use crate::session::fleet::{self, Answer, Fleet};
-use crate::store::service::dead_letters::groups::Group;
+use crate::session::fleet::{self, Fleet, FleetAnswer};
+use crate::store::service::dead_letters::groups::SignatureGroup;
 
 /// One error in all services. There is at least one share, and the largest comes first.
 pub struct FleetGroup {
@@ -25,20 +25,20 @@ struct ServiceShare {
     line: ErrorLine,
 }
 
-impl ByError {
+impl DlqGroupsArgs {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let layout = fleet.console.layout().clone();
-        layout.shown(&KIND)?;
+        layout.select_columns(&KIND)?;
 
-        let answers = fleet.ask(async |context| {
-            partial_reads::choose(context, layout.is_for_people())?;
+        let answers = fleet.run_on_all(async |context| {
+            partial_reads::choose_depth(context, layout.is_for_people())?;
             let filter = self.filter.clone().filter(&context.settings)?;
 
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
             let verdicts = false;
             let homes = fetch(context, &filter, i64::MAX, self.work, verdicts).await?;
-            for note in filter.messages.local_times() {
+            for note in filter.messages.local_time_notes() {
                 context.console.note(&note);
             }
             partial_reads::warn(context);
@@ -64,7 +64,7 @@ impl ByError {
         }
 
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
-            let typed = self.filter.typed(&["--signature"]);
+            let typed = self.filter.format_flags(&["--signature"]);
             let steps = [
                 (
                     "list the first group",
@@ -84,7 +84,10 @@ impl ByError {
 }
 
 /// Merges the groups of all services by signature, largest first.
-fn merge(answers: Vec<Answer<BTreeMap<String, ServiceGroups>>>, short: bool) -> Vec<FleetGroup> {
+fn merge(
+    answers: Vec<FleetAnswer<BTreeMap<String, ServiceGroups>>>,
+    short: bool,
+) -> Vec<FleetGroup> {
     let mut by_signature: BTreeMap<_, Vec<ServiceShare>> = BTreeMap::new();
     for answer in answers {
         for (service, groups) in answer.value {
@@ -117,7 +120,7 @@ impl FleetGroup {
         &self.shares[0].line
     }
 
-    fn letters(&self) -> impl Iterator<Item = &Group> {
+    fn letters(&self) -> impl Iterator<Item = &SignatureGroup> {
         self.shares
             .iter()
             .filter_map(|share| share.line.letters.as_ref())
@@ -165,18 +168,18 @@ impl ServiceShare {
 }
 
 const SHARES: &[Field<ServiceShare>] = &[
-    Column::new("profile", "database profile").shows(|share| share.profile.as_str().into()),
-    Column::new("service", "service schema").shows(|share| share.service.as_str().into()),
+    Column::new("profile", "database profile").with_cell(|share| share.profile.as_str().into()),
+    Column::new("service", "service schema").with_cell(|share| share.service.as_str().into()),
     Column::new(
         "count",
         "number of dead letters with this error in the service",
     )
-    .shows(|share| share.count().into()),
+    .with_cell(|share| share.count().into()),
     Column::new("sample_id", "ID of the newest dead letter")
-        .shows(|share| share.line.letters_cell(|group| group.sample_id)),
+        .with_cell(|share| share.line.letters_cell(|group| group.sample_id)),
 ];
 
-pub static KIND: Kind<FleetGroup> = Kind {
+pub static KIND: ReportKind<FleetGroup> = ReportKind {
     name: "fleet-groups",
     version: 1,
     doc: "Dead letters that share one error, across all services in a fleet",
@@ -185,44 +188,44 @@ pub static KIND: Kind<FleetGroup> = Kind {
             "signature",
             "error signature, for use with `--signature`; null if there is no usable error text",
         )
-        .shows(|group| group.signature().into()),
+        .with_cell(|group| group.signature().into()),
         Column::new("count", "number of dead letters that match the filter")
-            .right()
-            .shows(|group| group.count().into()),
+            .align_right()
+            .with_cell(|group| group.count().into()),
         Column::new("needs_you", "number of dead letters that need a decision")
-            .right()
-            .shows(|group| group.needs_decision().into()),
+            .align_right()
+            .with_cell(|group| group.needs_decision().into()),
         Column::new(
             "work_rows",
             "number of failed work rows with this error (requires --work)",
         )
-        .right()
-        .shows(|group| group.work_rows().into()),
+        .align_right()
+        .with_cell(|group| group.work_rows().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
-            .spare()
-            .shows(|group| group.letters().map(|letters| letters.oldest).min().into()),
+            .low_priority()
+            .with_cell(|group| group.letters().map(|letters| letters.oldest).min().into()),
         Column::new("last_seen", "when the last one was dead-lettered")
-            .shows(|group| group.letters().map(|letters| letters.newest).max().into()),
+            .with_cell(|group| group.letters().map(|letters| letters.newest).max().into()),
         Column::new("where", "affected services with their counts")
-            .drawn()
-            .whole()
-            .shows(|group| group.spread().into()),
+            .table_only()
+            .no_truncate()
+            .with_cell(|group| group.spread().into()),
         Column::new(
             "error",
             "error type and message, with IDs and numbers removed",
         )
-        .whole()
-        .shows(|group| error_text(group.largest()).into()),
+        .no_truncate()
+        .with_cell(|group| error_text(group.largest()).into()),
         Column::nested(
             "services",
             "affected services, highest count first",
             &SHARES,
         )
-        .wide()
-        .shows(|group| Rows::of(SHARES, &group.shares).into()),
+        .wide_only()
+        .with_cell(|group| NestedRows::new(SHARES, &group.shares).into()),
     ],
     id: "signature",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         (
             "groups",

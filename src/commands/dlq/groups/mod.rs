@@ -13,24 +13,28 @@ use crate::base::text::{counted, truncate_width};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalized, signature};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::filters::DeadLetterFlags;
-use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Summary, short_error};
-use crate::reporting::histogram::GroupFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
+use crate::output::format::{
+    Cell, Column, ColumnLookup, InService, ReportKind, ReportShape, Summary, short_error,
+};
+use crate::reporting::histogram::GroupLimitArgs;
 use crate::reporting::next_steps;
 use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letters::groups::{self, Details, Group, Groups};
+use crate::store::service::dead_letters::groups::{
+    self, GroupDetails, SignatureGroup, SignatureGroups,
+};
 use crate::store::service::work_rows::poison;
 
 #[derive(Args, Clone, Debug)]
-pub struct ByError {
+pub struct DlqGroupsArgs {
     /// Also count failed work rows with the same error
     #[arg(long)]
     work: bool,
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     #[command(flatten)]
-    groups: GroupFlags,
+    groups: GroupLimitArgs,
 }
 
 /// The failed work rows of one error.
@@ -44,18 +48,18 @@ type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
 
 /// The groups of one schema that holds dead letters.
 struct ServiceGroups {
-    letters: Groups,
+    letters: SignatureGroups,
     /// `None` without `--work`.
     work: Option<FailedByError>,
 }
 
-impl ByError {
+impl DlqGroupsArgs {
     /// Groups dead letters by error signature, including recovered ones unless the filter excludes
     /// them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = self.groups.limit;
         let layout = context.console.layout();
-        let verdicts = layout.shown(&KIND)?.needs(Lookup::Verdict);
+        let verdicts = layout.select_columns(&KIND)?.needs(ColumnLookup::Verdict);
         let for_people = layout.is_for_people();
         let short = for_people && !layout.wide;
 
@@ -68,7 +72,7 @@ impl ByError {
             .find(|(_, found)| !found.letters.groups.is_empty());
         let steps = match first {
             Some((home, found)) if for_people => {
-                suggestions::of(context, home, &self.filter, &found.letters.groups).await
+                suggestions::for_groups(context, home, &self.filter, &found.letters.groups).await
             }
             _ => Vec::new(),
         };
@@ -108,7 +112,7 @@ impl ByError {
             };
             context.console.note(&note);
         }
-        for note in filter.messages.local_times() {
+        for note in filter.messages.local_time_notes() {
             context.console.note(&note);
         }
 
@@ -139,7 +143,7 @@ async fn fetch(
         .read_each(async |tx| {
             let home = tx.capabilities().dead_letter_home().to_owned();
             if !homes.contains_key(&home) {
-                let details = Details {
+                let details = GroupDetails {
                     verdicts,
                     first_appearance: true,
                 };
@@ -180,7 +184,7 @@ async fn add_failed(
         ..WorkFilter::default()
     };
 
-    poison::count(tx, &rows, poison::CountBy::Error, |counted| {
+    poison::count(tx, &rows, poison::FailedRowCountBy::Error, |counted| {
         let failed = work
             .entry(counted.error.as_deref().and_then(signature))
             .or_default();
@@ -193,7 +197,7 @@ async fn add_failed(
 impl ServiceGroups {
     /// Returns the rows and the total number of groups. Errors that only work rows have come last.
     fn into_lines(self, short: bool) -> (Vec<ErrorLine>, i64) {
-        let Groups {
+        let SignatureGroups {
             groups,
             group_count,
             ..
@@ -241,7 +245,7 @@ pub struct ErrorLine {
     signature: Option<ErrorSignature>,
     error: Option<String>,
     /// `None` if only work rows have the error.
-    letters: Option<Group>,
+    letters: Option<SignatureGroup>,
     work_rows: Option<i64>,
     /// Whether the error is shortened to fit a table.
     short: bool,
@@ -262,7 +266,10 @@ impl ErrorLine {
     }
 
     /// One field of the group of dead letters, or null if only work rows have the error.
-    fn letters_cell<'a, T: Into<Cell>>(&'a self, field: impl FnOnce(&'a Group) -> T) -> Cell {
+    fn letters_cell<'a, T: Into<Cell>>(
+        &'a self,
+        field: impl FnOnce(&'a SignatureGroup) -> T,
+    ) -> Cell {
         self.letters.as_ref().map(field).into()
     }
 }
@@ -287,7 +294,7 @@ fn error_text(line: &ErrorLine) -> Option<String> {
 }
 
 /// `quarantine`, or `quarantine 12, retry 2`.
-fn verdicts(group: &Group) -> Option<String> {
+fn verdicts(group: &SignatureGroup) -> Option<String> {
     match group.verdicts.as_slice() {
         [] => None,
         [(verdict, _)] => Some(verdict.to_string()),
@@ -302,15 +309,15 @@ fn verdicts(group: &Group) -> Option<String> {
 }
 
 /// `None` if the generation in which the error first appeared is unknown.
-fn is_new(group: &Group) -> Option<bool> {
+fn is_new(group: &SignatureGroup) -> Option<bool> {
     group.new_in.is_some().then_some(group.is_new)
 }
 
-fn sample_error(group: &Group) -> Option<&str> {
+fn sample_error(group: &SignatureGroup) -> Option<&str> {
     group.error.as_deref()?.lines().next()
 }
 
-pub static KIND: Kind<InService<ErrorLine>> = Kind {
+pub static KIND: ReportKind<InService<ErrorLine>> = ReportKind {
     name: "dead-letter-groups",
     version: 1,
     doc: "Dead letters that share one error",
@@ -321,75 +328,75 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
             "error signature, for use with `--signature`; null if there is no usable error text \
              (match these with `--signature none`)",
         )
-        .shows(|line| line.signature_text().into()),
+        .with_cell(|line| line.signature_text().into()),
         Column::new("count", "number of dead letters that match the filter")
-            .right()
-            .shows(|line| line.count().into()),
+            .align_right()
+            .with_cell(|line| line.count().into()),
         Column::new(
             "work_rows",
             "number of failed work rows with this error (requires --work)",
         )
-        .right()
-        .shows(|line| line.work_rows.into()),
+        .align_right()
+        .with_cell(|line| line.work_rows.into()),
         Column::new("streams", "number of streams affected")
-            .right()
-            .spare()
-            .shows(|line| line.streams().into()),
+            .align_right()
+            .low_priority()
+            .with_cell(|line| line.streams().into()),
         Column::new("first_seen", "when the first one was dead-lettered")
-            .spare()
-            .shows(|line| line.letters_cell(|group| group.oldest)),
+            .low_priority()
+            .with_cell(|line| line.letters_cell(|group| group.oldest)),
         Column::new("last_seen", "when the last one was dead-lettered")
-            .shows(|line| line.letters_cell(|group| group.newest)),
+            .with_cell(|line| line.letters_cell(|group| group.newest)),
         Column::new(
             "new",
             "whether the error first appeared in the latest generation",
         )
-        .spare()
-        .shows(|line| line.letters_cell(is_new)),
+        .low_priority()
+        .with_cell(|line| line.letters_cell(is_new)),
         Column::new(
             "new_in",
             "service build in which the error first appeared, across all remaining dead letters \
              regardless of the filter",
         )
-        .wide()
-        .shows(|line| line.letters_cell(|group| group.new_in.clone())),
+        .wide_only()
+        .with_cell(|line| line.letters_cell(|group| group.new_in.clone())),
         Column::new(
             "error",
             "error type and message, with IDs and numbers removed",
         )
-        .whole()
-        .shows(|line| error_text(line).into()),
+        .no_truncate()
+        .with_cell(|line| error_text(line).into()),
         Column::new("sample_id", "ID of the newest dead letter")
-            .wide()
-            .shows(|line| line.letters_cell(|group| group.sample_id)),
+            .wide_only()
+            .with_cell(|line| line.letters_cell(|group| group.sample_id)),
         Column::new("sample_error", "first line of that dead letter's error")
-            .wide()
-            .shows(|line| line.letters_cell(sample_error)),
+            .wide_only()
+            .with_cell(|line| line.letters_cell(sample_error)),
         Column::new(
             "fingerprints",
             "up to ten error fingerprints computed by the service",
         )
-        .wide()
-        .shows(|line| line.letters_cell(|group| group.fingerprints.clone())),
+        .wide_only()
+        .with_cell(|line| line.letters_cell(|group| group.fingerprints.clone())),
         Column::new(
             "verdict",
             "recommended action, as explained by `classify`; mixed verdicts are listed with \
              counts, such as `quarantine 12, retry 2`",
         )
-        .wide()
-        .needs(Lookup::Verdict)
-        .shows(|line| line.letters_cell(verdicts)),
+        .wide_only()
+        .requires_lookup(ColumnLookup::Verdict)
+        .with_cell(|line| line.letters_cell(verdicts)),
         Column::new(
             "needs_you",
             "number of dead letters that are waiting for an operator's decision because the \
              service won't recover them automatically",
         )
-        .labelled("To decide")
-        .right()
-        .shows(|line| line.letters_cell(|group| group.needs_decision)),
+        .with_label("To decide")
+        .align_right()
+        .with_cell(|line| line.letters_cell(|group| group.needs_decision)),
     ],
     id: "signature",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[
         (
             "groups",

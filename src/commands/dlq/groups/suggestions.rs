@@ -10,14 +10,14 @@ use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::Verdict;
 use crate::domain::signature::ErrorGroupKey;
 use crate::error::Result;
-use crate::flags::filters::{DeadLetterFlags, judge_for};
+use crate::flags::filters::{DeadLetterFilterArgs, judge_for};
 use crate::invocation::suggest::command;
-use crate::reporting::next_steps::Step;
-use crate::reporting::verdicts::judged_letters;
+use crate::reporting::next_steps::NextStep;
+use crate::reporting::verdicts::judge_letters;
 use crate::session::context::Context;
 use crate::store::service::dead_letters;
-use crate::store::service::dead_letters::groups::Group;
-use crate::store::{Decoded, ReadTx};
+use crate::store::service::dead_letters::groups::SignatureGroup;
+use crate::store::{DecodedRow, ReadTx};
 
 /// How many groups are checked for a replay, each by its newest dead letter.
 const MAX_SAMPLES: usize = 20;
@@ -32,12 +32,12 @@ struct JudgedSamples {
 }
 
 /// Suggests what to do with the first group that needs a decision, or else with the first group.
-pub(super) async fn of(
+pub(super) async fn for_groups(
     context: &mut Context<'_>,
     service: &str,
-    flags: &DeadLetterFlags,
-    groups: &[Group],
-) -> Vec<Step> {
+    flags: &DeadLetterFilterArgs,
+    groups: &[SignatureGroup],
+) -> Vec<NextStep> {
     let Some(group) = groups
         .iter()
         .find(|group| group.needs_decision > 0)
@@ -59,12 +59,12 @@ pub(super) async fn of(
     } = judge(context, service, &samples).await.unwrap_or_default();
 
     let signature = format!("--signature {}", ErrorGroupKey(group.signature));
-    let other_flags = flags.typed(&["--signature"]);
+    let other_flags = flags.format_flags(&["--signature"]);
     let mut steps = vec![("inspect", command!("dlq show {}", group.sample_id))];
     if !replayable.is_disjoint(&transient) {
         let replay = command!(
             "replay --verdict retry{} --follow",
-            flags.typed(&["--verdict"])
+            flags.format_flags(&["--verdict"])
         );
         steps.push(("replay transient failures", replay));
     } else if replayable.contains(&group.sample_id) {
@@ -77,7 +77,7 @@ pub(super) async fn of(
     if group.needs_decision > 0 {
         let selection = format!(
             "--status needs-decision{} {signature}",
-            flags.typed(&["--signature", "--status"])
+            flags.format_flags(&["--signature", "--status"])
         );
         steps.extend([
             ("hold", command!("dlq hold {selection}")),
@@ -87,7 +87,7 @@ pub(super) async fn of(
 
     steps
         .into_iter()
-        .map(|(label, command)| (label, command.of(service)))
+        .map(|(label, command)| (label, command.for_service(service)))
         .collect()
 }
 
@@ -106,7 +106,7 @@ async fn judge(context: &mut Context<'_>, service: &str, ids: &[Uuid]) -> Result
     };
     let transient = context
         .store
-        .read_of(service, async |tx| {
+        .read_service(service, async |tx| {
             transient_letters(tx, ids, &filter).await
         })
         .await?;
@@ -126,10 +126,10 @@ async fn transient_letters(
         .await?
         .into_values()
         .flat_map(|named| named.found)
-        .map(|found| (found.letter.dead_letter_id, Decoded::Read(found.letter)))
+        .map(|found| (found.letter.dead_letter_id, DecodedRow::Read(found.letter)))
         .unzip();
     let needs_verdicts = true;
-    let judgements = judged_letters(tx, filter, needs_verdicts, &letters).await?;
+    let judgements = judge_letters(tx, filter, needs_verdicts, &letters).await?;
 
     let mut transient = BTreeSet::new();
     for (id, judgement) in ids.into_iter().zip(judgements) {

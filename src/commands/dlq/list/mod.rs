@@ -8,31 +8,33 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::dead_letter::{DeadLetter, NextRecovery};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
-use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePlace};
+use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePosition};
 use crate::domain::tables::table_name;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::filters::DeadLetterFlags;
+use crate::flags::filters::DeadLetterFilterArgs;
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown, WordAt};
-use crate::reporting::listing::{self, After, PageFlags};
-use crate::reporting::next_steps::Step;
+use crate::output::format::{
+    Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape, TimedStatus,
+};
+use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::next_steps::NextStep;
 use crate::reporting::verdicts::{
-    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judged_letters, rule_cell,
+    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judge_letters, rule_cell,
     signature_cell, verdict_cell,
 };
 use crate::session::context::Context;
 use crate::store::service::dead_letters;
 use crate::store::service::messages::tenants;
 use crate::store::service::schema::capabilities::Capabilities;
-use crate::store::{Decoded, ReadTx};
+use crate::store::{DecodedRow, ReadTx};
 
 #[derive(Args, Clone, Debug)]
-pub struct List {
+pub struct DlqListArgs {
     #[command(flatten)]
-    filter: DeadLetterFlags,
+    filter: DeadLetterFilterArgs,
     /// Sort order, by the time the message was dead-lettered
     #[arg(
         long,
@@ -43,7 +45,7 @@ pub struct List {
     )]
     sort: TimeOrder,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
     /// Record new dead letters in FILE and exit with 12 if there are any, so a cron job alerts only
     /// once for each
     #[arg(
@@ -55,15 +57,15 @@ pub struct List {
     fail_if_new: Option<PathBuf>,
 }
 
-impl List {
+impl DlqListArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.fail_if_new.is_some() {
             self.validate_fail_if_new(context)?;
         }
         self.filter.messages.warn_of_empty_text(context.console);
 
-        let mut list = DeadLetters {
-            filter_flags: self.filter.typed(&[]),
+        let mut list = DeadLetterListing {
+            filter_flags: self.filter.format_flags(&[]),
             filter: self.filter.filter(&context.settings)?,
             order: self.sort,
             shown: Vec::new(),
@@ -100,7 +102,7 @@ impl List {
 /// whether any of them is new.
 async fn record_new(
     context: &mut Context<'_>,
-    list: &mut DeadLetters,
+    list: &mut DeadLetterListing,
     page_limit: u64,
     file: &Path,
 ) -> Result<bool> {
@@ -126,7 +128,7 @@ async fn record_new(
     Ok(any_new)
 }
 
-struct DeadLetters {
+struct DeadLetterListing {
     filter: DeadLetterFilter,
     order: TimeOrder,
     /// The filter as command-line flags, for suggested commands.
@@ -138,28 +140,28 @@ struct DeadLetters {
 /// A dead letter and what happens to it next.
 pub struct ListedLetter {
     letter: DeadLetter,
-    next: Next,
+    next: NextRecovery,
     judgement: Option<Judgement>,
     tenant: Option<String>,
 }
 
-type DeadLetterListCursor = TimePlace<DeadLetterPosition>;
+type DeadLetterListCursor = TimePosition<DeadLetterPosition>;
 
-impl listing::List for DeadLetters {
-    type Row = (DeadLetterPosition, Decoded<ListedLetter>);
+impl listing::PagedList for DeadLetterListing {
+    type Row = (DeadLetterPosition, DecodedRow<ListedLetter>);
     type Line = ListedLetter;
     type Key = DeadLetterListCursor;
 
-    fn kind(&self) -> &'static Kind<InService<ListedLetter>> {
+    fn kind(&self) -> &'static ReportKind<InService<ListedLetter>> {
         &KIND
     }
 
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<DeadLetterListCursor>>,
+        after: Option<&PageStart<DeadLetterListCursor>>,
         limit: i64,
-        shown: &Shown,
+        shown: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let after = after.map(|after| (*after.key.key(), after.inclusive));
         let recovery = tx.capabilities().recovery();
@@ -167,18 +169,18 @@ impl listing::List for DeadLetters {
         let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
 
         let needs_verdicts =
-            shown.needs(Lookup::Verdict) || !self.filter.messages.verdicts.is_empty();
-        let judgements = judged_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
+            shown.needs(ColumnLookup::Verdict) || !self.filter.messages.verdicts.is_empty();
+        let judgements = judge_letters(tx, &self.filter.messages, needs_verdicts, &rows).await?;
 
-        let ids: Vec<Uuid> = if shown.needs(Lookup::Tenant) {
+        let ids: Vec<Uuid> = if shown.needs(ColumnLookup::Tenant) {
             rows.iter()
-                .filter_map(Decoded::as_read)
+                .filter_map(DecodedRow::as_read)
                 .map(|row| row.dead_letter_id)
                 .collect()
         } else {
             Vec::new()
         };
-        let mut tenants = tenants::of(tx, &ids).await?;
+        let mut tenants = tenants::by_dead_letter(tx, &ids).await?;
 
         let letters = rows.into_iter().zip(judgements).map(|(row, judgement)| {
             row.map(|letter| ListedLetter {
@@ -193,16 +195,16 @@ impl listing::List for DeadLetters {
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
-            Decoded::Read(row) => self
+            DecodedRow::Read(row) => self
                 .filter
                 .messages
                 .admits(row.letter.error_text.as_deref(), row.judgement.as_ref()),
-            Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
+            DecodedRow::Unreadable(_) => !self.filter.messages.has_client_side_conditions(),
         }
     }
 
     fn key(&self, (position, _): &Self::Row) -> DeadLetterListCursor {
-        DeadLetterListCursor::of(self.order, *position)
+        DeadLetterListCursor::new(self.order, *position)
     }
 
     fn in_order(&self, cursor: &DeadLetterListCursor) -> bool {
@@ -218,10 +220,10 @@ impl listing::List for DeadLetters {
     }
 
     fn notes(&self) -> Vec<String> {
-        self.filter.messages.local_times()
+        self.filter.messages.local_time_notes()
     }
 
-    fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<Step> {
+    fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<NextStep> {
         let Some(ListedLetter { letter, .. }) = first.as_read() else {
             return Vec::new();
         };
@@ -229,7 +231,7 @@ impl listing::List for DeadLetters {
         vec![
             (
                 "show the first one",
-                command!("dlq show {}", letter.dead_letter_id).of(service),
+                command!("dlq show {}", letter.dead_letter_id).for_service(service),
             ),
             (
                 "group by error",
@@ -242,128 +244,128 @@ impl listing::List for DeadLetters {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn line(&self, (_, row): Self::Row) -> Decoded<ListedLetter> {
+    fn line(&self, (_, row): Self::Row) -> DecodedRow<ListedLetter> {
         row
     }
 }
 
 /// The cell that says what happens next, such as `service in 5m` or `held until deploy`.
-pub fn next_cell(next: Next) -> Cell {
+pub fn next_cell(next: NextRecovery) -> Cell {
     let at = match next {
-        Next::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
+        NextRecovery::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
         _ => None,
     };
 
-    WordAt {
+    TimedStatus {
         word: next.name(),
-        shown: next.shown(),
+        label: next.label(),
         at,
     }
     .into()
 }
 
 /// When the service recovers the dead letter. `None` if it never does, or does so at its next scan.
-pub fn next_at(next: Next) -> Option<Instant> {
+pub fn next_at(next: NextRecovery) -> Option<Instant> {
     match next {
-        Next::Service(at) => at,
+        NextRecovery::Service(at) => at,
         _ => None,
     }
 }
 
-pub static KIND: Kind<InService<ListedLetter>> = Kind {
+pub static KIND: ReportKind<InService<ListedLetter>> = ReportKind {
     name: "dead-letters",
     version: 1,
     doc: "One dead letter",
     columns: &[
         InService::SERVICE,
         Column::new("dead_letter_id", "dead letter ID")
-            .shows(|row| row.letter.dead_letter_id.into()),
+            .with_cell(|row| row.letter.dead_letter_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
-            .spare()
-            .shows(|row| table_name(&row.letter.source_table).into()),
+            .low_priority()
+            .with_cell(|row| table_name(&row.letter.source_table).into()),
         Column::new(
             "message_type",
             "message type; perspective_event for a projection",
         )
-        .type_name()
-        .shows(|row| row.letter.message_type.clone().into()),
+        .strip_namespace()
+        .with_cell(|row| row.letter.message_type.clone().into()),
         Column::new("failure_reason", "why the message was dead-lettered")
-            .spare()
-            .shows(|row| row.letter.failure_reason.to_string().into()),
+            .low_priority()
+            .with_cell(|row| row.letter.failure_reason.to_string().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered")
-            .right()
-            .spare()
-            .shows(|row| row.letter.attempts.into()),
+            .align_right()
+            .low_priority()
+            .with_cell(|row| row.letter.attempts.into()),
         Column::new("dead_lettered_at", "when the message was dead-lettered")
-            .spare_last()
-            .shows(|row| row.letter.dead_lettered_at.into()),
+            .medium_priority()
+            .with_cell(|row| row.letter.dead_lettered_at.into()),
         Column::new("status", "pending, recovering, held, recovered or given-up")
-            .spare()
-            .shows(|row| row.letter.recovery_status.to_string().into()),
+            .low_priority()
+            .with_cell(|row| row.letter.recovery_status.to_string().into()),
         Column::new(
             "next",
             "what happens next: service (automatic recovery), held, held-until-deploy, \
              held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
              started but did not finish), given-up, done or unknown",
         )
-        .spare_last()
-        .shows(|row| next_cell(row.next)),
+        .medium_priority()
+        .with_cell(|row| next_cell(row.next)),
         Column::new(
             "next_at",
             "when the service will recover it; if next is service, null means at the next scan",
         )
-        .ahead()
-        .wide()
-        .shows(|row| next_at(row.next).into()),
+        .future_time()
+        .wide_only()
+        .with_cell(|row| next_at(row.next).into()),
         Column::new("signature", "error signature")
-            .wide()
-            .shows(|row| signature_cell(row.letter.error_text.as_deref())),
+            .wide_only()
+            .with_cell(|row| signature_cell(row.letter.error_text.as_deref())),
         Column::new("error", "first 4,000 characters of the error")
-            .below()
-            .shows(|row| row.letter.error_text.clone().into()),
+            .overflow_below()
+            .with_cell(|row| row.letter.error_text.clone().into()),
         Column::new(
             "message_id",
             "message ID (event_work_id for a perspective event)",
         )
-        .wide()
-        .shows(|row| row.letter.source_id.into()),
+        .wide_only()
+        .with_cell(|row| row.letter.source_id.into()),
         Column::new("stream_id", "stream ID")
-            .wide()
-            .shows(|row| row.letter.stream_id.into()),
+            .wide_only()
+            .with_cell(|row| row.letter.stream_id.into()),
         Column::new("destination", "destination of an outbox message")
-            .wide()
-            .shows(|row| row.letter.destination.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.letter.destination.clone().into()),
         Column::new("perspective_name", "perspective name, for a projection")
-            .wide()
-            .shows(|row| row.letter.perspective_name.clone().into()),
+            .wide_only()
+            .with_cell(|row| row.letter.perspective_name.clone().into()),
         Column::new(
             "generation",
             "service build that was running when it was dead-lettered",
         )
-        .wide()
-        .shows(|row| row.letter.generation.clone().into()),
+        .wide_only()
+        .with_cell(|row| row.letter.generation.clone().into()),
         Column::new("recovery_attempts", "number of recovery attempts")
-            .wide()
-            .right()
-            .shows(|row| row.letter.recovery_attempts.into()),
+            .wide_only()
+            .align_right()
+            .with_cell(|row| row.letter.recovery_attempts.into()),
         Column::new("recovered_at", "when it was recovered")
-            .wide()
-            .shows(|row| row.letter.recovered_at.into()),
+            .wide_only()
+            .with_cell(|row| row.letter.recovered_at.into()),
         Column::new("disposition", "the operator's decision")
-            .wide()
-            .shows(|row| row.letter.disposition.to_string().into()),
+            .wide_only()
+            .with_cell(|row| row.letter.disposition.to_string().into()),
         Column::new("fingerprint", "error fingerprint computed by the service")
-            .wide()
-            .shows(|row| row.letter.error_fingerprint.clone().into()),
-        VERDICT.shows(|row| verdict_cell(row.judgement.as_ref())),
-        RULE.shows(|row| rule_cell(row.judgement.as_ref())),
-        ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
+            .wide_only()
+            .with_cell(|row| row.letter.error_fingerprint.clone().into()),
+        VERDICT.with_cell(|row| verdict_cell(row.judgement.as_ref())),
+        RULE.with_cell(|row| rule_cell(row.judgement.as_ref())),
+        ATTEMPTS_USED_UP.with_cell(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new("tenant", "the message's tenant; null if it has none")
-            .wide()
-            .needs(Lookup::Tenant)
-            .shows(|row| row.tenant.clone().into()),
+            .wide_only()
+            .requires_lookup(ColumnLookup::Tenant)
+            .with_cell(|row| row.tenant.clone().into()),
     ],
     id: "dead_letter_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: &[],
 };

@@ -10,7 +10,7 @@ use uuid::Uuid;
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::limits::{MESSAGE_BYTES, read_file};
-use crate::output::terminal::Destination;
+use crate::output::terminal::AtomicFile;
 
 /// Replaces the dead letters in the file with `found`, and returns those that it didn't have.
 ///
@@ -41,7 +41,7 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
 
 /// Replaces the file atomically, so a run that is killed leaves it unchanged.
 fn write(file: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
-    let mut destination = Destination::create(file, true)?;
+    let mut destination = AtomicFile::create(file, true)?;
     for id in ids {
         destination.write(&format!("{id}\n"))?;
     }

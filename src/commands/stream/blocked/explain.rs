@@ -9,22 +9,24 @@ use uuid::Uuid;
 pub use super::lane_report::KIND;
 use super::lane_report::{LaneReport, remedy_lines, useful_remedies};
 use crate::base::text::counted;
-use crate::domain::diagnosis::{Diagnosed, Standing, Topic, diagnose};
+use crate::domain::diagnosis::{HealthTopic, LaneDiagnosis, LaneStatus, diagnose};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
-use crate::flags::ids::status_of_shown;
+use crate::flags::ids::lookup_status;
 use crate::invocation::suggest::command;
-use crate::output::format::{InService, Lookup, Summary};
+use crate::output::format::{ColumnLookup, InService, Summary};
 use crate::reporting::other_ids;
-use crate::reporting::verdicts::judged_rows;
+use crate::reporting::verdicts::judge_rows;
 use crate::session::context::Context;
 use crate::settings::Settings;
 use crate::store::ReadTx;
-use crate::store::service::streams::{self, Resolved, Search, StreamFacts, Subject};
+use crate::store::service::streams::{
+    self, DiagnosisSubject, ResolvedStream, StreamFacts, StreamScanLimit,
+};
 
 /// Default timeout for an unindexed search.
 const SCAN_LIMIT: Duration = Duration::from_secs(2);
@@ -43,19 +45,20 @@ pub async fn run(
     scan_limit: Option<Duration>,
     filter: &LaneFilter,
 ) -> Result<ExitStatus> {
-    let search = Search {
+    let search = StreamScanLimit {
         scan_limit: scan_limit
             .unwrap_or(SCAN_LIMIT)
             .min(context.store.limits().statement),
-        asked: scan_limit.is_some(),
+        is_explicit: scan_limit.is_some(),
     };
-    let shown = context.console.layout().shown(&KIND)?;
+    let shown = context.console.layout().select_columns(&KIND)?;
     let verdict_filter = MessageFilter {
         verdicts: filter.verdicts.clone(),
         judge: judge_for(&filter.verdicts, &context.settings)?,
         ..MessageFilter::default()
     };
-    let needs_verdicts = shown.needs(Lookup::Verdict) || verdict_filter.is_judged();
+    let needs_verdicts =
+        shown.needs(ColumnLookup::Verdict) || verdict_filter.has_client_side_conditions();
 
     let examine = async |tx: &mut ReadTx<'_>| {
         examine(
@@ -81,8 +84,8 @@ pub async fn run(
 /// What one service knows of the stream.
 struct StreamDiagnosis {
     service: String,
-    resolved: Resolved,
-    lanes: Vec<(Diagnosed, Option<Judgement>)>,
+    resolved: ResolvedStream,
+    lanes: Vec<(LaneDiagnosis, Option<Judgement>)>,
     /// The searches that didn't finish.
     gaps: Vec<String>,
     /// Whether the id may mean anything to this service.
@@ -115,9 +118,10 @@ impl StreamExplanation {
         self.is_known |= diagnosis.is_known;
 
         let mut lanes = diagnosis.lanes;
-        lanes.sort_by(|(a, _), (b, _)| (a.standing, &a.lane).cmp(&(b.standing, &b.lane)));
+        lanes.sort_by(|(a, _), (b, _)| (a.status, &a.lane).cmp(&(b.status, &b.lane)));
 
-        let has_message = |lane: &Diagnosed| lane.asked.is_some() || is_about(lane, id);
+        let has_message =
+            |lane: &LaneDiagnosis| lane.requested_row_state.is_some() || is_about(lane, id);
         if lanes.iter().any(|(lane, _)| has_message(lane)) {
             self.is_waiting = true;
             // A person who asked about one message does not need the healthy lanes of its stream.
@@ -127,8 +131,8 @@ impl StreamExplanation {
         }
 
         let stream = match resolved.subject(id) {
-            Subject::Stream(stream) => Some(stream),
-            Subject::Message(_) => None,
+            DiagnosisSubject::Stream(stream) => Some(stream),
+            DiagnosisSubject::Message(_) => None,
         };
         for (lane, judgement) in lanes {
             let report = LaneReport {
@@ -157,11 +161,11 @@ impl StreamExplanation {
 
         // An unknown id is not a free stream: a typo must not sound like good news.
         if !self.is_known {
-            let instead = other_ids::instead(context, id).await?;
+            let instead = other_ids::explain(context, id).await?;
             context.console.warn(&instead);
             let any_found = false;
             let any_unknown = true;
-            return Ok(status_of_shown(status, any_found, any_unknown));
+            return Ok(lookup_status(status, any_found, any_unknown));
         }
 
         for identity in &self.identities {
@@ -205,7 +209,7 @@ pub(super) fn summary(dead_letters: i64, gaps: &[String]) -> Summary {
 async fn examine(
     tx: &mut ReadTx<'_>,
     id: Uuid,
-    search: Search,
+    search: StreamScanLimit,
     tables: &[WorkTable],
     verdict_filter: &MessageFilter,
     needs_verdicts: bool,
@@ -223,8 +227,8 @@ async fn examine(
     let has_trace = checkup
         .affected
         .iter()
-        .any(|topic| matches!(topic, Topic::Schedules | Topic::Rewinds));
-    let is_known = has_trace || resolved.leads_somewhere() || !lanes.is_empty() || !gaps.is_empty();
+        .any(|topic| matches!(topic, HealthTopic::Schedules | HealthTopic::Rewinds));
+    let is_known = has_trace || resolved.is_found() || !lanes.is_empty() || !gaps.is_empty();
 
     let lanes = lanes
         .into_iter()
@@ -257,9 +261,9 @@ pub async fn advice(
         judge: judge_for(&[], settings)?,
         ..MessageFilter::default()
     };
-    let search = Search {
+    let search = StreamScanLimit {
         scan_limit: SCAN_LIMIT,
-        asked: false,
+        is_explicit: false,
     };
     let needs_verdicts = true;
     let diagnosis = examine(tx, id, search, &[table], &verdict_filter, needs_verdicts).await?;
@@ -280,16 +284,16 @@ pub async fn advice(
     Ok(lines)
 }
 
-fn is_blocked(lane: &Diagnosed) -> bool {
-    matches!(lane.standing, Standing::Blocked | Standing::Stalled)
+fn is_blocked(lane: &LaneDiagnosis) -> bool {
+    matches!(lane.status, LaneStatus::Blocked | LaneStatus::Stalled)
 }
 
-fn subject_row(lane: &Diagnosed) -> Option<&WorkRow> {
+fn subject_row(lane: &LaneDiagnosis) -> Option<&WorkRow> {
     lane.subject.as_ref().map(|(facts, _)| &facts.row)
 }
 
 /// Whether this message is the subject of the lane's diagnosis.
-fn is_about(lane: &Diagnosed, id: Uuid) -> bool {
+fn is_about(lane: &LaneDiagnosis, id: Uuid) -> bool {
     subject_row(lane).is_some_and(|row| row.message_id == id)
 }
 
@@ -299,10 +303,10 @@ async fn judge_lanes(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
     needs_verdicts: bool,
-    lanes: Vec<Diagnosed>,
-) -> Result<Vec<(Diagnosed, Option<Judgement>)>> {
+    lanes: Vec<LaneDiagnosis>,
+) -> Result<Vec<(LaneDiagnosis, Option<Judgement>)>> {
     let subjects: Vec<&WorkRow> = lanes.iter().filter_map(subject_row).collect();
-    let mut judged = judged_rows(tx, filter, needs_verdicts, &subjects)
+    let mut judged = judge_rows(tx, filter, needs_verdicts, &subjects)
         .await?
         .into_iter();
 
@@ -315,7 +319,7 @@ async fn judge_lanes(
         };
         let verdict = judgement.as_ref().map(|judgement| judgement.verdict);
 
-        lane.advise(verdict);
+        lane.rank_remedies(verdict);
         if filter.admits_verdict(verdict) {
             admitted.push((lane, judgement));
         }
@@ -324,7 +328,7 @@ async fn judge_lanes(
 }
 
 /// If the id is not a stream's, says what it is and which stream it belongs to.
-fn identity(id: Uuid, resolved: &Resolved) -> Option<String> {
+fn identity(id: Uuid, resolved: &ResolvedStream) -> Option<String> {
     if resolved.is_stream {
         return None;
     }

@@ -6,20 +6,24 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::base::text::first_line;
-use crate::domain::diagnosis::{Cause, Diagnosed, Occurrence, Remedy, RowFacts, Standing};
+use crate::domain::diagnosis::{
+    LaneDiagnosis, LaneRemedy, LaneStatus, RowFacts, ScheduleOccurrence, WaitCause,
+};
 use crate::domain::judgement::Judgement;
 use crate::domain::work_row::WorkRow;
-use crate::output::format::{Brief, Cell, Column, Field, InService, Kind, Lookup, Rows, Shape};
+use crate::output::format::{
+    Abbreviation, Cell, Column, ColumnLookup, Field, InService, NestedRows, ReportKind, ReportShape,
+};
 use crate::reporting::verdicts::{rule_cell, verdict_cell};
 
 /// The remedies worth showing. If the message neither fails nor blocks others, only those that make
 /// it run sooner.
-pub(super) fn useful_remedies(lane: &Diagnosed) -> impl Iterator<Item = &Remedy> {
+pub(super) fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &LaneRemedy> {
     let is_failing = lane
         .subject
         .as_ref()
         .is_some_and(|(facts, _)| facts.row.status.is_failed());
-    let is_healthy = matches!(lane.standing, Standing::Waiting | Standing::Moving) && !is_failing;
+    let is_healthy = matches!(lane.status, LaneStatus::Waiting | LaneStatus::Moving) && !is_failing;
 
     lane.remedies.iter().filter(move |remedy| {
         if is_healthy {
@@ -31,7 +35,7 @@ pub(super) fn useful_remedies(lane: &Diagnosed) -> impl Iterator<Item = &Remedy>
 }
 
 /// A line for the remedy, followed by its command if it has one.
-pub(super) fn remedy_lines(remedy: &Remedy) -> Vec<String> {
+pub(super) fn remedy_lines(remedy: &LaneRemedy) -> Vec<String> {
     let mut lines = vec![format!("{}: {}", remedy.name, remedy.effect)];
     lines.extend(remedy.command.clone());
     lines
@@ -40,7 +44,7 @@ pub(super) fn remedy_lines(remedy: &Remedy) -> Vec<String> {
 /// One lane of the stream. Most columns describe its subject, the row that the diagnosis is about.
 pub struct LaneReport {
     pub(super) stream: Option<Uuid>,
-    pub(super) diagnosis: Diagnosed,
+    pub(super) diagnosis: LaneDiagnosis,
     pub(super) judgement: Option<Judgement>,
 }
 
@@ -49,7 +53,7 @@ impl LaneReport {
         self.diagnosis.subject.as_ref().map(|(facts, _)| facts)
     }
 
-    fn cause(&self) -> Option<&Cause> {
+    fn cause(&self) -> Option<&WaitCause> {
         self.diagnosis.subject.as_ref().map(|(_, cause)| cause)
     }
 
@@ -57,7 +61,7 @@ impl LaneReport {
         self.facts().map(|facts| &facts.row)
     }
 
-    fn occurrence(&self) -> Option<&Occurrence> {
+    fn occurrence(&self) -> Option<&ScheduleOccurrence> {
         self.facts()?.occurrence.as_ref()
     }
 
@@ -131,7 +135,7 @@ impl LaneReport {
 
     /// The raw columns of a subject that no rule explains.
     fn unexplained_columns(&self) -> Option<Value> {
-        if !matches!(self.cause()?, Cause::Unknown) {
+        if !matches!(self.cause()?, WaitCause::Unknown) {
             return None;
         }
 
@@ -152,71 +156,71 @@ impl LaneReport {
 fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Cell {
     let mut rows = rows.into_iter().peekable();
     if rows.peek().is_some() {
-        Rows::of(fields, rows).into()
+        NestedRows::new(fields, rows).into()
     } else {
         Cell::None
     }
 }
 
-const FURTHER: &[Field<(RowFacts, Cause)>] = &[
+const FURTHER: &[Field<(RowFacts, WaitCause)>] = &[
     Column::new("message_id", "another blocking row behind the head")
-        .shows(|(facts, _)| facts.row.message_id.into()),
-    Column::new("cause", "why it isn't running").shows(|(_, cause)| cause.name().into()),
-    Column::new("since", "when it was created").shows(|(facts, _)| facts.row.created_at.into()),
+        .with_cell(|(facts, _)| facts.row.message_id.into()),
+    Column::new("cause", "why it isn't running").with_cell(|(_, cause)| cause.name().into()),
+    Column::new("since", "when it was created").with_cell(|(facts, _)| facts.row.created_at.into()),
     Column::new(
         "next_at",
         "when the next automatic action is due; infinity means never",
     )
-    .ahead()
-    .shows(|(_, cause)| cause.next_at().into()),
+    .future_time()
+    .with_cell(|(_, cause)| cause.next_at().into()),
     Column::new("attempts", "number of times it has been claimed")
-        .right()
-        .shows(|(facts, _)| facts.row.attempts.into()),
+        .align_right()
+        .with_cell(|(facts, _)| facts.row.attempts.into()),
     Column::new("error", "first line of its last error")
-        .shows(|(facts, _)| facts.row.error.as_deref().map(first_line).into()),
+        .with_cell(|(facts, _)| facts.row.error.as_deref().map(first_line).into()),
 ];
 
-const REMEDIES: &[Field<Remedy>] = &[
+const REMEDIES: &[Field<LaneRemedy>] = &[
     Column::new("remedy", "wait, retry, release, park or promote")
-        .shows(|remedy| remedy.name.into()),
+        .with_cell(|remedy| remedy.name.into()),
     Column::new(
         "claimable",
         "number of rows in the stream that become claimable; null if unknown",
     )
-    .right()
-    .shows(|remedy| remedy.claimable.into()),
+    .align_right()
+    .with_cell(|remedy| remedy.claimable.into()),
     Column::new(
         "still_blocked_by",
         "number of rows that still block the stream",
     )
-    .right()
-    .shows(|remedy| remedy.still_blocked_by.into()),
+    .align_right()
+    .with_cell(|remedy| remedy.still_blocked_by.into()),
     Column::new("effect", "effect on the message and the messages behind it")
-        .whole()
-        .shows(|remedy| remedy.effect.clone().into()),
+        .no_truncate()
+        .with_cell(|remedy| remedy.effect.clone().into()),
     Column::new(
         "command",
         "command to run; null if none is needed or none would help",
     )
-    .wide()
-    .whole()
-    .shows(|remedy| remedy.command.clone().into()),
+    .wide_only()
+    .no_truncate()
+    .with_cell(|remedy| remedy.command.clone().into()),
 ];
 
 const CHOICES: &[Field<String>] =
     &[
         Column::new("choice", "a remedy and its effect, or its command")
-            .whole()
-            .shows(|line| line.as_str().into()),
+            .no_truncate()
+            .with_cell(|line| line.as_str().into()),
     ];
 
 const COMMANDS: &[Field<String>] = &[Column::new("command", "commands that apply the remedies")
-    .whole()
-    .shows(|command| command.as_str().into())];
+    .no_truncate()
+    .with_cell(|command| command.as_str().into())];
 
 /// The columns that a person needs in order to decide what to do. `--wide` shows the rest.
-static BRIEF: Brief = Brief {
-    by: "state",
+static BRIEF: Abbreviation = Abbreviation {
+    when_column: "state",
     values: &["blocked", "stalled", "waiting", "moving", "unknown"],
     columns: &[
         "verdict",
@@ -230,7 +234,7 @@ static BRIEF: Brief = Brief {
     ],
 };
 
-pub static KIND: Kind<InService<LaneReport>> = Kind {
+pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
     name: "stream-diagnosis",
     version: 1,
     doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
@@ -238,26 +242,26 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
         InService::SERVICE,
         Column::new("verdict", "status, in one sentence")
             .headline()
-            .shows(|lane| lane.diagnosis.verdict.clone().into()),
+            .with_cell(|lane| lane.diagnosis.verdict.clone().into()),
         Column::new("why", "why the row isn't running, in one sentence")
-            .shows(|lane| lane.diagnosis.why.clone().into()),
+            .with_cell(|lane| lane.diagnosis.why.clone().into()),
         Column::new(
             "asked",
             "status of the message you asked about, if the verdict is about a different message",
         )
-        .labelled("Your message")
-        .shows(|lane| lane.diagnosis.asked.clone().into()),
-        Column::new("stream_id", "stream id").shows(|lane| lane.stream.into()),
+        .with_label("Your message")
+        .with_cell(|lane| lane.diagnosis.requested_row_state.clone().into()),
+        Column::new("stream_id", "stream id").with_cell(|lane| lane.stream.into()),
         Column::new("table", "outbox, inbox or perspective")
-            .shows(|lane| lane.diagnosis.lane.table.name().into()),
+            .with_cell(|lane| lane.diagnosis.lane.table.name().into()),
         Column::new("perspective_name", "perspective name, for projections")
-            .shows(|lane| lane.diagnosis.lane.perspective.clone().into()),
+            .with_cell(|lane| lane.diagnosis.lane.perspective.clone().into()),
         Column::new(
             "state",
             "blocked, stalled (stuck until someone intervenes), waiting, moving or unknown",
         )
-        .ids_of(&["blocked", "stalled"])
-        .shows(|lane| lane.diagnosis.standing.name().into()),
+        .ids_only_for(&["blocked", "stalled"])
+        .with_cell(|lane| lane.diagnosis.status.name().into()),
         Column::new(
             "cause",
             "retry-scheduled, parked, at-most-once, live-lease, dead-lease-instance-gone, \
@@ -269,138 +273,139 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
              never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
              not-blocked or unknown",
         )
-        .shows(|lane| lane.cause().map(Cause::name).into()),
+        .with_cell(|lane| lane.cause().map(WaitCause::name).into()),
         Column::new(
             "stalled",
             "whether the row is stuck until someone intervenes",
         )
-        .shows(|lane| lane.cause().map(Cause::stalls).into()),
+        .with_cell(|lane| lane.cause().map(WaitCause::stalls).into()),
         Column::new(
             "message_id",
             "the head (the earliest blocking row) or, if none is blocking, the row that the state \
              describes",
         )
-        .shows(|lane| lane.subject().map(|row| row.message_id).into()),
-        Column::new("message_type", "message type").shows(|lane| lane.message_type().into()),
+        .with_cell(|lane| lane.subject().map(|row| row.message_id).into()),
+        Column::new("message_type", "message type").with_cell(|lane| lane.message_type().into()),
         Column::new(
             "destination",
             "destination of an outbox row, or handler of an inbox row",
         )
-        .shows(|lane| lane.destination().into()),
+        .with_cell(|lane| lane.destination().into()),
         Column::new("since", "when it was created")
-            .shows(|lane| lane.subject().map(|row| row.created_at).into()),
+            .with_cell(|lane| lane.subject().map(|row| row.created_at).into()),
         Column::new(
             "next_at",
             "when the next automatic action is due; infinity means never",
         )
-        .ahead()
-        .shows(|lane| lane.cause().and_then(Cause::next_at).into()),
+        .future_time()
+        .with_cell(|lane| lane.cause().and_then(WaitCause::next_at).into()),
         Column::new("attempts", "number of times it has been claimed")
-            .shows(|lane| lane.subject().map(|row| row.attempts).into()),
+            .with_cell(|lane| lane.subject().map(|row| row.attempts).into()),
         Column::new(
             "failures",
             "number of reported failures, for projections that count them",
         )
-        .shows(|lane| lane.subject().and_then(|row| row.failures).into()),
+        .with_cell(|lane| lane.subject().and_then(|row| row.failures).into()),
         Column::new("failure_reason", "reason for the last failure")
-            .shows(|lane| lane.failure_reason().into()),
-        Column::new("error", "first line of its last error").shows(|lane| lane.error().into()),
+            .with_cell(|lane| lane.failure_reason().into()),
+        Column::new("error", "first line of its last error").with_cell(|lane| lane.error().into()),
         Column::new("instance_id", "instance that holds the lease")
-            .shows(|lane| lane.subject().and_then(|row| row.instance_id).into()),
+            .with_cell(|lane| lane.subject().and_then(|row| row.instance_id).into()),
         Column::new("leased_at", "when it was claimed, for projections")
-            .shows(|lane| lane.facts().and_then(|facts| facts.claimed_at).into()),
+            .with_cell(|lane| lane.facts().and_then(|facts| facts.claimed_at).into()),
         Column::new("lease_expiry", "when the lease expires")
-            .ahead()
-            .shows(|lane| lane.subject().and_then(|row| row.lease_expiry).into()),
+            .future_time()
+            .with_cell(|lane| lane.subject().and_then(|row| row.lease_expiry).into()),
         Column::new(
             "scheduled_for",
             "earliest time it can run; infinity if parked",
         )
-        .ahead()
-        .shows(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
+        .future_time()
+        .with_cell(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
         Column::new("owner_instance_id", "instance that owns the stream")
-            .shows(|lane| lane.owner().into()),
+            .with_cell(|lane| lane.owner().into()),
         Column::new("event_id", "event id, for projections")
-            .shows(|lane| lane.subject().and_then(|row| row.event_id).into()),
+            .with_cell(|lane| lane.subject().and_then(|row| row.event_id).into()),
         Column::new("operation_id", "whizbang operation that parked it")
-            .shows(|lane| lane.parked_by().into()),
+            .with_cell(|lane| lane.parked_by().into()),
         Column::new(
             "at_most_once",
             "schedule id, if the message is an at-most-once occurrence",
         )
-        .shows(|lane| lane.at_most_once().into()),
-        Column::new("schedule_key", "schedule key").shows(|lane| lane.schedule_key().into()),
+        .with_cell(|lane| lane.at_most_once().into()),
+        Column::new("schedule_key", "schedule key").with_cell(|lane| lane.schedule_key().into()),
         Column::new("fired_at", "when the occurrence fired")
-            .shows(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
+            .with_cell(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
         Column::new("next_fire_at", "when the schedule fires next")
-            .ahead()
-            .shows(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
-        Column::new("run_error", "error from the failed run").shows(|lane| lane.run_error().into()),
+            .future_time()
+            .with_cell(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
+        Column::new("run_error", "error from the failed run")
+            .with_cell(|lane| lane.run_error().into()),
         Column::new(
             "later_occurrences",
             "number of later occurrences of the schedule waiting in the stream",
         )
-        .shows(|lane| lane.later_occurrences().into()),
+        .with_cell(|lane| lane.later_occurrences().into()),
         Column::new("columns", "raw columns of the row, if the cause is unknown")
-            .shows(|lane| lane.unexplained_columns().into()),
+            .with_cell(|lane| lane.unexplained_columns().into()),
         Column::new("waiting", "number of unprocessed rows; null if not counted")
-            .shows(|lane| lane.diagnosis.counts.waiting.into()),
+            .with_cell(|lane| lane.diagnosis.counts.waiting.into()),
         Column::new("blockers", "number of blocking rows, including the head")
-            .shows(|lane| lane.blockers().into()),
+            .with_cell(|lane| lane.blockers().into()),
         Column::new("followers", "number of rows behind the head")
-            .shows(|lane| lane.followers().map(|(count, _)| count).into()),
+            .with_cell(|lane| lane.followers().map(|(count, _)| count).into()),
         Column::new(
             "followers_exact",
             "whether that number is exact rather than a lower bound",
         )
-        .shows(|lane| lane.followers().map(|(_, exact)| exact).into()),
+        .with_cell(|lane| lane.followers().map(|(_, exact)| exact).into()),
         Column::new(
             "oldest_follower_at",
             "when the oldest row behind the head was created",
         )
-        .shows(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
-        Column::new("notes", "additional notes").shows(|lane| lane.notes().into()),
+        .with_cell(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
+        Column::new("notes", "additional notes").with_cell(|lane| lane.notes().into()),
         Column::nested(
             "further_blockers",
             "the first 20 other blocking rows behind the head",
             &FURTHER,
         )
-        .shows(|lane| rows_or_null(FURTHER, &lane.diagnosis.further)),
+        .with_cell(|lane| rows_or_null(FURTHER, &lane.diagnosis.later_blockers)),
         // The remedies need the verdict, because it decides which of them comes first.
         Column::nested(
             "remedies",
             "effect of each remedy on this stream, best first",
             &REMEDIES,
         )
-        .needs(Lookup::Verdict)
-        .shows(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
+        .requires_lookup(ColumnLookup::Verdict)
+        .with_cell(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
         Column::nested(
             "what_you_can_do",
             "remedies that would have an effect",
             &CHOICES,
         )
-        .drawn()
-        .needs(Lookup::Verdict)
-        .shows(|lane| rows_or_null(CHOICES, lane.choices())),
+        .table_only()
+        .requires_lookup(ColumnLookup::Verdict)
+        .with_cell(|lane| rows_or_null(CHOICES, lane.choices())),
         Column::nested("commands", "commands that apply the remedies", &COMMANDS)
-            .drawn()
-            .wide()
-            .needs(Lookup::Verdict)
-            .shows(|lane| rows_or_null(COMMANDS, lane.commands())),
+            .table_only()
+            .wide_only()
+            .requires_lookup(ColumnLookup::Verdict)
+            .with_cell(|lane| rows_or_null(COMMANDS, lane.commands())),
         Column::new(
             "error_verdict",
             "recommended action for its error (see `classify`): retry, compensate, quarantine, \
              probe or page; null if nothing has failed",
         )
-        .labelled("Error advice")
-        .needs(Lookup::Verdict)
-        .shows(|lane| verdict_cell(lane.judgement.as_ref())),
+        .with_label("Error advice")
+        .requires_lookup(ColumnLookup::Verdict)
+        .with_cell(|lane| verdict_cell(lane.judgement.as_ref())),
         Column::new("error_rule", "rule that decided error_verdict")
-            .needs(Lookup::Verdict)
-            .shows(|lane| rule_cell(lane.judgement.as_ref())),
+            .requires_lookup(ColumnLookup::Verdict)
+            .with_cell(|lane| rule_cell(lane.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: Shape::Report(&BRIEF),
+    shape: ReportShape::AbbreviatedRecord(&BRIEF),
     summary: &[
         (
             "dead_letters",

@@ -11,14 +11,16 @@ use clap::Args;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::show::cut_note;
-use crate::base::cursor::Position;
+use super::show::truncation_note;
+use crate::base::cursor::CursorKey;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::base::text::first_line;
 use crate::base::time_input::parse_duration;
-use crate::domain::diagnosis::{Cause, Circumstances, RowFacts, Survey, SurveyScope, cause};
+use crate::domain::diagnosis::{
+    LaneSurvey, RowFacts, ServiceCircumstances, SurveyScope, WaitCause, cause,
+};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::tables::{WorkTable, table_name};
@@ -26,19 +28,21 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::{judge_for, with_tenant};
 use crate::invocation::suggest::command;
-use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown, Summary};
-use crate::reporting::listing::{self, After, PageFlags};
-use crate::reporting::verdicts::{RULE, VERDICT, judged_rows, rule_cell, verdict_cell};
+use crate::output::format::{
+    Cell, Column, ColumnLookup, ColumnSelection, InService, ReportKind, ReportShape, Summary,
+};
+use crate::reporting::listing::{self, PageArgs, PageStart};
+use crate::reporting::verdicts::{RULE, VERDICT, judge_rows, rule_cell, verdict_cell};
 use crate::session::context::Context;
-use crate::store::service::health::{self, Extent};
-use crate::store::service::streams::{self, Place};
-use crate::store::{Decoded, ReadTx};
+use crate::store::service::health::{self, CheckupExtent};
+use crate::store::service::streams::{self, LanePosition};
+use crate::store::{DecodedRow, ReadTx};
 
 /// How many matches of `--where` are followed to their streams.
 const MAX_MATCHES: i64 = 10_000;
 
 #[derive(Args, Clone, Debug)]
-pub struct Blocked {
+pub struct StreamBlockedArgs {
     /// Stream to explain, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
     id: Option<Uuid>,
@@ -77,10 +81,10 @@ pub struct Blocked {
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     scan_limit: Option<Duration>,
     #[command(flatten)]
-    page: PageFlags,
+    page: PageArgs,
 }
 
-impl Blocked {
+impl StreamBlockedArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.oldest {
             let found = context
@@ -150,7 +154,7 @@ struct BlockedStreams {
 
 /// Totals for all streams of a service, shown or not.
 struct ServiceSurvey {
-    survey: Survey,
+    survey: LaneSurvey,
     gaps: Vec<String>,
     /// Why nothing is claimed, if that is so.
     standstill: Option<&'static str>,
@@ -160,9 +164,9 @@ struct ServiceSurvey {
 
 /// A blocked lane. Its position is known even if its head is unreadable.
 struct BlockedLane {
-    place: Place,
+    place: LanePosition,
     stream_id: Option<Uuid>,
-    head: Decoded<BlockedHead>,
+    head: DecodedRow<BlockedHead>,
 }
 
 /// The head of a blocked lane, and why it does not move.
@@ -171,28 +175,28 @@ pub struct BlockedHead {
     since: Instant,
     followers: Option<i64>,
     facts: RowFacts,
-    cause: Cause,
+    cause: WaitCause,
     judgement: Option<Judgement>,
 }
 
 impl BlockedLane {
     /// Explains a lane. `next_judgement` is called only if its head is readable.
     fn new(
-        lane: streams::Blocked,
-        circumstances: &Circumstances,
+        lane: streams::BlockedLaneHead,
+        circumstances: &ServiceCircumstances,
         next_judgement: impl FnOnce() -> Option<Judgement>,
     ) -> Self {
         let stream_id = lane.stream_id();
         let head = lane.head.map(|facts| BlockedHead {
             stream_id,
-            since: lane.place.since,
+            since: lane.position.since,
             followers: lane.followers,
             cause: cause(&facts, circumstances),
             facts,
             judgement: next_judgement(),
         });
         Self {
-            place: lane.place,
+            place: lane.position,
             stream_id,
             head,
         }
@@ -205,7 +209,7 @@ impl BlockedHead {
     }
 }
 
-impl Position for Place {
+impl CursorKey for LanePosition {
     fn parts(&self) -> Vec<String> {
         vec![
             self.since.to_pg_micros().to_string(),
@@ -231,24 +235,24 @@ impl Position for Place {
     }
 }
 
-impl listing::List for BlockedStreams {
+impl listing::PagedList for BlockedStreams {
     type Row = BlockedLane;
     type Line = BlockedHead;
-    type Key = Place;
+    type Key = LanePosition;
 
-    fn kind(&self) -> &'static Kind<InService<BlockedHead>> {
+    fn kind(&self) -> &'static ReportKind<InService<BlockedHead>> {
         &KIND
     }
 
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&PageStart<LanePosition>>,
         limit: i64,
-        shown: &Shown,
+        shown: &ColumnSelection,
     ) -> Result<Vec<Self::Row>> {
         let mut circumstances = streams::circumstances_and_health(tx).await?;
-        let checkup = health::checkup(tx, Extent::Quick, &circumstances).await?;
+        let checkup = health::checkup(tx, CheckupExtent::Quick, &circumstances).await?;
 
         let mut filter = self.filter.clone();
         if !self.conditions.is_empty() {
@@ -280,8 +284,9 @@ impl listing::List for BlockedStreams {
             .filter_map(|row| row.head.as_read())
             .map(|head| &head.row)
             .collect();
-        let needs_verdicts = shown.needs(Lookup::Verdict) || self.verdict_filter.is_judged();
-        let mut judged = judged_rows(tx, &self.verdict_filter, needs_verdicts, &heads)
+        let needs_verdicts =
+            shown.needs(ColumnLookup::Verdict) || self.verdict_filter.has_client_side_conditions();
+        let mut judged = judge_rows(tx, &self.verdict_filter, needs_verdicts, &heads)
             .await?
             .into_iter();
 
@@ -294,19 +299,19 @@ impl listing::List for BlockedStreams {
 
     fn keep(&self, row: &Self::Row) -> bool {
         match &row.head {
-            Decoded::Read(head) => self
+            DecodedRow::Read(head) => self
                 .verdict_filter
                 .admits(head.facts.row.error.as_deref(), head.judgement.as_ref()),
-            Decoded::Unreadable(_) => !self.verdict_filter.is_judged(),
+            DecodedRow::Unreadable(_) => !self.verdict_filter.has_client_side_conditions(),
         }
     }
 
-    fn key(&self, row: &Self::Row) -> Place {
+    fn key(&self, row: &Self::Row) -> LanePosition {
         row.place.clone()
     }
 
-    fn known(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
-        let Place {
+    fn known_cells(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
+        let LanePosition {
             since,
             table,
             perspective,
@@ -324,7 +329,7 @@ impl listing::List for BlockedStreams {
 
     fn summary(&self) -> Summary {
         let services = || self.by_service.values();
-        let survey: Survey = services().map(|service| service.survey).sum();
+        let survey: LaneSurvey = services().map(|service| service.survey).sum();
         let gaps: Vec<&String> = services().flat_map(|service| &service.gaps).collect();
 
         let mut summary: Summary = survey_fields(&survey).collect();
@@ -336,9 +341,9 @@ impl listing::List for BlockedStreams {
         let is_filtered = !self.conditions.is_empty()
             || !self.filter.tables.is_empty()
             || self.filter.stalled
-            || self.verdict_filter.is_judged();
+            || self.verdict_filter.has_client_side_conditions();
         let scope = if is_filtered {
-            SurveyScope::Some
+            SurveyScope::Filtered
         } else {
             SurveyScope::All
         };
@@ -358,7 +363,7 @@ impl listing::List for BlockedStreams {
         }
 
         if self.is_truncated {
-            notes.push(cut_note(MAX_MATCHES));
+            notes.push(truncation_note(MAX_MATCHES));
         }
         if self
             .by_service
@@ -377,13 +382,13 @@ impl listing::List for BlockedStreams {
         WhereClause::note_when_nothing_found(&self.conditions)
     }
 
-    fn line(&self, row: Self::Row) -> Decoded<BlockedHead> {
+    fn line(&self, row: Self::Row) -> DecodedRow<BlockedHead> {
         row.head
     }
 }
 
 /// The report of `stream blocked` without ID.
-pub static KIND: Kind<InService<BlockedHead>> = Kind {
+pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
     name: "blocked-streams",
     version: 1,
     doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one \
@@ -391,76 +396,76 @@ pub static KIND: Kind<InService<BlockedHead>> = Kind {
     columns: &[
         InService::SERVICE,
         Column::new("stream_id", "stream id; null if the row has no stream")
-            .shows(|head| head.stream_id.into()),
+            .with_cell(|head| head.stream_id.into()),
         Column::new("table", "outbox, inbox or perspective")
-            .spare()
-            .shows(|head| head.facts.row.table.name().into()),
+            .low_priority()
+            .with_cell(|head| head.facts.row.table.name().into()),
         Column::new("perspective_name", "perspective name, for projections")
-            .spare_last()
-            .shows(|head| head.facts.row.perspective_name.clone().into()),
+            .medium_priority()
+            .with_cell(|head| head.facts.row.perspective_name.clone().into()),
         Column::new(
             "message_id",
             "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
              a perspective event)",
         )
-        .spare()
-        .shows(|head| head.facts.row.message_id.into()),
+        .low_priority()
+        .with_cell(|head| head.facts.row.message_id.into()),
         Column::new(
             "cause",
             "why the head isn't running; same values as in stream-diagnosis",
         )
-        .whole()
-        .shows(|head| head.cause.name().into()),
+        .no_truncate()
+        .with_cell(|head| head.cause.name().into()),
         Column::new(
             "stalled",
             "whether the head is stuck until someone intervenes",
         )
-        .spare()
-        .shows(|head| head.cause.stalls().into()),
+        .low_priority()
+        .with_cell(|head| head.cause.stalls().into()),
         Column::new("since", "when the head was created")
-            .spare()
-            .shows(|head| head.since.into()),
+            .low_priority()
+            .with_cell(|head| head.since.into()),
         Column::new(
             "next_at",
             "when the next automatic action is due; infinity means never",
         )
-        .ahead()
-        .shows(|head| head.cause.next_at().into()),
+        .future_time()
+        .with_cell(|head| head.cause.next_at().into()),
         Column::new("attempts", "number of times the head has been claimed")
-            .right()
-            .spare()
-            .shows(|head| head.facts.row.attempts.into()),
+            .align_right()
+            .low_priority()
+            .with_cell(|head| head.facts.row.attempts.into()),
         Column::new(
             "followers",
             "number of rows behind the head; null if it blocks none or they weren't counted (see \
              --count-followers)",
         )
-        .right()
-        .spare_last()
-        .shows(|head| head.followers.into()),
+        .align_right()
+        .medium_priority()
+        .with_cell(|head| head.followers.into()),
         Column::new("message_type", "message type of the head")
-            .wide()
-            .shows(|head| head.facts.row.message_type.clone().into()),
+            .wide_only()
+            .with_cell(|head| head.facts.row.message_type.clone().into()),
         Column::new("error", "first line of the head's last error")
-            .below()
-            .shows(|head| head.facts.row.error.as_deref().map(first_line).into()),
+            .overflow_below()
+            .with_cell(|head| head.facts.row.error.as_deref().map(first_line).into()),
         Column::new("instance_id", "instance that holds the head's lease")
-            .wide()
-            .shows(|head| head.facts.row.instance_id.into()),
+            .wide_only()
+            .with_cell(|head| head.facts.row.instance_id.into()),
         Column::new("operation_id", "whizbang operation that parked the head")
-            .wide()
-            .shows(|head| head.parked_by().into()),
-        VERDICT.shows(|head| verdict_cell(head.judgement.as_ref())),
-        RULE.shows(|head| rule_cell(head.judgement.as_ref())),
+            .wide_only()
+            .with_cell(|head| head.parked_by().into()),
+        VERDICT.with_cell(|head| verdict_cell(head.judgement.as_ref())),
+        RULE.with_cell(|head| rule_cell(head.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: Shape::List,
+    shape: ReportShape::List,
     summary: SURVEY_FIELDS,
 };
 
 /// The numbers that `stream blocked` and `overview` have in common.
-pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> + use<> {
-    let numbers = [survey.stalled, survey.by_themselves(), survey.blocked].map(Value::from);
+pub fn survey_fields(survey: &LaneSurvey) -> impl Iterator<Item = (String, Value)> + use<> {
+    let numbers = [survey.stalled, survey.resuming(), survey.blocked].map(Value::from);
     SURVEY_FIELDS
         .iter()
         .map(|(name, _)| (*name).to_owned())

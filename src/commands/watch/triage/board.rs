@@ -8,19 +8,19 @@ use tui_input::Input;
 use tui_input::backend::crossterm::EventHandler;
 use uuid::Uuid;
 
-use super::keys::{BINDINGS, Chosen};
-use super::page::Page;
-use super::row::{Band, Details, Row, Section, Target};
+use super::keys::{BINDINGS, TriageSelection};
+use super::page::TriagePage;
+use super::row::{KeyTarget, ListBand, RowDetails, Section, TriageRow};
 use crate::base::instant::Instant;
-use crate::invocation::catalog::{self, Effect};
-use crate::invocation::suggest::{Command, NAMES};
+use crate::invocation::catalog::{self, CommandEffect};
+use crate::invocation::suggest::{PROGRAM_NAMES, SuggestedCommand};
 
 /// How far Page Up and Page Down move.
 const PAGE_LINES: isize = 10;
 
 /// What the caller must do after a key.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Action {
+pub enum KeyAction {
     Nothing,
     /// Run this command line, which lacks only the program's name and the connection flags.
     Run(Vec<String>),
@@ -29,7 +29,7 @@ pub enum Action {
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub enum Mode {
+pub enum InputMode {
     #[default]
     List,
     /// The arrow keys scroll the details, which are at this line.
@@ -43,7 +43,7 @@ pub enum Mode {
 
 /// The figures of the latest sample, and their history.
 #[derive(Debug)]
-pub struct Vitals {
+pub struct BoardFigures {
     /// The server's time of the sample.
     pub now: Instant,
     pub instances: String,
@@ -60,108 +60,108 @@ pub struct Board {
     pub title: String,
     pub is_production: bool,
     pub read_only: bool,
-    pub vitals: Vitals,
-    pub first: Page,
+    pub vitals: BoardFigures,
+    pub home: TriagePage,
     /// The pages that were opened with Enter.
-    pub opened: Vec<Page>,
-    pub mode: Mode,
+    pub opened: Vec<TriagePage>,
+    pub mode: InputMode,
     pub input: Input,
     /// The last reason, which is offered again.
     pub reason: String,
     /// The output of the command that explains a row.
-    pub report: Option<(Details, Vec<String>)>,
+    pub report: Option<(RowDetails, Vec<String>)>,
     /// How many lines of the details didn't fit in the last frame.
     pub hidden_details: usize,
     /// A remark about the last key or command.
     pub notice: Option<String>,
     /// Why there is no newer sample.
-    pub trouble: Option<String>,
+    pub last_error: Option<String>,
 }
 
 impl Board {
-    pub fn new(title: String, vitals: Vitals) -> Self {
+    pub fn new(title: String, vitals: BoardFigures) -> Self {
         Self {
             title,
             is_production: false,
             read_only: false,
             vitals,
-            first: Page::default(),
+            home: TriagePage::default(),
             opened: Vec::new(),
-            mode: Mode::List,
+            mode: InputMode::List,
             input: Input::default(),
             reason: String::new(),
             report: None,
             hidden_details: 0,
             notice: None,
-            trouble: None,
+            last_error: None,
         }
     }
 
-    pub fn page(&self) -> &Page {
-        self.opened.last().unwrap_or(&self.first)
+    pub fn page(&self) -> &TriagePage {
+        self.opened.last().unwrap_or(&self.home)
     }
 
-    pub fn page_mut(&mut self) -> &mut Page {
-        self.opened.last_mut().unwrap_or(&mut self.first)
+    pub fn page_mut(&mut self) -> &mut TriagePage {
+        self.opened.last_mut().unwrap_or(&mut self.home)
     }
 
     /// The sections of all pages.
     pub fn sections_mut(&mut self) -> impl Iterator<Item = &mut Section> {
-        std::iter::once(&mut self.first)
+        std::iter::once(&mut self.home)
             .chain(&mut self.opened)
             .flat_map(|page| &mut page.sections)
     }
 
-    pub fn chosen(&self) -> Chosen<'_> {
+    pub fn chosen(&self) -> TriageSelection<'_> {
         let last_change = self.log().iter().rev().find_map(|row| match row.target {
-            Target::Change(id) => Some(id),
+            KeyTarget::Change(id) => Some(id),
             _ => None,
         });
 
-        Chosen {
+        TriageSelection {
             last_change,
             ..self.page().chosen()
         }
     }
 
     /// The commands that were run from this screen, oldest first.
-    pub fn log(&self) -> &[Row] {
-        self.first
+    pub fn log(&self) -> &[TriageRow] {
+        self.home
             .sections
             .last()
-            .filter(|section| section.band == Band::Log)
+            .filter(|section| section.band == ListBand::Log)
             .map_or(&[], |section| &section.rows)
     }
 
     /// Adds an entry to the log. `undone` is the change that it has reverted, if any.
-    pub fn record(&mut self, entry: Row, undone: Option<Uuid>) {
+    pub fn record(&mut self, entry: TriageRow, undone: Option<Uuid>) {
         if self.log().is_empty() {
-            let heading = Row {
+            let heading = TriageRow {
                 id: "log".to_owned(),
                 text: "Commands run this session".to_owned(),
-                ..Row::default()
+                ..TriageRow::default()
             };
 
-            self.first.sections.push(Section {
+            self.home.sections.push(Section {
                 expanded: true,
-                ..Section::new(Band::Log, heading)
+                ..Section::new(ListBand::Log, heading)
             });
         }
 
-        let Some(log) = self.first.sections.last_mut() else {
+        let Some(log) = self.home.sections.last_mut() else {
             return;
         };
 
         if let Some(id) = undone {
             for row in &mut log.rows {
-                if row.target == Target::Change(id) {
-                    row.target = Target::Nothing;
+                if row.target == KeyTarget::Change(id) {
+                    row.target = KeyTarget::Nothing;
                 }
             }
         }
 
         self.notice = Some(entry.text.clone());
-        log.rows.push(Row {
+        log.rows.push(TriageRow {
             id: log.rows.len().to_string(),
             ..entry
         });
@@ -174,66 +174,75 @@ impl Board {
         }
     }
 
-    pub fn press(&mut self, key: KeyEvent) -> Action {
+    pub fn press(&mut self, key: KeyEvent) -> KeyAction {
         if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
             return match self.mode {
-                Mode::Filter | Mode::Command | Mode::Reason(_) => self.press(KeyCode::Esc.into()),
-                Mode::List | Mode::Details(_) | Mode::Help => Action::Interrupt,
+                InputMode::Filter | InputMode::Command | InputMode::Reason(_) => {
+                    self.press(KeyCode::Esc.into())
+                }
+                InputMode::List | InputMode::Details(_) | InputMode::Help => KeyAction::Interrupt,
             };
         }
 
         self.notice = None;
         match (self.mode.clone(), key.code) {
-            (Mode::Filter, KeyCode::Esc) => {
+            (InputMode::Filter, KeyCode::Esc) => {
                 self.page_mut().set_filter("");
-                self.mode = Mode::List;
+                self.mode = InputMode::List;
             }
-            (Mode::Help, _) | (Mode::Filter, KeyCode::Enter) => self.mode = Mode::List,
-            (Mode::Command | Mode::Reason(_) | Mode::Details(_), KeyCode::Esc) => {
-                self.mode = Mode::List;
+            (InputMode::Help, _) | (InputMode::Filter, KeyCode::Enter) => {
+                self.mode = InputMode::List
             }
-            (Mode::Command, KeyCode::Enter) => {
+            (InputMode::Command | InputMode::Reason(_) | InputMode::Details(_), KeyCode::Esc) => {
+                self.mode = InputMode::List;
+            }
+            (InputMode::Command, KeyCode::Enter) => {
                 let line = self.input.value().to_owned();
                 return self.start(&line);
             }
-            (Mode::Reason(words), KeyCode::Enter) => return self.submit_reason(words),
-            (Mode::Filter, _) => {
+            (InputMode::Reason(words), KeyCode::Enter) => return self.submit_reason(words),
+            (InputMode::Filter, _) => {
                 self.input.handle_event(&Event::Key(key));
                 let filter = self.input.value().to_owned();
                 self.page_mut().set_filter(&filter);
             }
-            (Mode::Command | Mode::Reason(_), _) => {
+            (InputMode::Command | InputMode::Reason(_), _) => {
                 self.input.handle_event(&Event::Key(key));
             }
-            (Mode::Details(_), KeyCode::Tab) => self.mode = Mode::List,
+            (InputMode::Details(_), KeyCode::Tab) => self.mode = InputMode::List,
             // Ctrl-D and the like must not be taken for their letters.
             _ if key
                 .modifiers
                 .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT) => {}
-            (mode @ (Mode::List | Mode::Details(_)), code) => match (mode, movement(code)) {
-                (Mode::Details(top), Some(lines)) => {
-                    let top = top.min(self.hidden_details).saturating_add_signed(lines);
-                    self.mode = Mode::Details(top.min(self.hidden_details));
+            (mode @ (InputMode::List | InputMode::Details(_)), code) => {
+                match (mode, movement(code)) {
+                    (InputMode::Details(top), Some(lines)) => {
+                        let top = top.min(self.hidden_details).saturating_add_signed(lines);
+                        self.mode = InputMode::Details(top.min(self.hidden_details));
+                    }
+                    (_, Some(lines)) => self.page_mut().step(lines),
+                    (_, None) => return self.browse(code),
                 }
-                (_, Some(lines)) => self.page_mut().step(lines),
-                (_, None) => return self.browse(code),
-            },
+            }
         }
 
-        Action::Nothing
+        KeyAction::Nothing
     }
 
-    fn browse(&mut self, key: KeyCode) -> Action {
-        self.mode = Mode::List;
+    fn browse(&mut self, key: KeyCode) -> KeyAction {
+        self.mode = InputMode::List;
         let page = self.page_mut();
         match key {
             KeyCode::Enter | KeyCode::Right | KeyCode::Char('l') => {
-                match page.selection().and_then(|line| Page::of(line.row())) {
+                match page
+                    .selection()
+                    .and_then(|line| TriagePage::for_row(line.row()))
+                {
                     Some(opened) => self.opened.push(opened),
                     None if page.selection().is_some_and(|line| line.row.is_none()) => {
                         page.toggle_expanded();
                     }
-                    None => self.mode = Mode::Details(0),
+                    None => self.mode = InputMode::Details(0),
                 }
             }
             KeyCode::Esc if !page.marked().is_empty() => page.clear_marks(),
@@ -245,32 +254,32 @@ impl Board {
                 self.notice =
                     Some("Only messages, dead letters and error groups can be marked.".to_owned());
             }
-            KeyCode::Tab => self.mode = Mode::Details(0),
+            KeyCode::Tab => self.mode = InputMode::Details(0),
             KeyCode::Char('/') => {
                 page.set_filter("");
                 self.input = Input::default();
-                self.mode = Mode::Filter;
+                self.mode = InputMode::Filter;
             }
             KeyCode::Char(':') => {
                 self.input = self.chosen().default_command().into();
-                self.mode = Mode::Command;
+                self.mode = InputMode::Command;
             }
-            KeyCode::Char('?') => self.mode = Mode::Help,
-            KeyCode::Char('q') => return Action::Quit,
+            KeyCode::Char('?') => self.mode = InputMode::Help,
+            KeyCode::Char('q') => return KeyAction::Quit,
             KeyCode::Char(key) => return self.dispatch(key),
             _ => {}
         }
 
-        Action::Nothing
+        KeyAction::Nothing
     }
 
-    fn dispatch(&mut self, key: char) -> Action {
+    fn dispatch(&mut self, key: char) -> KeyAction {
         let Some(binding) = BINDINGS.iter().find(|binding| binding.key == key) else {
-            return Action::Nothing;
+            return KeyAction::Nothing;
         };
 
         if let Some(offer) = (binding.offer)(&self.chosen()) {
-            return self.start(&Command::new(offer.command).arguments());
+            return self.start(&SuggestedCommand::new(offer.command).arguments());
         }
 
         match self.page().selection() {
@@ -281,19 +290,19 @@ impl Board {
     }
 
     /// Runs a command line, or first asks for its reason.
-    fn start(&mut self, line: &str) -> Action {
+    fn start(&mut self, line: &str) -> KeyAction {
         let Some(mut words) = shlex::split(line) else {
             return self.refuse("Missing closing quote.");
         };
 
         if words
             .first()
-            .is_some_and(|word| NAMES.contains(&word.as_str()))
+            .is_some_and(|word| PROGRAM_NAMES.contains(&word.as_str()))
         {
             words.remove(0);
         }
 
-        self.mode = Mode::List;
+        self.mode = InputMode::List;
         let Some(command) = catalog::find(&words.join(" ")) else {
             return self.refuse(&format!(
                 "Unknown command `{}`. Run `help all` to list commands.",
@@ -309,17 +318,17 @@ impl Board {
                 .iter()
                 .any(|word| word.split('=').next() == Some(flag))
         };
-        let is_change = command.effect == Effect::Changes || has("--ack");
+        let is_change = command.effect == CommandEffect::Changes || has("--ack");
         if is_change && !has("--reason") && !has("--dry-run") {
             self.input = Input::default();
-            self.mode = Mode::Reason(words);
-            return Action::Nothing;
+            self.mode = InputMode::Reason(words);
+            return KeyAction::Nothing;
         }
 
-        Action::Run(words)
+        KeyAction::Run(words)
     }
 
-    fn submit_reason(&mut self, mut words: Vec<String>) -> Action {
+    fn submit_reason(&mut self, mut words: Vec<String>) -> KeyAction {
         let typed = self.input.value().trim();
         if !typed.is_empty() {
             typed.clone_into(&mut self.reason);
@@ -328,18 +337,18 @@ impl Board {
             return self.refuse("Enter a reason for this change, for the audit log.");
         }
 
-        self.mode = Mode::List;
+        self.mode = InputMode::List;
         let end_of_flags = words
             .iter()
             .position(|word| word == "--")
             .unwrap_or(words.len());
         words.insert(end_of_flags, format!("--reason={}", self.reason));
-        Action::Run(words)
+        KeyAction::Run(words)
     }
 
-    fn refuse(&mut self, why: &str) -> Action {
+    fn refuse(&mut self, why: &str) -> KeyAction {
         self.notice = Some(why.to_owned());
-        Action::Nothing
+        KeyAction::Nothing
     }
 }
 
@@ -363,8 +372,8 @@ pub fn is_read_only(line: &str) -> bool {
     let words: Vec<&str> = words
         .iter()
         .map(String::as_str)
-        .skip_while(|word| NAMES.contains(word))
+        .skip_while(|word| PROGRAM_NAMES.contains(word))
         .collect();
     catalog::find(&words.join(" "))
-        .is_some_and(|command| command.effect == Effect::Reads || command.path == "help")
+        .is_some_and(|command| command.effect == CommandEffect::Reads || command.path == "help")
 }

@@ -5,11 +5,11 @@ use std::ffi::OsString;
 use tokio::process::Command;
 use uuid::Uuid;
 
-use super::row::{Details, Row, Target};
+use super::row::{KeyTarget, RowDetails, TriageRow};
 use crate::base::instant::Instant;
 use crate::base::text::counted;
 use crate::commands::audit::list::counts;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::catalog;
 use crate::invocation::shell::quote_argument;
@@ -17,16 +17,16 @@ use crate::invocation::suggest::{self, program};
 use crate::output::terminal::DISCARD_TYPEAHEAD;
 use crate::session::child_process::{self, ChildGuard};
 use crate::session::context::Context;
-use crate::store::operator::audit::Operation;
+use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::undo::undone_operation;
 
 /// Starts commands on the same database as the screen.
-pub struct Launcher {
+pub struct TriageLauncher {
     environment: Vec<(OsString, OsString)>,
 }
 
-impl Launcher {
-    pub fn of(context: &Context<'_>) -> Self {
+impl TriageLauncher {
+    pub fn new(context: &Context<'_>) -> Self {
         let no_color = context.globals.output.no_color.then(|| "1".to_owned());
         let variables = [
             (DISCARD_TYPEAHEAD, Some("1".to_owned())),
@@ -57,21 +57,21 @@ impl Launcher {
 /// The command as one would type it.
 pub fn shown(words: &[String]) -> String {
     let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
-    suggest::Command::new(words.join(" ")).line()
+    suggest::SuggestedCommand::new(words.join(" ")).line()
 }
 
 /// A command that has ended.
-pub struct Finished {
+pub struct FinishedCommand {
     pub words: Vec<String>,
     pub exit: Option<i32>,
     /// A time on the server's clock before it started.
     pub since: Instant,
 }
 
-impl Finished {
+impl FinishedCommand {
     /// The entry for the log, given the operations that the command recorded, and the change that
     /// it reverted.
-    pub fn entry(&self, operations: &[Operation]) -> (Row, Option<Uuid>) {
+    pub fn entry(&self, operations: &[AuditedOperation]) -> (TriageRow, Option<Uuid>) {
         let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
         let title = match self.words.iter().skip_while(|word| *word != "--ack").nth(1) {
             Some(check) => format!("acknowledge {check}"),
@@ -86,35 +86,39 @@ impl Finished {
         let mut details = vec![format!("$ {}", shown(&self.words))];
         for operation in listed {
             let show = format!("audit show {}", operation.operation_id);
-            details.push(suggest::Command::new(show).line());
+            details.push(suggest::SuggestedCommand::new(show).line());
         }
 
-        let mut target = Target::Nothing;
+        let mut target = KeyTarget::Nothing;
         let mut undone = None;
         if let [change] = operations
             && change.done > 0
             && change.pending == 0
         {
-            if change.action.parse().is_ok_and(Action::can_be_undone)
-                && change.action != Action::Undo.name()
+            if change.action.parse().is_ok_and(ChangeAction::can_be_undone)
+                && change.action != ChangeAction::Undo.name()
             {
-                target = Target::Change(change.operation_id);
+                target = KeyTarget::Change(change.operation_id);
             }
             undone = undone_operation(&change.parameters);
         }
 
-        let row = Row {
+        let row = TriageRow {
             text: format!("{title}: {}", self.result(listed)),
-            at: Some(operations.first().map_or(self.since, Operation::ran_at)),
+            at: Some(
+                operations
+                    .first()
+                    .map_or(self.since, AuditedOperation::ran_at),
+            ),
             target,
-            details: Details::Text(details),
-            ..Row::default()
+            details: RowDetails::Text(details),
+            ..TriageRow::default()
         };
         (row, undone)
     }
 
     /// How the command ended, by its operations or else by its exit code.
-    fn result(&self, operations: &[Operation]) -> String {
+    fn result(&self, operations: &[AuditedOperation]) -> String {
         match (operations, self.exit) {
             ([], Some(0)) => "done".to_owned(),
             ([], Some(5)) => "not confirmed".to_owned(),

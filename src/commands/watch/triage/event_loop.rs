@@ -5,20 +5,20 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
-use super::board::{Action, Board, Vitals};
-use super::child::{self, Finished, Launcher};
-use super::reader::{Answer, Background, Request};
-use super::row::{Band, Details};
+use super::board::{Board, BoardFigures, KeyAction};
+use super::child::{self, FinishedCommand, TriageLauncher};
+use super::reader::{BackgroundReader, ReadResult, ReadTask};
+use super::row::{ListBand, RowDetails};
 use super::{frame, outline};
 use crate::commands::overview;
-use crate::commands::watch::pace::Pace;
+use crate::commands::watch::pace::SamplePace;
 use crate::commands::watch::sample::Sample;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::health::CheckOptions;
 use crate::input::blocking::leave_interrupts_to_child;
-use crate::output::terminal::{Console, Screen};
+use crate::output::terminal::{Console, FullScreen};
 use crate::session::context::Context;
 use crate::store::cancel;
 
@@ -34,14 +34,14 @@ const HISTORY: usize = 120;
 /// The timeout for cancelling an abandoned statement.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(1);
 
-pub struct Options {
+pub struct TriageOptions {
     pub checks: CheckOptions,
     pub every: Duration,
     pub samples: Option<u64>,
     pub read_only: bool,
 }
 
-pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStatus> {
+pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<ExitStatus> {
     // Take the first sample before opening the screen, so that an error is printed normally.
     let started = Instant::now();
     let sample = Sample::fetch(&mut context.store, &options.checks).await?;
@@ -49,12 +49,12 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
 
     let mut board = new_board(context, &sample, options.read_only);
     let mut console = Console::recording(context.console.layout().clone(), Vec::new());
-    let launcher = Launcher::of(context);
+    let launcher = TriageLauncher::new(context);
     let progress = context.store.progress();
 
     let mut session = TriageSession {
-        background: Background::new(context.hand_over(&mut console), options.checks),
-        pace: Pace::new(options.every, started),
+        background: BackgroundReader::new(context.with_console(&mut console), options.checks),
+        pace: SamplePace::new(options.every, started),
         board: &mut board,
         launcher,
         sample,
@@ -99,7 +99,7 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
         "{} on {}{environment}",
         sample.vitals.service, settings.target.database.value
     );
-    let vitals = Vitals {
+    let vitals = BoardFigures {
         now: sample.vitals.now,
         instances: String::new(),
         table: Vec::new(),
@@ -120,7 +120,7 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
 fn summary(board: &Board) -> String {
     let mut text = String::new();
     for (index, row) in board.log().iter().enumerate() {
-        let Details::Text(lines) = &row.details else {
+        let RowDetails::Text(lines) = &row.details else {
             continue;
         };
 
@@ -132,35 +132,35 @@ fn summary(board: &Board) -> String {
     }
 
     let on_hold = board
-        .first
+        .home
         .sections
         .iter()
-        .filter(|section| section.band == Band::OnHold && !section.heading.gone);
+        .filter(|section| section.band == ListBand::OnHold && !section.heading.gone);
     text.extend(on_hold.map(|section| format!("On hold: {}\n", section.heading.text)));
     text
 }
 
 struct TriageSession<'s, 'c> {
     board: &'s mut Board,
-    background: Background<'c>,
-    launcher: Launcher,
-    pace: Pace,
+    background: BackgroundReader<'c>,
+    launcher: TriageLauncher,
+    pace: SamplePace,
     sample: Sample,
     samples_left: Option<u64>,
     sampled_at: Instant,
     listed_at: Instant,
     pressed_at: Instant,
     /// The commands whose operations have not been looked up yet, oldest first.
-    finished: Vec<Finished>,
+    finished: Vec<FinishedCommand>,
     logged: BTreeSet<Uuid>,
 }
 
 impl TriageSession<'_, '_> {
     async fn run(&mut self, console: &mut Console) -> Result<ExitStatus> {
-        let mut screen = Screen::open(console.layout().colour)?;
+        let mut screen = FullScreen::open(console.layout().colour)?;
         while self.samples_left != Some(0) {
             let (width, height) = screen.size();
-            self.board.first.preview = frame::preview(height);
+            self.board.home.preview = frame::preview(height);
             if self.background.is_idle()
                 && let Some(request) = self.next_request(width.into())
             {
@@ -181,15 +181,15 @@ impl TriageSession<'_, '_> {
 
             self.pressed_at = Instant::now();
             match self.board.press(key) {
-                Action::Nothing => {}
-                Action::Quit => break,
-                Action::Interrupt => {
+                KeyAction::Nothing => {}
+                KeyAction::Quit => break,
+                KeyAction::Interrupt => {
                     return Err(Error::new(ExitStatus::Interrupted, "interrupted"));
                 }
-                Action::Run(words) => {
+                KeyAction::Run(words) => {
                     drop(screen);
                     self.run_command(console, words).await?;
-                    screen = Screen::open(console.layout().colour)?;
+                    screen = FullScreen::open(console.layout().colour)?;
                 }
             }
         }
@@ -206,7 +206,7 @@ impl TriageSession<'_, '_> {
         let exit = {
             let command = async {
                 let exit = self.launcher.run(&words).await?;
-                Screen::pause("\nPress Enter to return to the list ").await?;
+                FullScreen::pause("\nPress Enter to return to the list ").await?;
                 Ok::<_, Error>(exit)
             };
             tokio::pin!(command);
@@ -229,16 +229,16 @@ impl TriageSession<'_, '_> {
             self.board.page_mut().clear_marks();
         }
 
-        self.finished.push(Finished { words, exit, since });
+        self.finished.push(FinishedCommand { words, exit, since });
         Ok(())
     }
 
-    fn next_request(&mut self, width: usize) -> Option<Request> {
+    fn next_request(&mut self, width: usize) -> Option<ReadTask> {
         if let Some(finished) = self.finished.first() {
-            return Some(Request::Operations(finished.words.clone(), finished.since));
+            return Some(ReadTask::Operations(finished.words.clone(), finished.since));
         }
         if self.pace.wait().is_zero() {
-            return Some(Request::Sample);
+            return Some(ReadTask::Sample);
         }
 
         let page = self.board.page();
@@ -248,7 +248,7 @@ impl TriageSession<'_, '_> {
             .filter(|section| !section.is_current && !section.heading.gone)
             .find_map(|section| section.listing.clone());
         if let Some(listing) = stale {
-            return Some(Request::List(listing));
+            return Some(ReadTask::List(listing));
         }
 
         let row = page.selection()?.row();
@@ -261,12 +261,12 @@ impl TriageSession<'_, '_> {
             && !row.gone
             && self.pressed_at.elapsed() >= DETAILS_DELAY;
 
-        (is_wanted && !is_read).then(|| Request::Details(row.details.clone(), width))
+        (is_wanted && !is_read).then(|| ReadTask::Details(row.details.clone(), width))
     }
 
-    fn accept(&mut self, answer: Answer, took: Duration) {
+    fn accept(&mut self, answer: ReadResult, took: Duration) {
         match answer {
-            Answer::Sample(sample) => {
+            ReadResult::Sample(sample) => {
                 self.pace.sampled(took);
                 self.samples_left = self.samples_left.map(|left| left.saturating_sub(1));
                 match *sample {
@@ -275,10 +275,10 @@ impl TriageSession<'_, '_> {
                         self.show_sample();
                     }
                     // Keep going, because the server may come back.
-                    Err(error) => self.board.trouble = Some(error.with_causes()),
+                    Err(error) => self.board.last_error = Some(error.with_causes()),
                 }
             }
-            Answer::List(listing, rows) => {
+            ReadResult::List(listing, rows) => {
                 self.pace.spent(took);
                 for section in self.board.sections_mut() {
                     if section.listing.as_ref() == Some(&listing) && !section.heading.gone {
@@ -287,8 +287,8 @@ impl TriageSession<'_, '_> {
                     }
                 }
             }
-            Answer::Details(details, lines) => self.board.report = Some((details, lines)),
-            Answer::Operations(operations) => {
+            ReadResult::Details(details, lines) => self.board.report = Some((details, lines)),
+            ReadResult::Operations(operations) => {
                 // Without the audit log, the entry has only the exit code.
                 let mut operations = operations.unwrap_or_default();
                 operations.retain(|operation| self.logged.insert(operation.operation_id));
@@ -306,13 +306,13 @@ impl TriageSession<'_, '_> {
         let board = &mut *self.board;
         let service = &sample.vitals;
 
-        if board.trouble.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
+        if board.last_error.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
             self.listed_at = Instant::now();
             board.expire();
         }
 
         self.sampled_at = Instant::now();
-        board.first.update(outline::sections(sample));
+        board.home.update(outline::sections(sample));
 
         let vitals = &mut board.vitals;
         vitals.now = service.now;

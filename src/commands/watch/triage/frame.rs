@@ -10,10 +10,10 @@ use ratatui::text::{Line as Text, Span};
 use ratatui::widgets::{Block, Borders, Paragraph};
 use unicode_width::UnicodeWidthStr;
 
-use super::board::{Board, Mode, is_read_only};
+use super::board::{Board, InputMode, is_read_only};
 use super::keys::BINDINGS;
-use super::page::{Line, Page};
-use super::row::{Band, Details, Row};
+use super::page::{PageLine, TriagePage};
+use super::row::{ListBand, RowDetails, TriageRow};
 use crate::base::duration::coarse;
 use crate::base::instant::Instant;
 use crate::base::text::{escape_terminal, truncate_width};
@@ -58,7 +58,7 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     };
     let footer = footer(board, usize::from(area.width));
     let height = |lines: usize| Constraint::Length(u16::try_from(lines).unwrap_or(u16::MAX));
-    let trouble_lines = if board.trouble.is_some() { 1 } else { 0 };
+    let trouble_lines = if board.last_error.is_some() { 1 } else { 0 };
     let [top, trouble, list, figures, details, bottom] = area.layout(&Layout::vertical([
         height(1),
         height(trouble_lines),
@@ -69,7 +69,7 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     ]));
     frame.render_widget(header(board, age, top.width), top);
 
-    if let Some(error) = &board.trouble {
+    if let Some(error) = &board.last_error {
         frame.render_widget(
             plain(&format!("Refresh failed: {error}")).red().bold(),
             trouble,
@@ -77,7 +77,7 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     }
 
     let (explanation, hidden_details) = explanation(board, details);
-    if board.mode == Mode::Help {
+    if board.mode == InputMode::Help {
         frame.render_widget(Paragraph::new(help()), list.union(details));
     } else {
         frame.render_widget(Paragraph::new(rows(board, list)), list);
@@ -152,7 +152,7 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
     let has_problems = page
         .sections
         .iter()
-        .any(|section| matches!(section.band, Band::Attention | Band::Opened));
+        .any(|section| matches!(section.band, ListBand::Attention | ListBand::Opened));
 
     if !has_problems {
         let text = if board.vitals.is_complete {
@@ -213,21 +213,21 @@ fn scroll_to(selected: usize, texts: Vec<Text<'static>>, height: usize) -> Vec<T
     visible
 }
 
-fn title(band: Band) -> Option<Text<'static>> {
+fn title(band: ListBand) -> Option<Text<'static>> {
     Some(match band {
-        Band::Attention => plain("NEEDS ATTENTION").red().bold(),
-        Band::Unknown => plain("UNKNOWN").yellow(),
-        Band::InProgress => plain("OPERATIONS").yellow(),
-        Band::OnHold => plain("ON HOLD").yellow(),
-        Band::Automatic => plain("NO ACTION NEEDED").dim(),
-        Band::Log => plain("LOG").dim(),
-        Band::Opened => return None,
+        ListBand::Attention => plain("NEEDS ATTENTION").red().bold(),
+        ListBand::Unknown => plain("UNKNOWN").yellow(),
+        ListBand::InProgress => plain("OPERATIONS").yellow(),
+        ListBand::OnHold => plain("ON HOLD").yellow(),
+        ListBand::Automatic => plain("NO ACTION NEEDED").dim(),
+        ListBand::Log => plain("LOG").dim(),
+        ListBand::Opened => return None,
     })
 }
 
 /// `folded` is the number of rows of the section that are not shown.
 fn row(
-    line: Line<'_>,
+    line: PageLine<'_>,
     is_selected: bool,
     folded: usize,
     now: Instant,
@@ -251,10 +251,10 @@ fn row(
 
     let style = match (line.row, section.band) {
         _ if row.gone => Style::new().dim(),
-        (None, Band::Attention) if section.critical => Style::new().fg(Color::Red),
-        (None, Band::Attention) => Style::new().fg(Color::Yellow),
-        (None, Band::Opened) => Style::new().bold(),
-        (_, Band::Automatic) => Style::new().dim(),
+        (None, ListBand::Attention) if section.critical => Style::new().fg(Color::Red),
+        (None, ListBand::Attention) => Style::new().fg(Color::Yellow),
+        (None, ListBand::Opened) => Style::new().bold(),
+        (_, ListBand::Automatic) => Style::new().dim(),
         _ => Style::new(),
     };
 
@@ -265,7 +265,7 @@ fn row(
 }
 
 /// The right edge of a row.
-fn facts(row: &Row, now: Instant, width: u16) -> String {
+fn facts(row: &TriageRow, now: Instant, width: u16) -> String {
     let mut parts = Vec::new();
     if width >= WIDE {
         parts.push(row.extra.clone());
@@ -304,13 +304,13 @@ fn chart(label: &str, values: &[i64], unit: &str) -> Option<String> {
 /// The details of the selected row, and how many of their lines don't fit.
 fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'static>, usize) {
     let page = board.page();
-    let Some(row) = page.selection().map(Line::row) else {
+    let Some(row) = page.selection().map(PageLine::row) else {
         return Default::default();
     };
 
     let lines = match (&row.details, &board.report) {
         _ if row.gone => vec!["This row is no longer listed. Select another one.".to_owned()],
-        (Details::Text(lines), _) => lines
+        (RowDetails::Text(lines), _) => lines
             .iter()
             .cloned()
             .chain(key_hints(board, page))
@@ -336,12 +336,12 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         .map(|command| format!("─ {} {command} ", program()))
         .unwrap_or_default();
     let (top, style) = match board.mode {
-        Mode::Details(top) => (top.min(hidden), Style::new().bold()),
+        InputMode::Details(top) => (top.min(hidden), Style::new().bold()),
         _ => (0, Style::new().dim()),
     };
     let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
     let hint = match board.mode {
-        Mode::Details(_) => " j/k scroll, Tab go back ",
+        InputMode::Details(_) => " j/k scroll, Tab go back ",
         _ if hidden > 0 => " Tab for more ",
         _ => "",
     };
@@ -361,7 +361,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
 }
 
 /// Says what the keys do on a heading, where they act on all of its rows.
-fn key_hints(board: &Board, page: &Page) -> Vec<String> {
+fn key_hints(board: &Board, page: &TriagePage) -> Vec<String> {
     let chosen = page.chosen();
     if !chosen.is_heading || board.read_only {
         return Vec::new();
@@ -395,11 +395,11 @@ fn help() -> Vec<Text<'static>> {
 
 fn prompt(board: &Board) -> Option<String> {
     match &board.mode {
-        Mode::Filter => Some("/".to_owned()),
-        Mode::Command => Some(format!(": {} ", program())),
-        Mode::Reason(_) if board.reason.is_empty() => Some("Reason: ".to_owned()),
-        Mode::Reason(_) => Some(format!("Reason [{}]: ", truncate_width(&board.reason, 30))),
-        Mode::List | Mode::Details(_) | Mode::Help => None,
+        InputMode::Filter => Some("/".to_owned()),
+        InputMode::Command => Some(format!(": {} ", program())),
+        InputMode::Reason(_) if board.reason.is_empty() => Some("Reason: ".to_owned()),
+        InputMode::Reason(_) => Some(format!("Reason [{}]: ", truncate_width(&board.reason, 30))),
+        InputMode::List | InputMode::Details(_) | InputMode::Help => None,
     }
 }
 
@@ -423,7 +423,7 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
         .flat_map(|notice| wrap(notice, width))
         .take(2);
     let mut lines: Vec<Text<'_>> = notice.map(|line| plain(&line).yellow().bold()).collect();
-    if let Mode::Reason(words) = &board.mode {
+    if let InputMode::Reason(words) = &board.mode {
         if words.iter().any(|word| word == "--ack") {
             lines.push(
                 plain("This acknowledges every row under the heading. It doesn't fix them.")

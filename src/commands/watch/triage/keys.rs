@@ -5,13 +5,13 @@
 
 use uuid::Uuid;
 
-use super::row::{Group, Target};
+use super::row::{DeadLetterGroupTarget, KeyTarget};
 use crate::invocation::suggest::quote;
 
 /// What the user has selected or marked.
 #[derive(Debug, Default)]
-pub struct Chosen<'p> {
-    pub targets: Vec<&'p Target>,
+pub struct TriageSelection<'p> {
+    pub targets: Vec<&'p KeyTarget>,
     pub is_heading: bool,
     pub check: Option<&'static str>,
     /// The latest change from this screen that can be undone.
@@ -20,13 +20,13 @@ pub struct Chosen<'p> {
 
 /// A command that a key would run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Offer {
+pub struct KeyOffer {
     pub label: &'static str,
     /// Without the program's name, the connection flags and the reason.
     pub command: String,
 }
 
-impl Offer {
+impl KeyOffer {
     /// Says what the command does on a heading.
     pub fn description(&self) -> &'static str {
         match self.label {
@@ -43,74 +43,74 @@ impl Offer {
     }
 }
 
-pub struct Binding {
+pub struct KeyBinding {
     pub key: char,
     pub help: &'static str,
     /// Completes "`r` works on ..".
     pub works_on: &'static str,
     /// The remedy of `stream blocked` that the key applies.
     pub remedy: Option<&'static str>,
-    pub offer: fn(&Chosen<'_>) -> Option<Offer>,
+    pub offer: fn(&TriageSelection<'_>) -> Option<KeyOffer>,
 }
 
-pub const BINDINGS: [Binding; 9] = [
-    Binding {
+pub const BINDINGS: [KeyBinding; 9] = [
+    KeyBinding {
         key: 'r',
         help: "replay dead letters, retry messages now, or resume an operation",
         works_on: "dead letters, messages and operations",
         remedy: Some("retry"),
         offer: |chosen| chosen.run_again(),
     },
-    Binding {
+    KeyBinding {
         key: 'd',
         help: "promote: dead-letter messages so that others can run",
         works_on: "queued messages",
         remedy: Some("promote"),
         offer: |chosen| chosen.messages("promote"),
     },
-    Binding {
+    KeyBinding {
         key: 'p',
         help: "hold dead letters, or park messages",
         works_on: "dead letters and messages",
         remedy: Some("park"),
         offer: |chosen| chosen.pause(),
     },
-    Binding {
+    KeyBinding {
         key: 'x',
         help: "give up on dead letters, or cancel an operation",
         works_on: "dead letters and operations",
         remedy: None,
         offer: |chosen| chosen.abandon(),
     },
-    Binding {
+    KeyBinding {
         key: 'c',
         help: "compensate a saga; on the heading, repair all stuck sagas",
         works_on: "configured sagas",
         remedy: None,
         offer: |chosen| chosen.repair(),
     },
-    Binding {
+    KeyBinding {
         key: 'A',
         help: "approve another person's operation",
         works_on: "operations that are waiting for approval",
         remedy: None,
         offer: |chosen| chosen.approve(),
     },
-    Binding {
+    KeyBinding {
         key: 'a',
         help: "acknowledge a problem for 4 hours, unless it gets worse",
         works_on: "the problems that need attention",
         remedy: None,
         offer: |chosen| chosen.acknowledge(),
     },
-    Binding {
+    KeyBinding {
         key: 'm',
         help: "print a message report for a ticket",
         works_on: "a single message or dead letter",
         remedy: None,
         offer: |chosen| chosen.report(),
     },
-    Binding {
+    KeyBinding {
         key: 'u',
         help: "undo the selected change in the log, or the last one",
         works_on: "changes that you made on this screen",
@@ -119,13 +119,13 @@ pub const BINDINGS: [Binding; 9] = [
     },
 ];
 
-fn offer(label: &'static str, command: String) -> Offer {
-    Offer { label, command }
+fn offer(label: &'static str, command: String) -> KeyOffer {
+    KeyOffer { label, command }
 }
 
-impl Chosen<'_> {
+impl TriageSelection<'_> {
     /// The keys that are available, with their commands.
-    pub fn offers(&self) -> impl Iterator<Item = (char, Offer)> {
+    pub fn offers(&self) -> impl Iterator<Item = (char, KeyOffer)> {
         BINDINGS
             .iter()
             .filter_map(|binding| Some((binding.key, (binding.offer)(self)?)))
@@ -134,7 +134,7 @@ impl Chosen<'_> {
     /// The command that `:` starts with.
     pub fn default_command(&self) -> String {
         match self.targets[..] {
-            [Target::Finding(id)] if !self.is_heading => {
+            [KeyTarget::Finding(id)] if !self.is_heading => {
                 format!("finding resolve {id} --evidence ")
             }
             _ => self
@@ -145,7 +145,7 @@ impl Chosen<'_> {
         }
     }
 
-    fn run_again(&self) -> Option<Offer> {
+    fn run_again(&self) -> Option<KeyOffer> {
         match self.operation() {
             Some((id, "planned")) => Some(offer("apply", format!("operation apply {id}"))),
             Some((id, "running")) => Some(offer("resume", format!("operation resume {id}"))),
@@ -155,20 +155,20 @@ impl Chosen<'_> {
         }
     }
 
-    fn pause(&self) -> Option<Offer> {
+    fn pause(&self) -> Option<KeyOffer> {
         self.dead_letters("hold", "dlq hold")
             .or_else(|| self.messages("park"))
     }
 
-    fn abandon(&self) -> Option<Offer> {
+    fn abandon(&self) -> Option<KeyOffer> {
         match self.operation() {
             Some((id, _)) => Some(offer("cancel", format!("operation cancel {id}"))),
             None => self.dead_letters("give up", "dlq give-up"),
         }
     }
 
-    fn repair(&self) -> Option<Offer> {
-        let Target::Saga {
+    fn repair(&self) -> Option<KeyOffer> {
+        let KeyTarget::Saga {
             name,
             id,
             compensation_failed,
@@ -188,37 +188,37 @@ impl Chosen<'_> {
         }
     }
 
-    fn approve(&self) -> Option<Offer> {
+    fn approve(&self) -> Option<KeyOffer> {
         match self.operation()? {
             (id, "awaiting-approval") => Some(offer("approve", format!("operation approve {id}"))),
             _ => None,
         }
     }
 
-    fn acknowledge(&self) -> Option<Offer> {
+    fn acknowledge(&self) -> Option<KeyOffer> {
         let command = format!("check --ack {} --until +4h", self.check?);
         Some(offer("acknowledge", command))
     }
 
-    fn report(&self) -> Option<Offer> {
+    fn report(&self) -> Option<KeyOffer> {
         match self.targets[..] {
-            [Target::Message { id, .. } | Target::DeadLetter(id)] if !self.is_heading => {
+            [KeyTarget::Message { id, .. } | KeyTarget::DeadLetter(id)] if !self.is_heading => {
                 Some(offer("report", format!("message report {id}")))
             }
             _ => None,
         }
     }
 
-    fn undo(&self) -> Option<Offer> {
+    fn undo(&self) -> Option<KeyOffer> {
         let id = match self.targets[..] {
-            [&Target::Change(id)] => id,
+            [&KeyTarget::Change(id)] => id,
             _ => self.last_change?,
         };
         Some(offer("undo", format!("undo {id}")))
     }
 
     /// What `part` takes from each target, or `None` if one of them is of another kind.
-    fn each<'t, T>(&'t self, part: impl Fn(&'t Target) -> Option<T>) -> Option<Vec<T>> {
+    fn each<'t, T>(&'t self, part: impl Fn(&'t KeyTarget) -> Option<T>) -> Option<Vec<T>> {
         self.targets
             .iter()
             .map(|target| part(target))
@@ -226,9 +226,9 @@ impl Chosen<'_> {
             .filter(|all| !all.is_empty())
     }
 
-    fn messages(&self, verb: &'static str) -> Option<Offer> {
+    fn messages(&self, verb: &'static str) -> Option<KeyOffer> {
         let messages = self.each(|target| match target {
-            Target::Message { id, table } => Some((id.as_str(), table.as_str())),
+            KeyTarget::Message { id, table } => Some((id.as_str(), table.as_str())),
             _ => None,
         })?;
         let (ids, mut tables): (Vec<&str>, Vec<&str>) = messages.into_iter().unzip();
@@ -243,13 +243,13 @@ impl Chosen<'_> {
         Some(offer(verb, format!("{verb} {}{table}", ids.join(" "))))
     }
 
-    fn dead_letters(&self, label: &'static str, verb: &str) -> Option<Offer> {
+    fn dead_letters(&self, label: &'static str, verb: &str) -> Option<KeyOffer> {
         let ids = self.each(|target| match target {
-            Target::DeadLetter(id) => Some(id.as_str()),
+            KeyTarget::DeadLetter(id) => Some(id.as_str()),
             _ => None,
         });
         let groups = self.each(|target| match target {
-            Target::Group(group) => Some(group),
+            KeyTarget::Group(group) => Some(group),
             _ => None,
         });
         let selection = ids.map(|ids| ids.join(" ")).or_else(|| filter(&groups?))?;
@@ -258,7 +258,7 @@ impl Chosen<'_> {
     }
 
     fn operation(&self) -> Option<(Uuid, &str)> {
-        if let [Target::Operation { id, state }] = self.targets[..] {
+        if let [KeyTarget::Operation { id, state }] = self.targets[..] {
             Some((*id, state))
         } else {
             None
@@ -267,8 +267,8 @@ impl Chosen<'_> {
 }
 
 /// The filter for exactly the dead letters that were counted in these groups.
-fn filter(groups: &[&Group]) -> Option<String> {
-    let Group {
+fn filter(groups: &[&DeadLetterGroupTarget]) -> Option<String> {
+    let DeadLetterGroupTarget {
         status, counted_at, ..
     } = groups.first()?;
     let conditions: Vec<&str> = groups

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::row::{Details, Group, Row, Target};
+use super::row::{DeadLetterGroupTarget, KeyTarget, RowDetails, TriageRow};
 use crate::base::instant::Instant;
 use crate::base::text::first_line;
 use crate::base::time_input::parse_time;
@@ -35,7 +35,7 @@ pub enum Listing {
 
 impl Listing {
     /// The list behind the count of a check.
-    pub fn of_check(check: &str) -> Option<Self> {
+    pub fn for_check(check: &str) -> Option<Self> {
         Some(match check {
             "blocked-streams" => Self::Streams { stuck: true },
             "dead-letters" => Self::Groups(NEEDS_DECISION),
@@ -90,9 +90,9 @@ impl Listing {
     }
 
     /// `read_at` is the server's time of the report.
-    pub fn rows(&self, report: &Value, read_at: Instant) -> Vec<Row> {
+    pub fn rows(&self, report: &Value, read_at: Instant) -> Vec<TriageRow> {
         let data = report["data"].as_array().map_or(&[][..], Vec::as_slice);
-        let mut rows: Vec<Row> = data
+        let mut rows: Vec<TriageRow> = data
             .iter()
             .map(|row| self.row(JsonFields(row), read_at))
             .collect();
@@ -105,12 +105,12 @@ impl Listing {
         rows
     }
 
-    fn row(&self, row: JsonFields<'_>, read_at: Instant) -> Row {
+    fn row(&self, row: JsonFields<'_>, read_at: Instant) -> TriageRow {
         match self {
             Self::Streams { .. } => blocked_stream(row),
             Self::Stream(_) => stream_entry(row),
             Self::Groups(status) => error_group(row, status, read_at),
-            Self::DeadLetters(_) => Row {
+            Self::DeadLetters(_) => TriageRow {
                 at: row.time("dead_lettered_at"),
                 extra: row.text("next").to_owned(),
                 ..dead_letter(row)
@@ -120,9 +120,9 @@ impl Listing {
                 saga(row, *self == Self::FailedCompensations)
             }
             // They have no repairs, so no key acts on them.
-            Self::LibrarySagas => Row {
+            Self::LibrarySagas => TriageRow {
                 facts: row.text("progress").to_owned(),
-                target: Target::Nothing,
+                target: KeyTarget::Nothing,
                 ..saga(row, false)
             },
             Self::Findings => finding(row),
@@ -131,7 +131,7 @@ impl Listing {
 }
 
 /// The row for the report of [`Listing::transient_command`], unless that found nothing.
-pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
+pub fn transient_row(report: &Value, read_at: Instant) -> Option<TriageRow> {
     let count = report["summary"]["total"]
         .as_u64()
         .filter(|count| *count > 0)?;
@@ -147,10 +147,10 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
 
     let about = "These errors look transient, so a replay may succeed once the outage is over. \
                  The count includes dead letters that the service would retry later.";
-    Some(Row {
+    Some(TriageRow {
         text: format!("After an outage: replay {count} with a transient error"),
-        details: Details::Text([about.to_owned()].into_iter().chain(errors).collect()),
-        ..group(Group {
+        details: RowDetails::Text([about.to_owned()].into_iter().chain(errors).collect()),
+        ..group(DeadLetterGroupTarget {
             status,
             condition: condition.to_owned(),
             count,
@@ -160,18 +160,18 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
 }
 
 /// A row that only informs.
-pub fn note(text: String) -> Row {
-    Row {
+pub fn note(text: String) -> TriageRow {
+    TriageRow {
         id: "note".to_owned(),
-        details: Details::Text(vec![text.clone()]),
+        details: RowDetails::Text(vec![text.clone()]),
         text,
-        ..Row::default()
+        ..TriageRow::default()
     }
 }
 
-fn blocked_stream(row: JsonFields<'_>) -> Row {
+fn blocked_stream(row: JsonFields<'_>) -> TriageRow {
     let followers = row.0["followers"].as_i64();
-    Row {
+    TriageRow {
         text: format!("{}: {}", row.name(), row.text("cause").replace('-', " ")),
         facts: followers
             .map(|count| format!("{count} waiting"))
@@ -182,7 +182,7 @@ fn blocked_stream(row: JsonFields<'_>) -> Row {
     }
 }
 
-fn stream_entry(row: JsonFields<'_>) -> Row {
+fn stream_entry(row: JsonFields<'_>) -> TriageRow {
     let mut entry = if row.0["dead_letter_id"].is_string() {
         dead_letter(row)
     } else {
@@ -191,22 +191,22 @@ fn stream_entry(row: JsonFields<'_>) -> Row {
     entry.facts = row.text("state").replace('-', " ");
     entry.at = row.time("at");
     if row.text("state") == "done" {
-        entry.target = Target::Nothing;
+        entry.target = KeyTarget::Nothing;
     }
     entry
 }
 
-fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> Row {
+fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> TriageRow {
     let signature = row.0["signature"].as_str().unwrap_or("none");
     let count = row.0["count"].as_u64().unwrap_or_default();
     let facts = if row.0["new"] == true { "new" } else { "" };
-    Row {
+    TriageRow {
         text: format!("{count:>2}  {}", row.error().unwrap_or("no error text")),
         facts: facts.to_owned(),
         extra: format!("{}  {signature}", row.text("verdict")),
         at: row.time("last_seen"),
-        details: Details::Report(format!("dlq show {}", row.text("sample_id"))),
-        ..group(Group {
+        details: RowDetails::Report(format!("dlq show {}", row.text("sample_id"))),
+        ..group(DeadLetterGroupTarget {
             status,
             condition: format!("--signature {signature}"),
             count,
@@ -215,81 +215,81 @@ fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> R
     }
 }
 
-fn failing_message(row: JsonFields<'_>) -> Row {
+fn failing_message(row: JsonFields<'_>) -> TriageRow {
     let attempts = row.0["failures"].as_i64().or(row.0["attempts"].as_i64());
-    Row {
+    TriageRow {
         facts: format!("{} attempts", attempts.unwrap_or_default()),
         at: row.time("created_at"),
         ..message(row)
     }
 }
 
-fn finding(row: JsonFields<'_>) -> Row {
+fn finding(row: JsonFields<'_>) -> TriageRow {
     let id = row.text("finding_id");
-    Row {
+    TriageRow {
         id: id.to_owned(),
         text: format!("{}: {}", row.text("invariant"), row.text("key")),
         facts: row.text("severity").to_owned(),
         at: row.time("first_seen_at"),
-        target: Target::Finding(id.to_owned()),
-        details: Details::Report(format!("finding show {id}")),
-        ..Row::default()
+        target: KeyTarget::Finding(id.to_owned()),
+        details: RowDetails::Report(format!("finding show {id}")),
+        ..TriageRow::default()
     }
 }
 
-fn group(group: Group) -> Row {
-    Row {
+fn group(group: DeadLetterGroupTarget) -> TriageRow {
+    TriageRow {
         id: group.condition.clone(),
         opens: Some(Listing::DeadLetters(format!(
             "--status {} {}",
             group.status, group.condition
         ))),
-        target: Target::Group(group),
-        ..Row::default()
+        target: KeyTarget::Group(group),
+        ..TriageRow::default()
     }
 }
 
-fn message(row: JsonFields<'_>) -> Row {
+fn message(row: JsonFields<'_>) -> TriageRow {
     let id = row.text("message_id").to_owned();
     let table = row.text("table").to_owned();
-    Row {
+    TriageRow {
         id: format!("{table} {id}"),
         text: row.summary(),
         extra: format!("{table}  {id}"),
-        details: Details::Diagnosis(format!("stream blocked {id} --table {table}")),
-        target: Target::Message { id, table },
-        ..Row::default()
+        details: RowDetails::Diagnosis(format!("stream blocked {id} --table {table}")),
+        target: KeyTarget::Message { id, table },
+        ..TriageRow::default()
     }
 }
 
-fn dead_letter(row: JsonFields<'_>) -> Row {
+fn dead_letter(row: JsonFields<'_>) -> TriageRow {
     let id = row.text("dead_letter_id").to_owned();
-    Row {
+    TriageRow {
         id: id.clone(),
         text: row.summary(),
-        details: Details::Report(format!("dlq show {id}")),
-        target: Target::DeadLetter(id),
-        ..Row::default()
+        details: RowDetails::Report(format!("dlq show {id}")),
+        target: KeyTarget::DeadLetter(id),
+        ..TriageRow::default()
     }
 }
 
-fn saga(row: JsonFields<'_>, compensation_failed: bool) -> Row {
+fn saga(row: JsonFields<'_>, compensation_failed: bool) -> TriageRow {
     let name = row.text("saga").to_owned();
     let id = row.text("saga_id").to_owned();
-    Row {
+    TriageRow {
         id: format!("{name} {id}"),
         text: format!("{name} {}  {id}", row.text("state")),
         facts: format!("{} {}", row.text("amount"), row.text("currency"))
             .trim()
             .to_owned(),
         at: row.time("updated_at"),
-        details: Details::Report(format!("saga show {} --saga {}", quote(&id), quote(&name))),
-        target: Target::Saga {
+        details: RowDetails::Report(format!("saga show {} --saga {}", quote(&id), quote(&name))),
+        target: KeyTarget::Saga {
             name,
             id,
             compensation_failed,
         },
-        ..Row::default()
+        ..TriageRow::default()
     }
 }
 

@@ -17,4 +17,4 @@ mod row;
 #[cfg(test)]
 mod tests;
 
-pub use event_loop::{Options, run};
+pub use event_loop::{TriageOptions, run};

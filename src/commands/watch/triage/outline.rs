@@ -1,10 +1,10 @@
 //! Turns a sample into the headings of the first page. They are the lines of the overview.
 
 use super::listing::Listing;
-use super::row::{Band, Details, Row, Section, Target};
+use super::row::{KeyTarget, ListBand, RowDetails, Section, TriageRow};
 use crate::commands::watch::sample::Sample;
-use crate::domain::check::State;
-use crate::health::{Finding, attention};
+use crate::domain::check::CheckState;
+use crate::health::{CheckResult, attention};
 use crate::store::operator::activity::OpenOperation;
 
 pub fn sections(sample: &Sample) -> Vec<Section> {
@@ -20,7 +20,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         .flat_map(|circumstances| circumstances.service_notes(&vitals.service));
     for (index, note) in notes.enumerate() {
         sections.push(Section::new(
-            Band::Attention,
+            ListBand::Attention,
             heading(format!("note {index}"), note.clone(), [note]),
         ));
     }
@@ -28,13 +28,13 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     sections.extend(attention::unknown(&vitals.findings).map(|finding| {
         let text = format!("{}: {}", finding.name, finding.message);
         Section::new(
-            Band::Unknown,
+            ListBand::Unknown,
             heading(format!("unknown {}", finding.name), text.clone(), [text]),
         )
     }));
 
     for open in sample.operations.iter().flatten() {
-        sections.push(Section::new(Band::InProgress, operation(open)));
+        sections.push(Section::new(ListBand::InProgress, operation(open)));
     }
 
     for postponed in attention::postponed(vitals) {
@@ -48,19 +48,22 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             about,
         );
         let opens = if postponed.acknowledged {
-            Listing::of_check(postponed.check)
+            Listing::for_check(postponed.check)
         } else {
             Some(Listing::Groups("held-by-operator"))
         };
 
-        sections.push(Section::new(Band::OnHold, Row { opens, ..heading }));
+        sections.push(Section::new(
+            ListBand::OnHold,
+            TriageRow { opens, ..heading },
+        ));
     }
 
     sections.extend(attention::automatic(vitals).map(|text| {
         let heading = heading("automatic".to_owned(), text.clone(), [text]);
         Section::new(
-            Band::Automatic,
-            Row {
+            ListBand::Automatic,
+            TriageRow {
                 opens: Some(Listing::Streams { stuck: false }),
                 ..heading
             },
@@ -70,23 +73,23 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     sections
 }
 
-fn heading(id: String, text: String, about: impl IntoIterator<Item = String>) -> Row {
-    Row {
+fn heading(id: String, text: String, about: impl IntoIterator<Item = String>) -> TriageRow {
+    TriageRow {
         id,
         text,
-        details: Details::Text(about.into_iter().collect()),
-        ..Row::default()
+        details: RowDetails::Text(about.into_iter().collect()),
+        ..TriageRow::default()
     }
 }
 
-fn problem(need: &attention::Need<'_>) -> Section {
-    let Finding {
+fn problem(need: &attention::AttentionItem<'_>) -> Section {
+    let CheckResult {
         name,
         state,
         message,
         ..
     } = need.finding;
-    let listing = Listing::of_check(name);
+    let listing = Listing::for_check(name);
 
     // The check's message may count more than the heading does, such as dead letters that the
     // service will retry.
@@ -99,29 +102,29 @@ fn problem(need: &attention::Need<'_>) -> Section {
     let details =
         if listing.is_none() && need.remedy.is_none() && words.starts_with("stream blocked") {
             // A diagnosis would offer keys, but this heading has no message for them to act on.
-            Details::Report(words.to_owned())
+            RowDetails::Report(words.to_owned())
         } else {
             let mut lines = vec![format!("{}: {summary}", state.name())];
             lines.extend(need.remedy.map(str::to_owned));
             lines.push(format!("On the command line, start with {}.", need.command));
-            Details::Text(lines)
+            RowDetails::Text(lines)
         };
-    let heading = Row {
+    let heading = TriageRow {
         id: (*name).to_owned(),
         text: need.text.to_owned(),
         details,
-        ..Row::default()
+        ..TriageRow::default()
     };
 
     Section {
-        critical: *state == State::Critical,
+        critical: *state == CheckState::Critical,
         check: Some(name),
         listing,
-        ..Section::new(Band::Attention, heading)
+        ..Section::new(ListBand::Attention, heading)
     }
 }
 
-fn operation(open: &OpenOperation) -> Row {
+fn operation(open: &OpenOperation) -> TriageRow {
     let OpenOperation {
         operation_id: id,
         action,
@@ -132,16 +135,16 @@ fn operation(open: &OpenOperation) -> Row {
         ..
     } = open;
 
-    Row {
+    TriageRow {
         id: id.to_string(),
         text: format!("{action} by {actor}: {}", state.replace('-', " ")),
         facts: format!("{} of {matched} done", matched - pending),
         at: Some(open.started_at),
-        target: Target::Operation {
+        target: KeyTarget::Operation {
             id: *id,
             state: state.clone(),
         },
-        details: Details::Report(format!("operation show {id}")),
-        ..Row::default()
+        details: RowDetails::Report(format!("operation show {id}")),
+        ..TriageRow::default()
     }
 }

@@ -1,19 +1,19 @@
 //! One list with its selection, marks and filter. They follow ids, so a refresh never changes what
 //! a key acts on.
 
-use super::keys::Chosen;
-use super::row::{Band, Row, Section, Target};
+use super::keys::TriageSelection;
+use super::row::{KeyTarget, ListBand, Section, TriageRow};
 
 /// A line that can be selected.
 #[derive(Clone, Copy, Debug)]
-pub struct Line<'p> {
+pub struct PageLine<'p> {
     pub section: &'p Section,
     /// `None` for the heading.
-    pub row: Option<&'p Row>,
+    pub row: Option<&'p TriageRow>,
 }
 
-impl<'p> Line<'p> {
-    pub fn row(self) -> &'p Row {
+impl<'p> PageLine<'p> {
+    pub fn row(self) -> &'p TriageRow {
         self.row.unwrap_or(&self.section.heading)
     }
 
@@ -29,7 +29,7 @@ impl<'p> Line<'p> {
 type LineId = (String, Option<String>);
 
 #[derive(Debug, Default)]
-pub struct Page {
+pub struct TriagePage {
     pub sections: Vec<Section>,
     /// `None` until the user moves, which selects the first line.
     selected: Option<LineId>,
@@ -38,18 +38,18 @@ pub struct Page {
     pub preview: usize,
 }
 
-impl Page {
+impl TriagePage {
     /// The page that Enter opens.
-    pub fn of(row: &Row) -> Option<Self> {
-        let heading = Row {
+    pub fn for_row(row: &TriageRow) -> Option<Self> {
+        let heading = TriageRow {
             id: row.id.clone(),
             text: row.text.trim().to_owned(),
-            ..Row::default()
+            ..TriageRow::default()
         };
         let section = Section {
             listing: Some(row.opens.clone()?),
             expanded: true,
-            ..Section::new(Band::Opened, heading)
+            ..Section::new(ListBand::Opened, heading)
         };
 
         Some(Self {
@@ -61,7 +61,7 @@ impl Page {
     /// Takes new headings. Those that are already shown keep their order and their rows.
     pub fn update(&mut self, sections: Vec<Section>) {
         for section in &mut self.sections {
-            if section.band != Band::Log {
+            if section.band != ListBand::Log {
                 section.heading.gone = true;
             }
         }
@@ -95,10 +95,10 @@ impl Page {
             section.is_current = false;
         }
 
-        self.selected = self.selection().map(Line::id);
+        self.selected = self.selection().map(PageLine::id);
     }
 
-    fn matches_filter(&self, section: &Section, row: &Row) -> bool {
+    fn matches_filter(&self, section: &Section, row: &TriageRow) -> bool {
         let filter = self.filter.to_lowercase();
         [&section.heading.text, &row.text, &row.facts, &row.extra]
             .iter()
@@ -106,20 +106,20 @@ impl Page {
     }
 
     /// The rows of a section that pass the filter, including those that are folded away.
-    fn rows<'p>(&'p self, section: &'p Section) -> impl Iterator<Item = &'p Row> {
+    fn rows<'p>(&'p self, section: &'p Section) -> impl Iterator<Item = &'p TriageRow> {
         section
             .rows
             .iter()
             .filter(move |row| self.matches_filter(section, row))
     }
 
-    pub fn lines(&self) -> Vec<Line<'_>> {
+    pub fn lines(&self) -> Vec<PageLine<'_>> {
         let mut lines = Vec::new();
         for section in &self.sections {
             let unfolded = section.expanded || !self.filter.is_empty();
-            let rows: Vec<Line<'_>> = self
+            let rows: Vec<PageLine<'_>> = self
                 .rows(section)
-                .map(|row| Line {
+                .map(|row| PageLine {
                     section,
                     row: Some(row),
                 })
@@ -130,7 +130,7 @@ impl Page {
                 .map(|(_, line)| line)
                 .collect();
             if !rows.is_empty() || self.matches_filter(section, &section.heading) {
-                lines.push(Line { section, row: None });
+                lines.push(PageLine { section, row: None });
                 lines.extend(rows);
             }
         }
@@ -142,14 +142,14 @@ impl Page {
         self.rows(section).count()
     }
 
-    pub fn position(&self, lines: &[Line<'_>]) -> usize {
+    pub fn position(&self, lines: &[PageLine<'_>]) -> usize {
         lines
             .iter()
             .position(|line| self.selected == Some(line.id()))
             .unwrap_or(0)
     }
 
-    pub fn selection(&self) -> Option<Line<'_>> {
+    pub fn selection(&self) -> Option<PageLine<'_>> {
         let lines = self.lines();
         lines.get(self.position(&lines)).copied()
     }
@@ -158,7 +158,7 @@ impl Page {
     pub fn step(&mut self, distance: isize) {
         let lines = self.lines();
         let here = self.position(&lines);
-        let present = |line: &&Line<'_>| !line.row().gone;
+        let present = |line: &&PageLine<'_>| !line.row().gone;
         let before: Vec<_> = lines[..here].iter().rev().filter(present).collect();
         let after: Vec<_> = lines.iter().skip(here + 1).filter(present).collect();
         let (ahead, behind) = if distance < 0 {
@@ -208,7 +208,7 @@ impl Page {
         }
     }
 
-    pub fn marked(&self) -> Vec<Line<'_>> {
+    pub fn marked(&self) -> Vec<PageLine<'_>> {
         self.lines()
             .into_iter()
             .filter(|line| line.row().marked)
@@ -220,14 +220,14 @@ impl Page {
     }
 
     /// The row itself, or for a heading the rows that it counts.
-    fn covered<'p>(&'p self, line: Line<'p>) -> Vec<Line<'p>> {
+    fn covered<'p>(&'p self, line: PageLine<'p>) -> Vec<PageLine<'p>> {
         if line.row.is_some() || line.section.listing.is_none() {
             return vec![line];
         }
 
-        let rows: Vec<&Row> = self
+        let rows: Vec<&TriageRow> = self
             .rows(line.section)
-            .filter(|row| !row.gone && row.target != Target::Nothing)
+            .filter(|row| !row.gone && row.target != KeyTarget::Nothing)
             .collect();
 
         // The first row may be a shortcut that overlaps with the others.
@@ -235,11 +235,12 @@ impl Page {
             return Vec::new();
         };
 
-        let is_counted = |row: &&Row| row.target.combines_with(last) || !last.combines_with(last);
+        let is_counted =
+            |row: &&TriageRow| row.target.combines_with(last) || !last.combines_with(last);
         rows.iter()
             .copied()
             .filter(is_counted)
-            .map(|row| Line {
+            .map(|row| PageLine {
                 row: Some(row),
                 ..line
             })
@@ -253,7 +254,7 @@ impl Page {
             .selection()
             .map(|line| self.covered(line))
             .unwrap_or_default();
-        let markable = |row: &&Row| !row.gone && row.target.combines_with(&row.target);
+        let markable = |row: &&TriageRow| !row.gone && row.target.combines_with(&row.target);
         let Some(first) = covered.first().and_then(|line| line.row).filter(markable) else {
             return false;
         };
@@ -262,11 +263,11 @@ impl Page {
             .marked()
             .into_iter()
             .filter(|line| line.row().target.combines_with(&first.target));
-        let mut marked: Vec<LineId> = kept.map(Line::id).collect();
+        let mut marked: Vec<LineId> = kept.map(PageLine::id).collect();
         if covered.iter().all(|line| line.row().marked) {
             marked.retain(|id| covered.iter().all(|line| line.id() != *id));
         } else {
-            marked.extend(covered.into_iter().map(Line::id));
+            marked.extend(covered.into_iter().map(PageLine::id));
         }
 
         self.set_marks(&marked);
@@ -274,7 +275,7 @@ impl Page {
     }
 
     pub fn toggle_expanded(&mut self) {
-        let Some((id, _)) = self.selection().map(Line::id) else {
+        let Some((id, _)) = self.selection().map(PageLine::id) else {
             return;
         };
 
@@ -288,8 +289,8 @@ impl Page {
     }
 
     /// What a key acts on: the marked rows, or else the selection.
-    pub fn chosen(&self) -> Chosen<'_> {
-        let mut chosen = Chosen::default();
+    pub fn chosen(&self) -> TriageSelection<'_> {
+        let mut chosen = TriageSelection::default();
         let mut lines = self.marked();
         if lines.is_empty()
             && let Some(line) = self.selection().filter(|line| !line.row().gone)

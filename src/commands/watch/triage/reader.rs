@@ -9,9 +9,9 @@ use serde_json::Value;
 
 use super::keys::BINDINGS;
 use super::listing::{Listing, note, transient_row};
-use super::row::{Details, Row};
+use super::row::{RowDetails, TriageRow};
 use crate::base::instant::Instant;
-use crate::base::time_bound::Bound;
+use crate::base::time_bound::TimeBound;
 use crate::changes::verbs::replay::outlooks;
 use crate::commands::watch::sample::Sample;
 use crate::commands::{dlq, finding, operation, poison, saga, stream};
@@ -19,59 +19,59 @@ use crate::domain::redact::command_line::redact_argv;
 use crate::domain::sort_order::TimeOrder;
 use crate::error::{Error, Result};
 use crate::health::CheckOptions;
-use crate::invocation::catalog::{self, Effect};
-use crate::invocation::suggest::{Command, program};
+use crate::invocation::catalog::{self, CommandEffect};
+use crate::invocation::suggest::{SuggestedCommand, program};
 use crate::output::format::{Format, Layout};
-use crate::output::terminal::{Console, Remark, Transcript};
+use crate::output::terminal::{Console, RemarkKind, Transcript};
 use crate::session::context::Context;
-use crate::store::operator::audit::{self, Operation, OperationFilter};
+use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
 use crate::store::{ReadTx, Store};
 
 /// How many of the latest operations are searched for those of a command.
 const RECENT_OPERATIONS: i64 = 200;
 
-pub enum Request {
+pub enum ReadTask {
     Sample,
     List(Listing),
     /// The details of a row, wrapped to this width.
-    Details(Details, usize),
+    Details(RowDetails, usize),
     /// The operations that this command line has recorded since this time.
     Operations(Vec<String>, Instant),
 }
 
-pub enum Answer {
+pub enum ReadResult {
     Sample(Box<Result<Sample>>),
-    List(Listing, Vec<Row>),
-    Details(Details, Vec<String>),
-    Operations(Result<Vec<Operation>>),
+    List(Listing, Vec<TriageRow>),
+    Details(RowDetails, Vec<String>),
+    Operations(Result<Vec<AuditedOperation>>),
 }
 
 /// The commands that supply rows and details.
 #[derive(Parser)]
 #[command(no_binary_name = true, defer = true)]
 #[allow(clippy::large_enum_variant, reason = "there is one at a time")]
-enum Source {
+enum ReadOnlyCommand {
     #[command(subcommand)]
-    Dlq(dlq::Command),
+    Dlq(dlq::DlqCommand),
     #[command(subcommand)]
-    Finding(finding::Command),
+    Finding(finding::FindingCommand),
     #[command(subcommand)]
-    Operation(operation::Command),
+    Operation(operation::OperationCommand),
     #[command(subcommand)]
-    Poison(poison::Command),
+    Poison(poison::PoisonCommand),
     #[command(subcommand)]
-    Saga(saga::Command),
+    Saga(saga::SagaCommand),
     #[command(subcommand)]
-    Stream(stream::Command),
+    Stream(stream::StreamCommand),
 }
 
 /// Owns the connection, and lends it to the request that is under way.
-pub struct Background<'c> {
-    idle: Option<Reader<'c>>,
-    busy: Option<LocalBoxFuture<'c, (Reader<'c>, Answer, Duration)>>,
+pub struct BackgroundReader<'c> {
+    idle: Option<TriageReader<'c>>,
+    busy: Option<LocalBoxFuture<'c, (TriageReader<'c>, ReadResult, Duration)>>,
 }
 
-impl<'c> Background<'c> {
+impl<'c> BackgroundReader<'c> {
     /// `context` must have a console of its own, which is replaced for each command.
     pub fn new(context: Context<'c>, options: CheckOptions) -> Self {
         let layout = Layout {
@@ -82,7 +82,7 @@ impl<'c> Background<'c> {
         };
 
         Self {
-            idle: Some(Reader {
+            idle: Some(TriageReader {
                 context,
                 options,
                 layout,
@@ -101,7 +101,7 @@ impl<'c> Background<'c> {
     }
 
     /// Does nothing unless it is idle.
-    pub fn start(&mut self, request: Request) {
+    pub fn start(&mut self, request: ReadTask) {
         let Some(mut reader) = self.idle.take() else {
             return;
         };
@@ -115,7 +115,7 @@ impl<'c> Background<'c> {
 
     /// Waits for the answer and says how long it took. Dropping this future doesn't lose the
     /// request.
-    pub async fn answer(&mut self) -> (Answer, Duration) {
+    pub async fn answer(&mut self) -> (ReadResult, Duration) {
         let Some(busy) = &mut self.busy else {
             return std::future::pending().await;
         };
@@ -126,36 +126,36 @@ impl<'c> Background<'c> {
     }
 }
 
-struct Reader<'c> {
+struct TriageReader<'c> {
     context: Context<'c>,
     options: CheckOptions,
     layout: Layout,
 }
 
-impl Reader<'_> {
-    async fn answer(&mut self, request: Request) -> Answer {
+impl TriageReader<'_> {
+    async fn answer(&mut self, request: ReadTask) -> ReadResult {
         match request {
-            Request::Sample => Answer::Sample(Box::new(
+            ReadTask::Sample => ReadResult::Sample(Box::new(
                 Sample::fetch(&mut self.context.store, &self.options).await,
             )),
-            Request::List(listing) => {
+            ReadTask::List(listing) => {
                 let rows = self.list(&listing).await;
-                Answer::List(
+                ReadResult::List(
                     listing,
                     rows.unwrap_or_else(|error| vec![note(failure(&error))]),
                 )
             }
-            Request::Details(details, width) => {
+            ReadTask::Details(details, width) => {
                 let lines = self.details(&details, width).await;
-                Answer::Details(details, lines.unwrap_or_else(|error| vec![failure(&error)]))
+                ReadResult::Details(details, lines.unwrap_or_else(|error| vec![failure(&error)]))
             }
-            Request::Operations(argv, since) => {
-                Answer::Operations(self.operations(&argv, since).await)
+            ReadTask::Operations(argv, since) => {
+                ReadResult::Operations(self.operations(&argv, since).await)
             }
         }
     }
 
-    async fn list(&mut self, listing: &Listing) -> Result<Vec<Row>> {
+    async fn list(&mut self, listing: &Listing) -> Result<Vec<TriageRow>> {
         let mut rows = Vec::new();
         if let Some(command) = listing.transient_command() {
             let report = self
@@ -197,11 +197,11 @@ impl Reader<'_> {
         })
     }
 
-    async fn details(&mut self, details: &Details, width: usize) -> Result<Vec<String>> {
+    async fn details(&mut self, details: &RowDetails, width: usize) -> Result<Vec<String>> {
         match details {
-            Details::Text(lines) => Ok(lines.clone()),
-            Details::Diagnosis(command) => Ok(diagnosis(&self.json(command, None).await?)),
-            Details::Report(command) => {
+            RowDetails::Text(lines) => Ok(lines.clone()),
+            RowDetails::Diagnosis(command) => Ok(diagnosis(&self.json(command, None).await?)),
+            RowDetails::Report(command) => {
                 let layout = Layout {
                     format: Format::Table,
                     width: Some(width),
@@ -210,7 +210,7 @@ impl Reader<'_> {
                 let (text, Transcript { remarks, .. }) = self.run(command, layout).await?;
                 let remarks = remarks
                     .into_iter()
-                    .filter(|(remark, _)| *remark != Remark::Suggestion);
+                    .filter(|(remark, _)| *remark != RemarkKind::Suggestion);
                 let lines = text
                     .lines()
                     .filter(|line| !line.is_empty())
@@ -241,12 +241,12 @@ impl Reader<'_> {
         *context.console = Console::recording(layout, Vec::new());
 
         match source {
-            Source::Dlq(command) => drop(Box::pin(command.run(context)).await?),
-            Source::Finding(command) => drop(Box::pin(command.run(context)).await?),
-            Source::Operation(command) => drop(Box::pin(command.run(context)).await?),
-            Source::Poison(command) => drop(Box::pin(command.run(context)).await?),
-            Source::Saga(command) => drop(Box::pin(command.run(context)).await?),
-            Source::Stream(command) => drop(Box::pin(command.run(context)).await?),
+            ReadOnlyCommand::Dlq(command) => drop(Box::pin(command.run(context)).await?),
+            ReadOnlyCommand::Finding(command) => drop(Box::pin(command.run(context)).await?),
+            ReadOnlyCommand::Operation(command) => drop(Box::pin(command.run(context)).await?),
+            ReadOnlyCommand::Poison(command) => drop(Box::pin(command.run(context)).await?),
+            ReadOnlyCommand::Saga(command) => drop(Box::pin(command.run(context)).await?),
+            ReadOnlyCommand::Stream(command) => drop(Box::pin(command.run(context)).await?),
         }
 
         context.adopt_server_clock();
@@ -265,11 +265,15 @@ impl Reader<'_> {
         Ok((text.unwrap_or_default(), transcript))
     }
 
-    async fn operations(&mut self, argv: &[String], since: Instant) -> Result<Vec<Operation>> {
+    async fn operations(
+        &mut self,
+        argv: &[String],
+        since: Instant,
+    ) -> Result<Vec<AuditedOperation>> {
         let actor = self.context.actor()?.name;
         let argv = redact_argv(argv, &self.context.settings.redactor());
         let filter = OperationFilter {
-            since: Some(Bound::at(since)),
+            since: Some(TimeBound::from_instant(since)),
             ..OperationFilter::default()
         };
         let list = async |tx: &mut ReadTx<'_>| {
@@ -278,7 +282,7 @@ impl Reader<'_> {
         let mut operations = self.context.store.read_bare(list).await?;
 
         // A runner records the command line in the form in which it was requested.
-        let is_this = |operation: &Operation| {
+        let is_this = |operation: &AuditedOperation| {
             operation.argv.get(1..) == Some(&argv) || operation.selection.get("runner").is_some()
         };
         operations.retain(|operation| operation.actor == actor && is_this(operation));
@@ -286,12 +290,12 @@ impl Reader<'_> {
     }
 }
 
-fn parse_read_only(command: &str) -> Option<Source> {
-    if catalog::effect(command) != Effect::Reads {
+fn parse_read_only(command: &str) -> Option<ReadOnlyCommand> {
+    if catalog::effect(command) != CommandEffect::Reads {
         return None;
     }
-    let words = shlex::split(&Command::new(command).arguments())?;
-    Source::try_parse_from(words).ok()
+    let words = shlex::split(&SuggestedCommand::new(command).arguments())?;
+    ReadOnlyCommand::try_parse_from(words).ok()
 }
 
 fn failure(error: &Error) -> String {
@@ -327,7 +331,7 @@ fn remedy(remedy: &Value) -> Option<String> {
     let name = remedy["remedy"].as_str()?;
     let effect = remedy["effect"].as_str()?;
     let command = remedy["command"].as_str()?;
-    let usual = Command::new(format!("{name} --table")).line();
+    let usual = SuggestedCommand::new(format!("{name} --table")).line();
     let flags: Vec<&str> = command
         .split(' ')
         .filter(|word| word.starts_with("--") && !usual.contains(word))

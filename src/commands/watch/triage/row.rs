@@ -6,7 +6,7 @@ use super::listing::Listing;
 use crate::base::instant::Instant;
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Row {
+pub struct TriageRow {
     /// Unique within a page, and the same after a refresh.
     pub id: String,
     pub text: String,
@@ -16,8 +16,8 @@ pub struct Row {
     pub extra: String,
     /// Shown as an age.
     pub at: Option<Instant>,
-    pub target: Target,
-    pub details: Details,
+    pub target: KeyTarget,
+    pub details: RowDetails,
     /// What Enter opens.
     pub opens: Option<Listing>,
     /// The row is no longer in its report. It stays until the selection moves.
@@ -27,7 +27,7 @@ pub struct Row {
 
 /// What a key acts on.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub enum Target {
+pub enum KeyTarget {
     #[default]
     Nothing,
     Message {
@@ -36,7 +36,7 @@ pub enum Target {
     },
     DeadLetter(String),
     /// Dead letters that a filter selects.
-    Group(Group),
+    Group(DeadLetterGroupTarget),
     Saga {
         name: String,
         id: String,
@@ -52,7 +52,7 @@ pub enum Target {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Group {
+pub struct DeadLetterGroupTarget {
     pub status: &'static str,
     /// Such as `--signature none`.
     pub condition: String,
@@ -61,7 +61,7 @@ pub struct Group {
     pub counted_at: Instant,
 }
 
-impl Target {
+impl KeyTarget {
     /// Whether one command can act on both.
     pub fn combines_with(&self, other: &Self) -> bool {
         match (self, other) {
@@ -75,7 +75,7 @@ impl Target {
 
 /// Where the explanation of a row comes from.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Details {
+pub enum RowDetails {
     Text(Vec<String>),
     /// The output of a read-only command.
     Report(String),
@@ -83,13 +83,13 @@ pub enum Details {
     Diagnosis(String),
 }
 
-impl Default for Details {
+impl Default for RowDetails {
     fn default() -> Self {
         Self::Text(Vec::new())
     }
 }
 
-impl Details {
+impl RowDetails {
     pub fn command(&self) -> Option<&str> {
         match self {
             Self::Text(_) => None,
@@ -100,7 +100,7 @@ impl Details {
 
 /// The parts of the list, from top to bottom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Band {
+pub enum ListBand {
     Attention,
     Unknown,
     InProgress,
@@ -114,14 +114,14 @@ pub enum Band {
 /// A heading, and the rows that it counts.
 #[derive(Clone, Debug)]
 pub struct Section {
-    pub band: Band,
-    pub heading: Row,
+    pub band: ListBand,
+    pub heading: TriageRow,
     pub critical: bool,
     /// The check that `a` acknowledges.
     pub check: Option<&'static str>,
     /// The report that supplies the rows. Without one, they come with the heading.
     pub listing: Option<Listing>,
-    pub rows: Vec<Row>,
+    pub rows: Vec<TriageRow>,
     /// Whether the rows have been read since the heading last changed.
     pub is_current: bool,
     pub expanded: bool,
@@ -133,7 +133,7 @@ impl Section {
         self.listing.is_some() && !self.is_current && self.rows.is_empty()
     }
 
-    pub fn new(band: Band, heading: Row) -> Self {
+    pub fn new(band: ListBand, heading: TriageRow) -> Self {
         Self {
             band,
             heading,
@@ -147,14 +147,14 @@ impl Section {
     }
 
     /// Takes the new rows, but keeps the order and the marks of those that are already shown.
-    pub fn update_rows(&mut self, rows: Vec<Row>) {
+    pub fn update_rows(&mut self, rows: Vec<TriageRow>) {
         for row in &mut self.rows {
             row.gone = true;
         }
         for row in rows {
             match self.rows.iter_mut().find(|existing| existing.id == row.id) {
                 Some(existing) => {
-                    *existing = Row {
+                    *existing = TriageRow {
                         marked: existing.marked,
                         ..row
                     }

@@ -9,10 +9,10 @@ use ratatui::backend::TestBackend;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::board::{Action, Board, Vitals};
+use super::board::{Board, BoardFigures, KeyAction};
 use super::frame;
 use super::listing::{Listing, transient_row};
-use super::row::{Band, Details, Row, Section, Target};
+use super::row::{KeyTarget, ListBand, RowDetails, Section, TriageRow};
 use crate::base::instant::Instant;
 use crate::cli::args::Cli;
 
@@ -26,44 +26,44 @@ fn id(number: u128) -> Uuid {
     Uuid::from_u128(number)
 }
 
-fn rows(listing: &Listing, data: Value) -> Vec<Row> {
+fn rows(listing: &Listing, data: Value) -> Vec<TriageRow> {
     listing.rows(&json!({"data": data}), now())
 }
 
 fn heading(check: &'static str, text: &str) -> Section {
-    let heading = Row {
+    let heading = TriageRow {
         id: check.to_owned(),
         text: text.to_owned(),
-        ..Row::default()
+        ..TriageRow::default()
     };
 
     Section {
         check: Some(check),
-        listing: Listing::of_check(check),
-        ..Section::new(Band::Attention, heading)
+        listing: Listing::for_check(check),
+        ..Section::new(ListBand::Attention, heading)
     }
 }
 
 fn headings() -> Vec<Section> {
-    let operation = Row {
+    let operation = TriageRow {
         id: "plan".to_owned(),
         text: "replay by maria: awaiting approval".to_owned(),
-        target: Target::Operation {
+        target: KeyTarget::Operation {
             id: id(9),
             state: "awaiting-approval".to_owned(),
         },
-        ..Row::default()
+        ..TriageRow::default()
     };
 
     vec![
         heading("blocked-streams", "2 streams are stuck"),
         heading("dead-letters", "9 dead letters need a decision"),
         heading("stuck-sagas", "1 saga is stuck"),
-        Section::new(Band::InProgress, operation),
+        Section::new(ListBand::InProgress, operation),
     ]
 }
 
-fn streams(numbers: &[u128]) -> Vec<Row> {
+fn streams(numbers: &[u128]) -> Vec<TriageRow> {
     let stream = |number: &u128| {
         json!({
             "message_id": id(*number),
@@ -84,7 +84,7 @@ fn streams(numbers: &[u128]) -> Vec<Row> {
 /// Its lines are: streams, 1, 2; dead letters, transient, two groups; sagas, one saga; an
 /// operation.
 fn board() -> Board {
-    let vitals = Vitals {
+    let vitals = BoardFigures {
         now: now(),
         instances: "2 live instances".to_owned(),
         table: vec!["        waiting".to_owned(), "outbox     2098".to_owned()],
@@ -92,8 +92,8 @@ fn board() -> Board {
         trend: [(4000, None), (3000, Some(12)), (1000, Some(0))].into(),
     };
     let mut board = Board::new("orders on shop".to_owned(), vitals);
-    board.first.preview = 3;
-    board.first.update(headings());
+    board.home.preview = 3;
+    board.home.update(headings());
 
     let groups = json!([
         {
@@ -125,7 +125,7 @@ fn board() -> Board {
         rows(&Listing::StuckSagas, sagas),
     ];
 
-    for (section, rows) in board.first.sections.iter_mut().zip(lists) {
+    for (section, rows) in board.home.sections.iter_mut().zip(lists) {
         section.update_rows(rows);
         section.is_current = true;
     }
@@ -146,12 +146,12 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
         key => code(key).into(),
     };
 
-    let mut action = Action::Nothing;
+    let mut action = KeyAction::Nothing;
     for letter in keys.chars() {
         action = board.press(key(letter));
     }
     match action {
-        Action::Run(words) => Some(words.join(" ")),
+        KeyAction::Run(words) => Some(words.join(" ")),
         _ => None,
     }
 }
@@ -223,13 +223,13 @@ fn every_offered_command_parses_and_has_no_override() {
     let mut board = board();
     let allowed = "--table --status --signature --verdict --older-than --expect --saga --apply \
                    --ack --until --reason --";
-    for _ in 0..board.first.lines().len() {
+    for _ in 0..board.home.lines().len() {
         for (key, _) in board.chosen().offers().collect::<Vec<_>>() {
             let action = match board.press(KeyCode::Char(key).into()) {
-                Action::Nothing => board.press(KeyCode::Enter.into()),
+                KeyAction::Nothing => board.press(KeyCode::Enter.into()),
                 action => action,
             };
-            let Action::Run(words) = action else {
+            let KeyAction::Run(words) = action else {
                 panic!("{key} ran nothing")
             };
 
@@ -271,14 +271,14 @@ fn the_reason_is_asked_for_once_and_offered_again() {
 fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reason() {
     let mut board = board();
     press(&mut board, "jjd");
-    board.first.update(
+    board.home.update(
         [heading("instances", "no instance is running")]
             .into_iter()
             .chain(headings())
             .collect(),
     );
 
-    board.first.sections[1].update_rows(streams(&[3, 2, 1]));
+    board.home.sections[1].update_rows(streams(&[3, 2, 1]));
     let promote = Some(format!("promote {} --table outbox --reason=why", id(2)));
     assert_eq!(press(&mut board, "\r"), promote);
     assert_eq!(press(&mut board, "d\r"), promote);
@@ -294,8 +294,8 @@ fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reas
 fn a_row_that_is_gone_stays_without_keys_until_the_selection_moves() {
     let mut board = board();
     press(&mut board, "j ");
-    board.first.sections[0].update_rows(streams(&[2]));
-    assert!(board.first.selection().unwrap().row().gone);
+    board.home.sections[0].update_rows(streams(&[2]));
+    assert!(board.home.selection().unwrap().row().gone);
     assert_eq!(press(&mut board, "d"), None);
     assert!(board.notice.is_some());
     assert!(
@@ -303,7 +303,7 @@ fn a_row_that_is_gone_stays_without_keys_until_the_selection_moves() {
             .unwrap()
             .contains(&id(2).to_string())
     );
-    assert_eq!(board.first.sections[0].rows.len(), 1);
+    assert_eq!(board.home.sections[0].rows.len(), 1);
 }
 
 #[test]
@@ -347,9 +347,9 @@ fn undo_takes_the_last_change_that_was_not_undone() {
 
     for number in [5, 6] {
         board.record(
-            Row {
-                target: Target::Change(id(number)),
-                ..Row::default()
+            TriageRow {
+                target: KeyTarget::Change(id(number)),
+                ..TriageRow::default()
             },
             None,
         );
@@ -360,7 +360,7 @@ fn undo_takes_the_last_change_that_was_not_undone() {
         Some(format!("undo {} --reason=why", id(6)))
     );
 
-    board.record(Row::default(), Some(id(6)));
+    board.record(TriageRow::default(), Some(id(6)));
     assert_eq!(
         press(&mut board, "u\r"),
         Some(format!("undo {} --reason=why", id(5)))
@@ -381,7 +381,7 @@ fn the_frames_are_as_recorded() {
     let mut frames = String::new();
     for keys in ["j", "jjjj ", "p", "\u{1b}?"] {
         press(&mut board, keys);
-        let details = board.first.selection().unwrap().row().details.clone();
+        let details = board.home.selection().unwrap().row().details.clone();
         board.report = Some((details, vec!["The explanation.".to_owned()]));
         frames.extend(
             [(80, 24), (120, 40)].map(|(width, height)| drawn(&mut board, width, height) + "\n"),
@@ -403,7 +403,7 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
     press(&mut board, "j");
     board.press(KeyCode::Tab.into());
 
-    let selected = board.first.selection().unwrap().row().clone();
+    let selected = board.home.selection().unwrap().row().clone();
     let lines = (0..30)
         .map(|number| format!("<{number}> {}", "wraps ".repeat(20)))
         .chain(["the end".to_owned()]);
@@ -421,7 +421,7 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
             frame.contains(shown) && !frame.contains(hidden),
             "{keys}:\n{frame}"
         );
-        assert_eq!(board.first.selection().unwrap().row().id, selected.id);
+        assert_eq!(board.home.selection().unwrap().row().id, selected.id);
     }
 }
 
@@ -429,8 +429,8 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
 fn any_size_can_be_drawn_in_any_mode() {
     for keys in ["", "G", "jd", "/nothing", ":", "?"] {
         let mut board = board();
-        board.trouble = Some("the server went away".to_owned());
-        board.report = Some((Details::default(), Vec::new()));
+        board.last_error = Some("the server went away".to_owned());
+        board.report = Some((RowDetails::default(), Vec::new()));
         press(&mut board, keys);
         for (width, height) in [(1, 1), (20, 3), (5, 50), (300, 2)] {
             assert!(!drawn(&mut board, width, height).contains('\u{1b}'));
@@ -443,6 +443,6 @@ fn ctrl_c_at_a_prompt_cancels_only_the_prompt() {
     let ctrl_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
     let mut board = board();
     board.press(KeyCode::Char('d').into());
-    assert_eq!(board.press(ctrl_c), Action::Nothing);
-    assert_eq!(board.press(ctrl_c), Action::Interrupt);
+    assert_eq!(board.press(ctrl_c), KeyAction::Nothing);
+    assert_eq!(board.press(ctrl_c), KeyAction::Interrupt);
 }

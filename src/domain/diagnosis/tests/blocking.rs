@@ -10,8 +10,8 @@ fn an_outbox_row_without_stream_blocks_nothing() {
     });
     assert!(!blocks(&alone.row, &circumstances()));
     assert_eq!(
-        diagnose_lane(Outbox, vec![alone], Counts::default()).standing,
-        Standing::Stalled
+        diagnose_lane(Outbox, vec![alone], LaneCounts::default()).status,
+        LaneStatus::Stalled
     );
 }
 
@@ -75,7 +75,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
     let head = scheduled(Outbox, 8, ahead(1));
     let next = scheduled(Outbox, 3, Instant::Infinity);
 
-    let counts = Counts {
+    let counts = LaneCounts {
         waiting: Some(5),
         blockers: 2,
         followers: Some(3),
@@ -89,10 +89,10 @@ fn the_head_is_the_earliest_row_that_blocks() {
         vec![next.clone(), row(Outbox, 6), row(Outbox, 9), head.clone()],
         counts,
     );
-    assert_eq!(lane.standing, Standing::Blocked);
+    assert_eq!(lane.status, LaneStatus::Blocked);
     assert_eq!(lane.subject.as_ref().unwrap().0, head);
-    assert_eq!(lane.further.len(), 1);
-    assert_eq!(lane.further[0].0, next);
+    assert_eq!(lane.later_blockers.len(), 1);
+    assert_eq!(lane.later_blockers[0].0, next);
     assert!(
         lane.notes[0].starts_with("1 message ahead of it is not blocked"),
         "{:?}",
@@ -136,7 +136,7 @@ fn projection_items_are_ordered_by_event_and_not_by_time() {
     let late = with(row(Perspective, 9), |f| f.row.event_id = Some(Uuid::max()));
     let late = with(late, |f| f.row.scheduled_for = Some(ahead(1)));
     let head = scheduled(Perspective, 5, ahead(1));
-    let lane = diagnose_lane(Perspective, vec![late, head.clone()], Counts::default());
+    let lane = diagnose_lane(Perspective, vec![late, head.clone()], LaneCounts::default());
     assert_eq!(lane.subject.unwrap().0, head);
 }
 
@@ -157,8 +157,8 @@ fn other_blockers_are_a_lower_bound_for_uncounted_followers() {
 
 #[test]
 fn a_lane_that_could_not_be_searched_has_an_unknown_status() {
-    let lane = diagnose_lane(Outbox, Vec::new(), Counts::default());
-    assert_eq!(lane.standing, Standing::Unknown);
+    let lane = diagnose_lane(Outbox, Vec::new(), LaneCounts::default());
+    assert_eq!(lane.status, LaneStatus::Unknown);
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
     });
 
     for grouped_rows_block in [true, false] {
-        let circumstances = Circumstances {
+        let circumstances = ServiceCircumstances {
             grouped_rows_block,
             ..circumstances()
         };
@@ -177,7 +177,7 @@ fn a_row_that_waits_to_be_grouped_only_blocks_in_some_eras() {
         let facts = lane_facts(Outbox, vec![head.clone(), row(Outbox, 5)], waiting(1));
         let lane = diagnose(facts, &circumstances, None);
         assert_eq!(
-            lane.standing == Standing::Blocked,
+            lane.status == LaneStatus::Blocked,
             grouped_rows_block,
             "{}",
             lane.verdict
@@ -213,8 +213,8 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         waiting(4),
     );
     assert_eq!(
-        (lane.standing, lane.followers()),
-        (Standing::Blocked, (2, true))
+        (lane.status, lane.followers()),
+        (LaneStatus::Blocked, (2, true))
     );
     assert_eq!(
         lane.subject.as_ref().unwrap().1.name(),

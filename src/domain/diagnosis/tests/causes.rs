@@ -73,16 +73,16 @@ fn a_row_without_its_state_partition_or_event_is_never_claimable() {
 #[test]
 fn a_locked_or_rewinding_cursor_holds_up_its_items() {
     assert_cause(Perspective, "cursor-locked", |f| {
-        f.cursor = Some(Cursor {
+        f.cursor = Some(ProjectionCursorState {
             lock_instance_id: Some(OWN),
             lock_expiry: Some(ahead(1)),
-            ..Cursor::default()
+            ..ProjectionCursorState::default()
         });
     });
     assert_cause(Perspective, "cursor-rewinding", |f| {
-        f.cursor = Some(Cursor {
+        f.cursor = Some(ProjectionCursorState {
             rewinding: true,
-            ..Cursor::default()
+            ..ProjectionCursorState::default()
         });
     });
 }
@@ -121,7 +121,7 @@ fn an_unstamped_event_gets_a_grace_period() {
 
 #[test]
 fn no_live_instance_is_a_cause_of_its_own() {
-    let nobody = Circumstances {
+    let nobody = ServiceCircumstances {
         instances: vec![instance(GONE, false)],
         ..circumstances()
     };

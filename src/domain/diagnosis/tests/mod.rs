@@ -46,12 +46,12 @@ fn instance(id: Uuid, live: bool) -> InstanceFacts {
 }
 
 /// One instance that is alive, one that is not.
-fn circumstances() -> Circumstances {
-    Circumstances {
+fn circumstances() -> ServiceCircumstances {
+    ServiceCircumstances {
         now: Some(now()),
         instances: vec![instance(OWN, true), instance(GONE, false)],
         perspective_partitions: true,
-        ..Circumstances::default()
+        ..ServiceCircumstances::default()
     }
 }
 
@@ -106,15 +106,15 @@ fn with(mut facts: RowFacts, change: impl FnOnce(&mut RowFacts)) -> RowFacts {
     facts
 }
 
-fn owned_by(id: Uuid, lease: Option<Instant>) -> Option<Owner> {
-    Some(Owner {
+fn owned_by(id: Uuid, lease: Option<Instant>) -> Option<StreamOwner> {
+    Some(StreamOwner {
         instance_id: id,
         lease_expiry: lease,
         connected: false,
     })
 }
 
-fn cause_name(facts: &RowFacts, circumstances: &Circumstances) -> &'static str {
+fn cause_name(facts: &RowFacts, circumstances: &ServiceCircumstances) -> &'static str {
     cause(facts, circumstances).name()
 }
 
@@ -122,43 +122,43 @@ fn scheduled(table: WorkTable, minutes: u64, at: Instant) -> RowFacts {
     with(row(table, minutes), |f| f.row.scheduled_for = Some(at))
 }
 
-fn blockers(blockers: i64) -> Counts {
-    Counts {
+fn blockers(blockers: i64) -> LaneCounts {
+    LaneCounts {
         blockers,
-        ..Counts::default()
+        ..LaneCounts::default()
     }
 }
 
-fn waiting(rows: i64) -> Counts {
-    Counts {
+fn waiting(rows: i64) -> LaneCounts {
+    LaneCounts {
         waiting: Some(rows),
-        ..Counts::default()
+        ..LaneCounts::default()
     }
 }
 
-fn lane_facts(table: WorkTable, rows: Vec<RowFacts>, counts: Counts) -> LaneFacts {
+fn lane_facts(table: WorkTable, rows: Vec<RowFacts>, counts: LaneCounts) -> LaneFacts {
     let perspective = rows
         .first()
         .and_then(|facts| facts.row.perspective_name.clone());
     LaneFacts {
-        lane: Lane { table, perspective },
+        lane: StreamLane { table, perspective },
         rows,
         counts,
-        asked: None,
+        requested_id: None,
     }
 }
 
-fn diagnose_lane(table: WorkTable, rows: Vec<RowFacts>, counts: Counts) -> Diagnosed {
+fn diagnose_lane(table: WorkTable, rows: Vec<RowFacts>, counts: LaneCounts) -> LaneDiagnosis {
     diagnose(lane_facts(table, rows, counts), &circumstances(), None)
 }
 
-fn remedy<'a>(lane: &'a Diagnosed, name: &str) -> &'a Remedy {
+fn remedy<'a>(lane: &'a LaneDiagnosis, name: &str) -> &'a LaneRemedy {
     lane.remedies
         .iter()
         .find(|remedy| remedy.name == name)
         .unwrap()
 }
 
-fn remedy_names(lane: &Diagnosed) -> Vec<&'static str> {
+fn remedy_names(lane: &LaneDiagnosis) -> Vec<&'static str> {
     lane.remedies.iter().map(|remedy| remedy.name).collect()
 }

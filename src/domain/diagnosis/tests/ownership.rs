@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
     let facts = with(row(Inbox, 5), |f| f.row.stream_id = None);
-    let mut circumstances = Circumstances {
+    let mut circumstances = ServiceCircumstances {
         split_inbox: true,
         ..circumstances()
     };
@@ -60,9 +60,9 @@ fn stopped_instance(id: Uuid, at: Instant) -> InstanceFacts {
 
 /// Diagnoses a projection lane of three rows whose stream belongs to [`GONE`].
 fn lane_owned_by_gone(
-    circumstances: &Circumstances,
+    circumstances: &ServiceCircumstances,
     change: impl FnOnce(&mut RowFacts),
-) -> Diagnosed {
+) -> LaneDiagnosis {
     let facts = with(row(Perspective, 5), |f| f.owner = owned_by(GONE, None));
     let facts = lane_facts(Perspective, vec![with(facts, change)], waiting(3));
     diagnose(facts, circumstances, None)
@@ -76,7 +76,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
             ..stopped_instance(GONE, heartbeat)
         };
 
-        Circumstances {
+        ServiceCircumstances {
             instances: vec![instance(OWN, true), gone],
             ..circumstances()
         }
@@ -143,7 +143,7 @@ fn a_new_instance_gets_time_to_remove_the_stopped_ones() {
         started_at: ago(2),
         ..instance(OWN, true)
     };
-    let circumstances = Circumstances {
+    let circumstances = ServiceCircumstances {
         instances: vec![young, stopped_instance(GONE, ago(600))],
         ..circumstances()
     };
@@ -154,7 +154,7 @@ fn a_new_instance_gets_time_to_remove_the_stopped_ones() {
 
 #[test]
 fn without_live_instances_the_advice_is_to_start_the_service() {
-    let nobody = Circumstances {
+    let nobody = ServiceCircumstances {
         instances: vec![stopped_instance(GONE, ago(600))],
         ..circumstances()
     };
@@ -182,7 +182,7 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
     }
 
     assert_eq!(nobody.instances_needing_no_operator(), [GONE]);
-    assert!(nobody.stopped().is_empty());
+    assert!(nobody.stopped_instance_notes().is_empty());
 
     let suspect = lane_owned_by_gone(&nobody, |f| {
         leased(f);
@@ -219,7 +219,7 @@ fn the_partition_map_overrides_other_ownership() {
     );
     assert_eq!(cause_with(None, None), ("partition-without-owner", true));
 
-    let owned = |instance_id, overdue| Partitions {
+    let owned = |instance_id, overdue| OwnedPartitions {
         instance_id,
         count: 3,
         first: 7,
@@ -227,11 +227,11 @@ fn the_partition_map_overrides_other_ownership() {
     };
 
     let hindrances = |partitions| {
-        Circumstances {
+        ServiceCircumstances {
             partitions,
             ..circumstances()
         }
-        .hindrances(None)
+        .service_problems(None)
     };
     assert!(hindrances(vec![owned(Some(OWN), 0)]).is_empty());
     assert!(

@@ -14,11 +14,11 @@ fn remedies_are_complete_commands() {
     let facts = lane_facts(
         Outbox,
         vec![head],
-        Counts {
+        LaneCounts {
             blockers: 1,
             followers: Some(0),
             freed: Some(0),
-            ..Counts::default()
+            ..LaneCounts::default()
         },
     );
     let lane = diagnose(facts, &circumstances(), None);
@@ -98,7 +98,7 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
 fn a_row_that_can_never_finish_can_only_be_promoted_or_parked() {
     let facts = with(row(Perspective, 5), |f| f.event = EventState::Missing);
     let lane = diagnose_lane(Perspective, vec![facts], waiting(1));
-    assert_eq!(lane.standing, Standing::Stalled);
+    assert_eq!(lane.status, LaneStatus::Stalled);
 
     let with_command: Vec<_> = lane
         .remedies
@@ -123,7 +123,7 @@ fn a_finished_row_gets_no_command() {
 #[test]
 fn a_lane_that_moves_needs_no_remedy() {
     let lane = diagnose_lane(Outbox, vec![row(Outbox, 0)], waiting(1));
-    assert_eq!(lane.standing, Standing::Moving);
+    assert_eq!(lane.status, LaneStatus::Moving);
     assert!(lane.remedies.is_empty());
     assert_eq!(lane.verdict.split(':').next(), Some("outbox is not stuck"));
 }
@@ -138,14 +138,14 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
         let facts = lane_facts(
             Outbox,
             vec![head.clone()],
-            Counts {
+            LaneCounts {
                 blockers: 1,
                 followers: Some(9),
                 freed: Some(9),
-                ..Counts::default()
+                ..LaneCounts::default()
             },
         );
-        let circumstances = Circumstances {
+        let circumstances = ServiceCircumstances {
             promotion,
             ..circumstances()
         };
@@ -159,7 +159,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
             wait.effect,
         )
     };
-    let (noted, claimable, effect) = advice_for(Promotion::Ready);
+    let (noted, claimable, effect) = advice_for(PromotionSupport::Ready);
     assert_eq!((noted, claimable), (true, Some(9)));
     assert_eq!(
         effect,
@@ -167,7 +167,7 @@ fn dead_lettering_is_only_predicted_if_the_service_keeps_dead_letters() {
          messages behind it can run"
     );
 
-    let (noted, claimable, effect) = advice_for(Promotion::Impossible);
+    let (noted, claimable, effect) = advice_for(PromotionSupport::Impossible);
     assert_eq!((noted, claimable), (false, Some(10)));
     assert!(effect.starts_with("it runs in 4m"), "{effect}");
 }
@@ -180,7 +180,7 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
             f.row.status = MessageStatus::FAILED;
         });
         let mut lane = diagnose_lane(Outbox, vec![head], blockers(1));
-        lane.advise(verdict);
+        lane.rank_remedies(verdict);
         lane.remedies[0].name
     };
 
@@ -204,8 +204,8 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
 fn no_retry_is_promised_after_the_last_attempt() {
     let spent = with(row(Outbox, 8), |f| f.row.attempts = 11);
     let facts = lane_facts(Outbox, vec![spent], blockers(1));
-    let circumstances = Circumstances {
-        promotion: Promotion::Ready,
+    let circumstances = ServiceCircumstances {
+        promotion: PromotionSupport::Ready,
         ..circumstances()
     };
     let lane = diagnose(facts, &circumstances, None);

@@ -12,15 +12,15 @@ fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
     };
 
     let locked = with(row(Perspective, 5), |f| {
-        f.cursor = Some(Cursor {
+        f.cursor = Some(ProjectionCursorState {
             lock_instance_id: Some(OTHER),
             lock_expiry: Some(Instant::Infinity),
-            ..Cursor::default()
+            ..ProjectionCursorState::default()
         });
     });
 
     for (facts, stalls) in [(leased(OWN), false), (leased(GONE), true), (locked, false)] {
-        let lane = diagnose_lane(Perspective, vec![facts], Counts::default());
+        let lane = diagnose_lane(Perspective, vec![facts], LaneCounts::default());
         let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
         let texts: Vec<String> = effects.chain(lane.why).chain([lane.verdict]).collect();
         let text = texts.join("; ");
@@ -36,14 +36,14 @@ fn a_lease_or_lock_without_an_expiry_is_said_to_never_expire() {
 
 #[test]
 fn a_locked_cursor_names_its_holder_and_reason() {
-    let why = |cursor: Cursor| {
+    let why = |cursor: ProjectionCursorState| {
         let facts = with(row(Perspective, 5), |f| f.cursor = Some(cursor));
-        diagnose_lane(Perspective, vec![facts], Counts::default())
+        diagnose_lane(Perspective, vec![facts], LaneCounts::default())
             .why
             .unwrap()
     };
 
-    let held = Cursor {
+    let held = ProjectionCursorState {
         lock_instance_id: Some(OTHER),
         lock_expiry: Some(ahead(1)),
         lock_reason: Some("rewind".to_owned()),
@@ -55,10 +55,10 @@ fn a_locked_cursor_names_its_holder_and_reason() {
         format!("{OTHER} holds its lock for rewind; a rewind was requested")
     );
 
-    let rewinding = Cursor {
+    let rewinding = ProjectionCursorState {
         rewinding: true,
         rewind_flagged_at: Some(ago(5)),
-        ..Cursor::default()
+        ..ProjectionCursorState::default()
     };
     assert_eq!(why(rewinding), "a rewind was requested 5m ago");
 }
@@ -70,9 +70,9 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
             f.row.scheduled_for = Some(Instant::Infinity);
             f.row.at_most_once = Some("s".to_owned());
             f.row.status = MessageStatus::FAILED;
-            f.occurrence = Some(Occurrence {
+            f.occurrence = Some(ScheduleOccurrence {
                 next_fire_at: Some(next),
-                ..Occurrence::default()
+                ..ScheduleOccurrence::default()
             });
         });
 
@@ -112,17 +112,17 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     let requested = row(Outbox, 5);
     let id = requested.row.message_id;
 
-    let counts = Counts {
+    let counts = LaneCounts {
         followers: Some(1),
         ..blockers(1)
     };
     let answer_for = |requested_id| {
         let facts = LaneFacts {
-            asked: Some(requested_id),
+            requested_id: Some(requested_id),
             ..lane_facts(Outbox, vec![head.clone(), requested.clone()], counts)
         };
 
-        diagnose(facts, &circumstances(), None).asked
+        diagnose(facts, &circumstances(), None).requested_row_state
     };
     assert_eq!(
         answer_for(id),

@@ -10,22 +10,22 @@ use crate::domain::failure_reason::FailureReason;
 
 const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
-fn case(error: &str, attempts: i32) -> Case<'_> {
-    Case {
+fn case(error: &str, attempts: i32) -> FailureCase<'_> {
+    FailureCase {
         attempts: Some(attempts),
-        ..Case::of(Some(error), NOW)
+        ..FailureCase::from_error(Some(error), NOW)
     }
 }
 
-fn reason(number: i32, error: &'static str, attempts: i32) -> Case<'static> {
-    Case {
+fn reason(number: i32, error: &'static str, attempts: i32) -> FailureCase<'static> {
+    FailureCase {
         reason: Some(FailureReason::from_i32(number)),
         ..case(error, attempts)
     }
 }
 
 #[track_caller]
-fn assert_decision(case: &Case<'_>, verdict: Verdict, rule: &str) {
+fn assert_decision(case: &FailureCase<'_>, verdict: Verdict, rule: &str) {
     let judgement = Judge::default().judge(case).unwrap();
     assert_eq!(
         (judgement.verdict, judgement.rule.as_str()),
@@ -71,7 +71,7 @@ fn a_status_is_classified_by_its_code_attempts_and_deadline() {
         (504, 2, None, Verdict::Retry, "transient"),
     ] {
         let text = status(code);
-        let case = Case {
+        let case = FailureCase {
             deadline,
             ..case(&text, attempts)
         };
@@ -82,7 +82,7 @@ fn a_status_is_classified_by_its_code_attempts_and_deadline() {
 #[test]
 fn the_verdict_after_the_deadline_depends_on_the_type() {
     let judge = Judge {
-        overrides: vec![Override {
+        overrides: vec![LimitsOverride {
             message_type: "Payments.*".parse().unwrap(),
             attempts: Some(2),
             same_error: None,
@@ -97,7 +97,7 @@ fn the_verdict_after_the_deadline_depends_on_the_type() {
         ("Payments.Capture", Some(NOW), Verdict::Compensate),
         ("Orders.Place", Some(NOW), Verdict::Quarantine),
     ] {
-        let case = Case {
+        let case = FailureCase {
             message_type: Some(message_type),
             deadline,
             ..case(&text, 1)
@@ -266,8 +266,8 @@ fn an_at_most_once_message_is_never_retried() {
         (422, Verdict::Compensate),
     ] {
         let text = status(code);
-        let once = Case {
-            once: true,
+        let once = FailureCase {
+            at_most_once: true,
             ..case(&text, 1)
         };
         assert_eq!(judge.judge(&once).unwrap().verdict, verdict, "{code}");
@@ -277,7 +277,7 @@ fn an_at_most_once_message_is_never_retried() {
 #[test]
 fn a_status_outranks_the_exception_and_the_reason() {
     let text = status(422);
-    let case = Case {
+    let case = FailureCase {
         reason: Some(FailureReason::TRANSPORT_EXCEPTION),
         ..case(&text, 1)
     };
@@ -289,19 +289,39 @@ fn a_breaker_decides_only_on_known_state() {
     let text = status(503);
     let at = |seconds| Some(NOW.saturating_add(std::time::Duration::from_secs(seconds)));
     for (breaker, deadline, verdict, rule) in [
-        (Breaker::Closed, at(60), Verdict::Retry, "transient"),
-        (Breaker::HalfOpen, at(60), Verdict::Probe, "breaker-open"),
-        (Breaker::Open(None), at(60), Verdict::Retry, "transient"),
-        (Breaker::Open(at(30)), at(60), Verdict::Retry, "transient"),
+        (CircuitBreaker::Closed, at(60), Verdict::Retry, "transient"),
         (
-            Breaker::Open(at(60)),
+            CircuitBreaker::HalfOpen,
+            at(60),
+            Verdict::Probe,
+            "breaker-open",
+        ),
+        (
+            CircuitBreaker::Open(None),
+            at(60),
+            Verdict::Retry,
+            "transient",
+        ),
+        (
+            CircuitBreaker::Open(at(30)),
+            at(60),
+            Verdict::Retry,
+            "transient",
+        ),
+        (
+            CircuitBreaker::Open(at(60)),
             at(60),
             Verdict::Quarantine,
             "breaker-open",
         ),
-        (Breaker::Open(at(90)), None, Verdict::Retry, "transient"),
+        (
+            CircuitBreaker::Open(at(90)),
+            None,
+            Verdict::Retry,
+            "transient",
+        ),
     ] {
-        let case = Case {
+        let case = FailureCase {
             breaker: Some(breaker),
             deadline,
             ..case(&text, 1)
@@ -313,16 +333,16 @@ fn a_breaker_decides_only_on_known_state() {
 #[test]
 fn a_message_that_has_not_failed_is_not_judged() {
     let judge = Judge::default();
-    let quiet = |attempts| Case {
+    let quiet = |attempts| FailureCase {
         attempts: Some(attempts),
-        ..Case::of(None, NOW)
+        ..FailureCase::from_error(None, NOW)
     };
     assert_eq!(judge.judge(&quiet(7)), None);
-    assert!(judge.tried(&quiet(7)).is_empty());
+    assert!(judge.tried_rules(&quiet(7)).is_empty());
 
     assert_decision(&quiet(8), Verdict::Probe, "no-outcome");
     assert_eq!(
-        judge.judge(&Case {
+        judge.judge(&FailureCase {
             reason: Some(FailureReason::UNKNOWN),
             ..quiet(1)
         }),
@@ -330,8 +350,8 @@ fn a_message_that_has_not_failed_is_not_judged() {
         "99 is the column's default"
     );
 
-    let dead = Case {
-        dead: true,
+    let dead = FailureCase {
+        is_dead_lettered: true,
         ..quiet(0)
     };
     assert_decision(&dead, Verdict::Page, "unknown");
@@ -343,32 +363,41 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
     let text = status(400);
     let fresh = case(&text, 1);
     assert_eq!(
-        (judge.turns_at(&fresh), judge.repeats(&fresh)),
+        (
+            judge.repeats_to_change_verdict(&fresh),
+            judge.repeats(&fresh)
+        ),
         (Some(4), false)
     );
 
-    let again = Case { before: 4, ..fresh };
+    let again = FailureCase {
+        earlier_attempts: 4,
+        ..fresh
+    };
     assert_eq!(judge.judge(&again).unwrap().verdict, Verdict::Quarantine);
     assert_eq!(
-        (judge.turns_at(&again), judge.repeats(&again)),
+        (
+            judge.repeats_to_change_verdict(&again),
+            judge.repeats(&again)
+        ),
         (None, true)
     );
 
     let transient = status(503);
     assert_eq!(
-        judge.turns_at(&case(&transient, 1)),
+        judge.repeats_to_change_verdict(&case(&transient, 1)),
         None,
         "a transient error never becomes poison"
     );
     assert_eq!(
-        judge.turns_at(&reason(0, "", 1)),
+        judge.repeats_to_change_verdict(&reason(0, "", 1)),
         None,
         "errors without a text are not counted as repeats"
     );
 }
 
-fn rule(verdict: Verdict) -> Rule {
-    Rule {
+fn rule(verdict: Verdict) -> ConfiguredRule {
+    ConfiguredRule {
         name: "own".to_owned(),
         verdict,
         message_types: Vec::new(),
@@ -382,7 +411,7 @@ fn rule(verdict: Verdict) -> Rule {
 }
 
 fn judge_with_rule_for_404(verdict: Verdict) -> Judge {
-    let rule = Rule {
+    let rule = ConfiguredRule {
         statuses: parse_all(&["404"]),
         ..rule(verdict)
     };
@@ -398,13 +427,13 @@ fn parse_all<T: FromStr<Err: fmt::Debug>>(texts: &[&str]) -> Vec<T> {
 
 /// Whether a configured rule with these conditions decides on a throttled `Payments.Capture` that
 /// failed with status 503.
-fn rule_decides(set_conditions: impl FnOnce(&mut Rule)) -> bool {
+fn rule_decides(set_conditions: impl FnOnce(&mut ConfiguredRule)) -> bool {
     let mut rule = rule(Verdict::Page);
     set_conditions(&mut rule);
     assert!(!rule.is_empty());
 
     let text = status(503);
-    let case = Case {
+    let case = FailureCase {
         message_type: Some("Payments.Capture"),
         reason: Some(FailureReason::THROTTLED),
         ..case(&text, 1)
@@ -462,7 +491,7 @@ fn a_configured_retry_ends_at_the_deadline() {
     let judge = judge_with_rule_for_404(Verdict::Retry);
 
     let text = status(404);
-    let late = Case {
+    let late = FailureCase {
         deadline: Some(NOW),
         ..case(&text, 1)
     };
@@ -474,7 +503,7 @@ fn rules_are_listed_up_to_the_deciding_one() {
     let judge = judge_with_rule_for_404(Verdict::Page);
 
     let text = status(503);
-    let tried = judge.tried(&case(&text, 1));
+    let tried = judge.tried_rules(&case(&text, 1));
     let names: Vec<&str> = tried.iter().map(|tried| tried.rule.as_str()).collect();
     assert_eq!(names.first(), Some(&"own"));
     assert_eq!(names.last(), Some(&"transient"));
@@ -531,7 +560,11 @@ fn a_number_is_a_status_only_where_it_is_called_one() {
             Some(500),
         ),
     ] {
-        assert_eq!(Case::of(Some(text), NOW).status, expected, "{text}");
+        assert_eq!(
+            FailureCase::from_error(Some(text), NOW).status,
+            expected,
+            "{text}"
+        );
     }
 }
 
@@ -557,17 +590,17 @@ proptest! {
         attempts: i32,
         before in 0_i64..100,
     ) {
-        let case = Case {
+        let case = FailureCase {
             reason: Some(FailureReason::from_i32(number)),
-            before,
-            dead: true,
+            earlier_attempts: before,
+            is_dead_lettered: true,
             ..case(&text, attempts)
         };
         let judge = Judge::default();
         prop_assert!(judge.judge(&case).is_some());
 
         // The verdict changes at exactly the predicted count.
-        if let Some(more) = judge.turns_at(&case) {
+        if let Some(more) = judge.repeats_to_change_verdict(&case) {
             prop_assert_ne!(judge.judge(&case.with_more_repeats(more)), judge.judge(&case));
             prop_assert_eq!(
                 judge.judge(&case.with_more_repeats(more - 1)).map(|judgement| judgement.rule),
@@ -584,9 +617,9 @@ fn a_denied_message_needs_a_person_even_if_its_error_looks_transient() {
         FailureReason::RECEPTOR_QUARANTINED,
     ] {
         let error = Some("System.TimeoutException: timed out");
-        let case = Case {
+        let case = FailureCase {
             reason: Some(reason),
-            ..Case::of(error, Instant::NegInfinity)
+            ..FailureCase::from_error(error, Instant::NegInfinity)
         };
         assert_eq!(
             first_built_in(&case),
@@ -598,7 +631,7 @@ fn a_denied_message_needs_a_person_even_if_its_error_looks_transient() {
 
 #[test]
 fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
-    let case = Case::of(
+    let case = FailureCase::from_error(
         Some("EventBodyMissing: event 0190a000"),
         Instant::NegInfinity,
     );
@@ -607,17 +640,17 @@ fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
         (Verdict::Quarantine, "event-body-missing".to_owned())
     );
 
-    let case = Case {
+    let case = FailureCase {
         reason: Some(FailureReason::from_i32(30)),
-        ..Case::of(Some("boom"), Instant::NegInfinity)
+        ..FailureCase::from_error(Some("boom"), Instant::NegInfinity)
     };
     assert_eq!(first_built_in(&case).1, "unknown");
 }
 
-fn first_built_in(case: &Case<'_>) -> (Verdict, String) {
+fn first_built_in(case: &FailureCase<'_>) -> (Verdict, String) {
     let judgement = rules::RULES
         .iter()
-        .find_map(|rule| rule.tried(case, Limits::default()).judgement)
+        .find_map(|rule| rule.try_on(case, JudgementLimits::default()).judgement)
         .unwrap();
     (judgement.verdict, judgement.rule)
 }

@@ -9,41 +9,41 @@ use std::time::Duration;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use super::call::Answer;
-use super::stuck::Test;
-use super::{Definition, Saga, Standing};
+use super::call::ProbeAnswer;
+use super::stuck::StuckTest;
+use super::{Saga, SagaDefinition, SagaStatus};
 use crate::base::instant::Instant;
-use crate::domain::change::Action;
+use crate::domain::change::ChangeAction;
 use crate::domain::invariant::RepairPolicy;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum Repair {
+pub enum SagaRepair {
     Compensate,
     /// Finishes a saga whose effects all exist already.
     Complete,
 }
 
-impl Repair {
+impl SagaRepair {
     pub fn name(self) -> &'static str {
         self.into()
     }
 
-    pub const fn action(self) -> Action {
+    pub const fn action(self) -> ChangeAction {
         match self {
-            Self::Compensate => Action::Compensate,
-            Self::Complete => Action::Complete,
+            Self::Compensate => ChangeAction::Compensate,
+            Self::Complete => ChangeAction::Complete,
         }
     }
 
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         [Self::Compensate, Self::Complete]
             .into_iter()
             .find(|repair| repair.name() == name)
     }
 }
 
-impl fmt::Display for Repair {
+impl fmt::Display for SagaRepair {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
@@ -51,7 +51,7 @@ impl fmt::Display for Repair {
 
 /// Identifies a repair, so that it is made only once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Key {
+pub struct RepairKey {
     /// The service's schema.
     pub service: String,
     /// The kind of saga.
@@ -59,10 +59,10 @@ pub struct Key {
     pub saga_id: String,
     /// The invariant that the repair restores.
     pub invariant: String,
-    pub repair: Repair,
+    pub repair: SagaRepair,
 }
 
-impl Key {
+impl RepairKey {
     /// The idempotency key, which is the same for every operator and every try.
     pub fn id(&self) -> Uuid {
         let parts = [
@@ -88,7 +88,7 @@ impl Key {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum State {
+pub enum RepairState {
     /// The repair is recorded, and its call may not have run yet.
     Started,
     /// The effect went through; no probe has confirmed it.
@@ -105,7 +105,7 @@ pub enum State {
     Failed,
 }
 
-impl State {
+impl RepairState {
     pub const ALL: [Self; 7] = [
         Self::Started,
         Self::Made,
@@ -135,11 +135,11 @@ pub struct RecordedRepair {
     pub key: Uuid,
     pub saga_id: String,
     pub invariant: String,
-    pub repair: Repair,
-    pub state: State,
+    pub repair: SagaRepair,
+    pub state: RepairState,
     /// Whether part of the effect may already exist, from a command that started or from an earlier
     /// try.
-    pub outside: bool,
+    pub may_have_effect: bool,
     /// The probes that gave the expected answer.
     pub undone: Vec<String>,
     /// What remains to be done, or is unconfirmed.
@@ -158,7 +158,7 @@ pub struct RecordedRepair {
 
 /// How to continue a repair that was started earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum NextRepairStep {
     /// It had no effect, so it can be tried again.
     Make,
     /// Its effect may be there: only the participants can tell.
@@ -173,27 +173,29 @@ impl RecordedRepair {
     ///
     /// A statement commits together with the state `Made`, and a command only starts after
     /// `outside` is recorded.
-    pub const fn is_cut_off(&self) -> bool {
-        matches!(self.state, State::Started) && !self.outside
+    pub const fn was_interrupted_before_any_effect(&self) -> bool {
+        matches!(self.state, RepairState::Started) && !self.may_have_effect
     }
 
     /// The state after a try that did nothing. The effects of earlier tries may still exist.
-    pub const fn left(&self) -> State {
+    pub const fn state_after_idle_try(&self) -> RepairState {
         match (self.next(), self.state) {
-            (Next::Make, _) => State::Refused,
-            (_, State::Started) => State::Unknown,
+            (NextRepairStep::Make, _) => RepairState::Refused,
+            (_, RepairState::Started) => RepairState::Unknown,
             (_, state) => state,
         }
     }
 
     /// The next step, once the process that started the repair is gone.
-    pub const fn next(&self) -> Next {
+    pub const fn next(&self) -> NextRepairStep {
         match self.state {
-            State::Started if self.is_cut_off() => Next::Make,
-            State::Started | State::Made | State::Unknown => Next::Ask,
-            State::Refused => Next::Make,
-            State::Done => Next::Nothing,
-            State::CompensationFailed | State::Failed => Next::Human,
+            RepairState::Started if self.was_interrupted_before_any_effect() => {
+                NextRepairStep::Make
+            }
+            RepairState::Started | RepairState::Made | RepairState::Unknown => NextRepairStep::Ask,
+            RepairState::Refused => NextRepairStep::Make,
+            RepairState::Done => NextRepairStep::Nothing,
+            RepairState::CompensationFailed | RepairState::Failed => NextRepairStep::Human,
         }
     }
 }
@@ -201,13 +203,13 @@ impl RecordedRepair {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParticipantAnswer {
     pub probe: String,
-    pub answer: Answer,
+    pub answer: ProbeAnswer,
 }
 
 /// The proposed action for a saga.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Proposal {
-    Make(Repair),
+pub enum RepairProposal {
+    Make(SagaRepair),
     /// Do nothing yet, for this reason.
     Wait(String),
     /// The compensation ended long ago without undoing everything.
@@ -219,7 +221,7 @@ pub enum Proposal {
 /// The reason for not compensating a saga that ended without leaving an effect.
 pub const NOTHING_LEFT: &str = "it has ended, and the probes found nothing left to undo";
 
-impl Definition {
+impl SagaDefinition {
     /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they
     /// cannot collide.
     pub fn own_invariant(&self, name: &str) -> String {
@@ -229,8 +231,8 @@ impl Definition {
     /// Whether there is too little data to tell if a saga is past its deadline.
     pub fn is_overdue_unknown(&self, saga: &Saga, now: Instant) -> bool {
         match self.judge(saga, now) {
-            Some(judgement) => judgement.unknown.contains(&Test::Age),
-            None => self.standing(saga) == Standing::Unknown,
+            Some(judgement) => judgement.unknown.contains(&StuckTest::Age),
+            None => self.status(saga) == SagaStatus::Unknown,
         }
     }
 
@@ -241,7 +243,7 @@ impl Definition {
         let age = judgement
             .reasons
             .into_iter()
-            .find(|reason| reason.test == Test::Age)?;
+            .find(|reason| reason.test == StuckTest::Age)?;
         age.since
             .filter(|since| since.saturating_add(self.settle) < now)
     }
@@ -251,15 +253,15 @@ impl Definition {
     pub fn propose(
         &self,
         policy: RepairPolicy,
-        standing: Standing,
+        standing: SagaStatus,
         overdue: bool,
         answers: &[ParticipantAnswer],
-    ) -> Proposal {
+    ) -> RepairProposal {
         match standing {
-            Standing::CompensationFailed => {
+            SagaStatus::CompensationFailed => {
                 return human("its compensation failed and must be finished manually");
             }
-            Standing::Unknown => return human("can't tell whether it has ended"),
+            SagaStatus::Unknown => return human("can't tell whether it has ended"),
             _ if answers.is_empty() => {
                 return human("it has no probes, so nothing can be verified");
             }
@@ -272,74 +274,82 @@ impl Definition {
         });
 
         // A second compensation while the saga's own is running could undo things twice.
-        if standing == Standing::Compensating {
+        if standing == SagaStatus::Compensating {
             if let Some(why) = wait_for_answer {
-                return Proposal::Wait(why);
+                return RepairProposal::Wait(why);
             }
             if !overdue {
-                return Proposal::Wait("the service is compensating it".to_owned());
+                return RepairProposal::Wait("the service is compensating it".to_owned());
             }
             if !is_nothing_left(answers) {
-                return Proposal::NotUndone;
+                return RepairProposal::NotUndone;
             }
         }
 
         match (policy, wait_for_answer) {
             (RepairPolicy::Human, _) => human("the policy requires a manual decision"),
-            (_, Some(why)) => Proposal::Wait(why),
+            (_, Some(why)) => RepairProposal::Wait(why),
             (RepairPolicy::Compensate, None) => self.propose_compensation(standing, answers),
             (RepairPolicy::ProbeAndComplete, None) => self.propose_completion(standing, answers),
         }
     }
 
-    fn propose_compensation(&self, standing: Standing, answers: &[ParticipantAnswer]) -> Proposal {
+    fn propose_compensation(
+        &self,
+        standing: SagaStatus,
+        answers: &[ParticipantAnswer],
+    ) -> RepairProposal {
         if standing.terminal() == Some(true) && is_nothing_left(answers) {
             human(NOTHING_LEFT)
         } else if self.compensate.is_some() {
-            Proposal::Make(Repair::Compensate)
+            RepairProposal::Make(SagaRepair::Compensate)
         } else {
             human("no compensation is configured for it")
         }
     }
 
     /// Falls back to a compensation if an effect is missing.
-    fn propose_completion(&self, standing: Standing, answers: &[ParticipantAnswer]) -> Proposal {
+    fn propose_completion(
+        &self,
+        standing: SagaStatus,
+        answers: &[ParticipantAnswer],
+    ) -> RepairProposal {
         if standing.terminal() == Some(true) {
             return human("it has already ended and can't be completed");
         }
 
         match unproved(answers) {
-            None if self.complete.is_some() => Proposal::Make(Repair::Complete),
+            None if self.complete.is_some() => RepairProposal::Make(SagaRepair::Complete),
             None => human("all of its steps are done, but no completion is configured for it"),
-            Some(Answer::NotDurable) => self.propose_compensation(standing, answers),
+            Some(ProbeAnswer::NotDurable) => self.propose_compensation(standing, answers),
             Some(_) => human("an effect was, or may have been, applied more than once"),
         }
     }
 }
 
-fn human(why: &str) -> Proposal {
-    Proposal::Human(why.to_owned())
+fn human(why: &str) -> RepairProposal {
+    RepairProposal::Human(why.to_owned())
 }
 
 fn is_nothing_left(answers: &[ParticipantAnswer]) -> bool {
     answers
         .iter()
-        .all(|participant| participant.answer == Answer::NotDurable)
+        .all(|participant| participant.answer == ProbeAnswer::NotDurable)
 }
 
 /// The first answer that does not prove a durable, unique effect. Missing effects come before
 /// doubtful ones.
-pub fn unproved(answers: &[ParticipantAnswer]) -> Option<&Answer> {
+pub fn unproved(answers: &[ParticipantAnswer]) -> Option<&ProbeAnswer> {
     let mut answers = answers.iter().map(|participant| &participant.answer);
     answers
         .clone()
-        .find(|answer| **answer == Answer::NotDurable)
-        .or_else(|| answers.find(|answer| **answer != Answer::Durable { unique: true }))
+        .find(|answer| **answer == ProbeAnswer::NotDurable)
+        .or_else(|| answers.find(|answer| **answer != ProbeAnswer::Durable { unique: true }))
 }
 
 /// The result of a repair's call, before any probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Effect {
+pub enum RepairEffect {
     Made,
     /// The call reported a failure, possibly after doing part of the work.
     Failed(String),
@@ -348,8 +358,8 @@ pub enum Effect {
 
 /// The verdict on a repair after its call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Result {
-    pub state: State,
+pub struct RepairResult {
+    pub state: RepairState,
     /// The probes that gave the expected answer.
     pub undone: Vec<String>,
     /// What remains to be done, or is unconfirmed.
@@ -362,15 +372,15 @@ pub struct Result {
 ///
 /// `standing` is `None` if the saga cannot be read. `late` means that the settle time has passed.
 pub fn judge(
-    repair: Repair,
-    effect: &Effect,
-    standing: Option<Standing>,
+    repair: SagaRepair,
+    effect: &RepairEffect,
+    standing: Option<SagaStatus>,
     answers: &[ParticipantAnswer],
     late: bool,
-) -> Result {
+) -> RepairResult {
     let expected = match repair {
-        Repair::Compensate => Answer::NotDurable,
-        Repair::Complete => Answer::Durable { unique: true },
+        SagaRepair::Compensate => ProbeAnswer::NotDurable,
+        SagaRepair::Complete => ProbeAnswer::Durable { unique: true },
     };
 
     let mut undone = Vec::new();
@@ -388,8 +398,8 @@ pub fn judge(
     // Whatever the participants say, the repair is not done while the saga itself still runs, or
     // has ended the other way.
     let contrary = match repair {
-        Repair::Compensate => Standing::Succeeded,
-        Repair::Complete => Standing::Failed,
+        SagaRepair::Compensate => SagaStatus::Succeeded,
+        SagaRepair::Complete => SagaStatus::Failed,
     };
     match standing {
         Some(standing) if standing.terminal() == Some(false) || standing == contrary => {
@@ -401,8 +411,8 @@ pub fn judge(
     }
 
     if remains.is_empty() && !answers.is_empty() {
-        return Result {
-            state: State::Done,
+        return RepairResult {
+            state: RepairState::Done,
             undone,
             remains,
             why: None,
@@ -410,19 +420,19 @@ pub fn judge(
     }
 
     let failed = match repair {
-        Repair::Compensate => State::CompensationFailed,
-        Repair::Complete => State::Failed,
+        SagaRepair::Compensate => RepairState::CompensationFailed,
+        SagaRepair::Complete => RepairState::Failed,
     };
     let (state, why) = match effect {
-        Effect::Failed(why) => (failed, why.clone()),
+        RepairEffect::Failed(why) => (failed, why.clone()),
         // A late repair has only failed if something is known to be wrong. A missing answer proves
         // nothing.
         _ if late && is_known_wrong => (failed, "it did not take effect in time".to_owned()),
-        Effect::Made => (State::Made, "it is not confirmed yet".to_owned()),
-        Effect::Unknown(why) => (State::Unknown, why.clone()),
+        RepairEffect::Made => (RepairState::Made, "it is not confirmed yet".to_owned()),
+        RepairEffect::Unknown(why) => (RepairState::Unknown, why.clone()),
     };
 
-    Result {
+    RepairResult {
         state,
         undone,
         remains,

@@ -1,86 +1,101 @@
 use super::*;
-use crate::domain::saga::call::{Call, Callee};
+use crate::domain::saga::call::{SagaCall, SagaCallee};
 use crate::domain::saga::checkout;
 
-fn replies(answers: &[Answer]) -> Vec<ParticipantAnswer> {
-    let reply = |(number, answer): (usize, &Answer)| ParticipantAnswer {
+fn replies(answers: &[ProbeAnswer]) -> Vec<ParticipantAnswer> {
+    let reply = |(number, answer): (usize, &ProbeAnswer)| ParticipantAnswer {
         probe: format!("p{number}"),
         answer: answer.clone(),
     };
     answers.iter().enumerate().map(reply).collect()
 }
 
-const PRESENT: Answer = Answer::Durable { unique: true };
-const GONE: Answer = Answer::NotDurable;
+const PRESENT: ProbeAnswer = ProbeAnswer::Durable { unique: true };
+const GONE: ProbeAnswer = ProbeAnswer::NotDurable;
 
-fn inconclusive() -> Answer {
-    Answer::Unknown("no answer".to_owned())
+fn inconclusive() -> ProbeAnswer {
+    ProbeAnswer::Unknown("no answer".to_owned())
 }
 
-fn with_both_repairs() -> Definition {
+fn with_both_repairs() -> SagaDefinition {
     let call = || {
-        Some(Call {
-            what: Callee::Sql(String::new()),
+        Some(SagaCall {
+            callee: SagaCallee::Sql(String::new()),
             timeout: Duration::from_secs(1),
         })
     };
 
-    Definition {
+    SagaDefinition {
         compensate: call(),
         complete: call(),
         ..checkout()
     }
 }
 
-fn proposal(policy: RepairPolicy, standing: Standing, answers: &[Answer]) -> Proposal {
+fn proposal(policy: RepairPolicy, standing: SagaStatus, answers: &[ProbeAnswer]) -> RepairProposal {
     with_both_repairs().propose(policy, standing, true, &replies(answers))
 }
 
 #[test]
 fn a_saga_is_completed_only_where_every_effect_is_proved_durable_and_unique() {
-    let by_probes =
-        |answers: &[Answer]| proposal(RepairPolicy::ProbeAndComplete, Standing::Running, answers);
+    let by_probes = |answers: &[ProbeAnswer]| {
+        proposal(RepairPolicy::ProbeAndComplete, SagaStatus::Running, answers)
+    };
     assert_eq!(
         by_probes(&[PRESENT, PRESENT]),
-        Proposal::Make(Repair::Complete)
+        RepairProposal::Make(SagaRepair::Complete)
     );
     assert_eq!(
         by_probes(&[PRESENT, GONE]),
-        Proposal::Make(Repair::Compensate)
+        RepairProposal::Make(SagaRepair::Compensate)
     );
-    assert_eq!(by_probes(&[GONE, GONE]), Proposal::Make(Repair::Compensate));
+    assert_eq!(
+        by_probes(&[GONE, GONE]),
+        RepairProposal::Make(SagaRepair::Compensate)
+    );
 
-    for doubtful in [Answer::Durable { unique: false }, Answer::Repeated] {
+    for doubtful in [
+        ProbeAnswer::Durable { unique: false },
+        ProbeAnswer::Repeated,
+    ] {
         assert!(matches!(
             by_probes(&[PRESENT, doubtful]),
-            Proposal::Human(_)
+            RepairProposal::Human(_)
         ));
     }
 
     assert!(
-        matches!(by_probes(&[]), Proposal::Human(_)),
+        matches!(by_probes(&[]), RepairProposal::Human(_)),
         "a saga without probes needs a person"
     );
 
-    let done = proposal(RepairPolicy::ProbeAndComplete, Standing::Failed, &[PRESENT]);
-    assert!(matches!(done, Proposal::Human(_)));
+    let done = proposal(
+        RepairPolicy::ProbeAndComplete,
+        SagaStatus::Failed,
+        &[PRESENT],
+    );
+    assert!(matches!(done, RepairProposal::Human(_)));
 }
 
 #[test]
 fn an_unknown_answer_never_leads_to_a_repair() {
     for policy in RepairPolicy::ALL {
-        for standing in [Standing::Running, Standing::Compensating, Standing::Failed] {
+        for standing in [
+            SagaStatus::Running,
+            SagaStatus::Compensating,
+            SagaStatus::Failed,
+        ] {
             let answers = [PRESENT, inconclusive(), GONE];
             let proposed = proposal(policy, standing, &answers);
             assert!(
-                matches!(proposed, Proposal::Wait(_) | Proposal::Human(_)),
+                matches!(proposed, RepairProposal::Wait(_) | RepairProposal::Human(_)),
                 "{policy} {standing}"
             );
         }
 
         assert!(matches!(
-            proposal(policy, Standing::Unknown, &[GONE]),
-            Proposal::Human(_)
+            proposal(policy, SagaStatus::Unknown, &[GONE]),
+            RepairProposal::Human(_)
         ));
     }
 }
@@ -90,34 +105,42 @@ fn a_compensation_under_way_gets_no_second_one() {
     let propose = |overdue, answer| {
         with_both_repairs().propose(
             RepairPolicy::Compensate,
-            Standing::Compensating,
+            SagaStatus::Compensating,
             overdue,
             &replies(&[answer]),
         )
     };
-    assert!(matches!(propose(false, PRESENT), Proposal::Wait(_)));
-    assert_eq!(propose(true, PRESENT), Proposal::NotUndone);
+    assert!(matches!(propose(false, PRESENT), RepairProposal::Wait(_)));
+    assert_eq!(propose(true, PRESENT), RepairProposal::NotUndone);
 
     // Nothing is left that could be undone twice.
-    assert_eq!(propose(true, GONE), Proposal::Make(Repair::Compensate));
+    assert_eq!(
+        propose(true, GONE),
+        RepairProposal::Make(SagaRepair::Compensate)
+    );
 
     let failed = proposal(
         RepairPolicy::Compensate,
-        Standing::CompensationFailed,
+        SagaStatus::CompensationFailed,
         &[GONE],
     );
-    assert!(matches!(failed, Proposal::Human(_)));
+    assert!(matches!(failed, RepairProposal::Human(_)));
 }
 
 /// A repair to judge. `late` means that its settle time has passed.
 struct RepairCase {
-    repair: Repair,
+    repair: SagaRepair,
     late: bool,
 }
 
 impl RepairCase {
     #[track_caller]
-    fn state(&self, effect: Effect, standing: Standing, answers: &[Answer]) -> State {
+    fn state(
+        &self,
+        effect: RepairEffect,
+        standing: SagaStatus,
+        answers: &[ProbeAnswer],
+    ) -> RepairState {
         let result = judge(
             self.repair,
             &effect,
@@ -125,75 +148,87 @@ impl RepairCase {
             &replies(answers),
             self.late,
         );
-        assert_eq!(result.why.is_none(), result.state == State::Done);
+        assert_eq!(result.why.is_none(), result.state == RepairState::Done);
         result.state
     }
 }
 
-fn failed() -> Effect {
-    Effect::Failed("exit 1".to_owned())
+fn failed() -> RepairEffect {
+    RepairEffect::Failed("exit 1".to_owned())
 }
 
-fn unknown() -> Effect {
-    Effect::Unknown("killed".to_owned())
+fn unknown() -> RepairEffect {
+    RepairEffect::Unknown("killed".to_owned())
 }
 
 #[test]
 fn only_probes_and_the_end_of_the_saga_make_a_compensation_done() {
     let case = RepairCase {
-        repair: Repair::Compensate,
+        repair: SagaRepair::Compensate,
         late: false,
     };
-    let ended = |effect, answers: &[Answer]| case.state(effect, Standing::Failed, answers);
+    let ended = |effect, answers: &[ProbeAnswer]| case.state(effect, SagaStatus::Failed, answers);
 
-    assert_eq!(ended(Effect::Made, &[GONE, GONE]), State::Done);
-    assert_eq!(ended(unknown(), &[GONE]), State::Done);
-    assert_eq!(ended(failed(), &[GONE]), State::Done);
+    assert_eq!(ended(RepairEffect::Made, &[GONE, GONE]), RepairState::Done);
+    assert_eq!(ended(unknown(), &[GONE]), RepairState::Done);
+    assert_eq!(ended(failed(), &[GONE]), RepairState::Done);
 
-    assert_eq!(ended(Effect::Made, &[GONE, PRESENT]), State::Made);
-    assert_eq!(ended(Effect::Made, &[]), State::Made);
-    assert_eq!(ended(unknown(), &[PRESENT]), State::Unknown);
-    assert_eq!(ended(failed(), &[GONE, PRESENT]), State::CompensationFailed);
     assert_eq!(
-        case.state(Effect::Made, Standing::Running, &[GONE]),
-        State::Made
+        ended(RepairEffect::Made, &[GONE, PRESENT]),
+        RepairState::Made
+    );
+    assert_eq!(ended(RepairEffect::Made, &[]), RepairState::Made);
+    assert_eq!(ended(unknown(), &[PRESENT]), RepairState::Unknown);
+    assert_eq!(
+        ended(failed(), &[GONE, PRESENT]),
+        RepairState::CompensationFailed
+    );
+    assert_eq!(
+        case.state(RepairEffect::Made, SagaStatus::Running, &[GONE]),
+        RepairState::Made
     );
 }
 
 #[test]
 fn a_late_compensation_has_only_failed_if_something_is_known_to_be_wrong() {
     let case = RepairCase {
-        repair: Repair::Compensate,
+        repair: SagaRepair::Compensate,
         late: true,
     };
 
     assert_eq!(
-        case.state(Effect::Made, Standing::Failed, &[PRESENT]),
-        State::CompensationFailed
+        case.state(RepairEffect::Made, SagaStatus::Failed, &[PRESENT]),
+        RepairState::CompensationFailed
     );
     assert_eq!(
-        case.state(unknown(), Standing::Running, &[GONE]),
-        State::CompensationFailed
+        case.state(unknown(), SagaStatus::Running, &[GONE]),
+        RepairState::CompensationFailed
     );
 
     // Time alone proves nothing.
     assert_eq!(
-        case.state(Effect::Made, Standing::Failed, &[inconclusive()]),
-        State::Made
+        case.state(RepairEffect::Made, SagaStatus::Failed, &[inconclusive()]),
+        RepairState::Made
     );
 }
 
 #[test]
 fn only_probes_and_the_end_of_the_saga_make_a_completion_done() {
     let case = RepairCase {
-        repair: Repair::Complete,
+        repair: SagaRepair::Complete,
         late: false,
     };
     let state = |effect, standing| case.state(effect, standing, &[PRESENT]);
 
-    assert_eq!(state(Effect::Made, Standing::Succeeded), State::Done);
-    assert_eq!(state(Effect::Made, Standing::Running), State::Made);
-    assert_eq!(state(failed(), Standing::Running), State::Failed);
+    assert_eq!(
+        state(RepairEffect::Made, SagaStatus::Succeeded),
+        RepairState::Done
+    );
+    assert_eq!(
+        state(RepairEffect::Made, SagaStatus::Running),
+        RepairState::Made
+    );
+    assert_eq!(state(failed(), SagaStatus::Running), RepairState::Failed);
 }
 
 #[test]
@@ -201,12 +236,12 @@ fn a_late_repair_has_failed_if_the_saga_ended_the_opposite_way() {
     let late = |repair| RepairCase { repair, late: true };
 
     assert_eq!(
-        late(Repair::Compensate).state(Effect::Made, Standing::Succeeded, &[GONE]),
-        State::CompensationFailed
+        late(SagaRepair::Compensate).state(RepairEffect::Made, SagaStatus::Succeeded, &[GONE]),
+        RepairState::CompensationFailed
     );
     assert_eq!(
-        late(Repair::Complete).state(Effect::Made, Standing::Failed, &[PRESENT]),
-        State::Failed
+        late(SagaRepair::Complete).state(RepairEffect::Made, SagaStatus::Failed, &[PRESENT]),
+        RepairState::Failed
     );
 }
 
@@ -214,23 +249,23 @@ fn a_late_repair_has_failed_if_the_saga_ended_the_opposite_way() {
 fn an_unreadable_saga_counts_as_neither_finished_nor_running() {
     for late in [false, true] {
         let result = judge(
-            Repair::Compensate,
-            &Effect::Made,
+            SagaRepair::Compensate,
+            &RepairEffect::Made,
             None,
             &replies(&[GONE]),
             late,
         );
-        assert_eq!((result.state, result.remains.len()), (State::Made, 1));
+        assert_eq!((result.state, result.remains.len()), (RepairState::Made, 1));
     }
 }
 
 #[test]
 fn a_failed_compensation_says_what_was_undone_and_what_remains() {
-    let effect = Effect::Failed("exit 1".to_owned());
+    let effect = RepairEffect::Failed("exit 1".to_owned());
     let result = judge(
-        Repair::Compensate,
+        SagaRepair::Compensate,
         &effect,
-        Some(Standing::Running),
+        Some(SagaStatus::Running),
         &replies(&[GONE, PRESENT]),
         false,
     );
@@ -243,7 +278,7 @@ fn a_repair_key_is_stable_and_unique() {
     let key = |saga: &str, id: &str, repair| {
         let service = "orders".to_owned();
         let invariant = "paid".to_owned();
-        Key {
+        RepairKey {
             service,
             saga: saga.to_owned(),
             saga_id: id.to_owned(),
@@ -252,12 +287,12 @@ fn a_repair_key_is_stable_and_unique() {
         }
         .id()
     };
-    let compensation = key("checkout", "7", Repair::Compensate);
-    assert_eq!(compensation, key("checkout", "7", Repair::Compensate));
-    assert_ne!(compensation, key("checkout", "7", Repair::Complete));
+    let compensation = key("checkout", "7", SagaRepair::Compensate);
+    assert_eq!(compensation, key("checkout", "7", SagaRepair::Compensate));
+    assert_ne!(compensation, key("checkout", "7", SagaRepair::Complete));
     assert_ne!(
         compensation,
-        key("checkout7", "", Repair::Compensate),
+        key("checkout7", "", SagaRepair::Compensate),
         "parts do not run into each other"
     );
     assert_eq!(compensation.get_version_num(), 8);
@@ -269,9 +304,9 @@ fn a_saga_is_overdue_after_its_deadline_and_the_settle_time() {
     let with = |minutes: u64| Saga {
         state: Some("PAID".to_owned()),
         deadline: Some(now.saturating_sub(Duration::from_secs(minutes * 60))),
-        ..Saga::named("1")
+        ..Saga::from_id("1")
     };
-    let definition = Definition {
+    let definition = SagaDefinition {
         settle: Duration::from_secs(300),
         ..checkout()
     };

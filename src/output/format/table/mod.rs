@@ -7,23 +7,23 @@ use std::io::{self, Write};
 
 use super::cell::Cell;
 use super::column::Column;
-use super::kind::{Outline, Shape};
+use super::kind::{ReportOutline, ReportShape};
 use super::layout::Layout;
-use super::recorded::Recorded;
+use super::recorded::RecordedReport;
 
 /// Writes the rows in the shape of their kind. An empty list becomes a sentence.
 pub fn write(
     out: &mut dyn Write,
-    kind: &Outline,
+    kind: &ReportOutline,
     visible: &[usize],
     rows: &[Vec<Cell>],
     layout: &Layout,
 ) -> io::Result<()> {
     match kind.shape {
-        Shape::List if rows.is_empty() => writeln!(out, "{}", empty_message(kind)),
-        Shape::List => list::write_list(out, &kind.columns, visible, rows, layout),
-        Shape::Advice => list::write_advice(out, &kind.columns, visible, rows, layout),
-        Shape::Record | Shape::Report(_) => {
+        ReportShape::List if rows.is_empty() => writeln!(out, "{}", empty_message(kind)),
+        ReportShape::List => list::write_list(out, &kind.columns, visible, rows, layout),
+        ReportShape::Advice => list::write_advice(out, &kind.columns, visible, rows, layout),
+        ReportShape::Record | ReportShape::AbbreviatedRecord(_) => {
             for (index, row) in rows.iter().enumerate() {
                 if index > 0 {
                     writeln!(out)?;
@@ -38,7 +38,7 @@ pub fn write(
 }
 
 /// The message for an empty list. Kinds with several rows have plural names.
-pub(super) fn empty_message(kind: &Outline) -> String {
+pub(super) fn empty_message(kind: &ReportOutline) -> String {
     if kind.name.ends_with('s') {
         format!("No {} found.", kind.name.replace('-', " "))
     } else {
@@ -48,16 +48,16 @@ pub(super) fn empty_message(kind: &Outline) -> String {
 
 /// The columns to show for one record: all visible ones, unless the row is abbreviated.
 pub(super) fn record_columns(
-    kind: &Outline,
+    kind: &ReportOutline,
     visible: &[usize],
     row: &[Cell],
     layout: &Layout,
 ) -> Vec<usize> {
-    let Shape::Report(brief) = kind.shape else {
+    let ReportShape::AbbreviatedRecord(brief) = kind.shape else {
         return visible.to_vec();
     };
 
-    let deciding_cell = kind.position(brief.by).map(|index| &row[index]);
+    let deciding_cell = kind.position(brief.when_column).map(|index| &row[index]);
     let can_abbreviate =
         matches!(deciding_cell, Some(Cell::Text(value)) if brief.values.contains(&value.as_str()));
     if !can_abbreviate || layout.wide || layout.columns.is_some() {
@@ -67,7 +67,7 @@ pub(super) fn record_columns(
     let is_kept = |&index: &usize| {
         let column = &kind.columns[index];
         column.per_service
-            || column.key == Recorded::PROFILE.key
+            || column.key == RecordedReport::PROFILE.key
             || brief.columns.contains(&column.key)
     };
     visible.iter().copied().filter(is_kept).collect()
@@ -95,8 +95,8 @@ mod tests {
     use crate::base::instant::Instant;
     use crate::output::format::Format;
 
-    fn changes() -> Outline {
-        Outline {
+    fn changes() -> ReportOutline {
+        ReportOutline {
             name: "past-changes",
             version: 1,
             doc: "",
@@ -104,11 +104,11 @@ mod tests {
                 Column::new("id", ""),
                 Column::new("state", ""),
                 Column::new("ticket", ""),
-                Column::new("type", "").type_name().spare(),
-                Column::new("message", "").whole(),
+                Column::new("type", "").strip_namespace().low_priority(),
+                Column::new("message", "").no_truncate(),
             ],
             id: "id",
-            shape: Shape::List,
+            shape: ReportShape::List,
             summary: &[],
         }
     }

@@ -6,7 +6,7 @@ use super::list::write_list;
 use super::{nested_columns, width_after};
 use crate::base::text::escape_terminal;
 use crate::invocation::suggest::program;
-use crate::output::format::cell::{Cell, Rows};
+use crate::output::format::cell::{Cell, NestedRows};
 use crate::output::format::cell_text::one_line;
 use crate::output::format::column::Column;
 use crate::output::format::fit::wrap;
@@ -129,10 +129,10 @@ fn write_beside_label(
 fn write_nested_rows(
     out: &mut dyn Write,
     label: &str,
-    nested: &Rows,
+    nested: &NestedRows,
     layout: &Layout,
 ) -> io::Result<()> {
-    let Rows { columns, rows } = nested;
+    let NestedRows { columns, rows } = nested;
     if rows.is_empty() {
         return writeln!(out, "\n{label}: none");
     }

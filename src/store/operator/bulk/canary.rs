@@ -7,11 +7,11 @@ use uuid::Uuid;
 
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 
 queries! {
     CANARY_CANDIDATES = [include_str!("canary/canary_candidates.sql")], needs: ["wh_dead_letters"];
@@ -72,7 +72,7 @@ struct CanaryCandidate {
 
 /// The progress of an operation's canary.
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Canary {
+pub struct CanaryProgress {
     pub left_to_do: i64,
     /// The number of messages released to the workers.
     pub done: i64,
@@ -89,7 +89,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
     let find = statement(CANARY_CANDIDATES)
         .bind(tx.operation_id())
-        .bind(ERROR_TEXT);
+        .bind(ERROR_TEXT_LENGTH);
     tx.each("look for a canary", find, |row: CanaryCandidate| {
         let ordinals = by_signature
             .entry(row.text.as_deref().and_then(signature))
@@ -121,7 +121,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
 
 /// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the
 /// previous canary.
-pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
+pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<CanaryProgress> {
     let query = statement(CANARY).bind(operation).bind(below);
     tx.row("read the canary", query).await
 }
@@ -129,9 +129,9 @@ pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<
 impl Store {
     /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is
     /// already planned.
-    pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
+    pub async fn choose_canary(&mut self, request: &OperationSpec, count: u32) -> Result<usize> {
         let choose = async |tx: &mut AuditedTx<'_>| choose_canary(tx, count).await;
-        Ok(self.transact(request, Mode::Apply, choose).await?)
+        Ok(self.transact(request, CommitMode::Apply, choose).await?)
     }
 }
 
@@ -148,7 +148,7 @@ pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
 }
 
 /// Records how many members the plan judged, and how many of those were ready.
-pub async fn keep_judgement(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
+pub async fn save_judged_counts(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
     let keep = statement(JUDGED)
         .bind(tx.operation_id())
         .bind(judged)

@@ -12,7 +12,7 @@ use crate::store::postgres::statement::Statement;
 use crate::store::service::filters::{self, FilterContext, verdict_filter};
 
 #[derive(Clone, Debug)]
-pub enum Members {
+pub enum MemberSelection {
     /// The dead letters that pass a filter.
     DeadLetters(Box<MatchingLetters>),
     /// The matching dead letters that the service's sweep for this generation would take.
@@ -37,7 +37,7 @@ pub enum Members {
     },
 }
 
-impl Members {
+impl MemberSelection {
     pub fn dead_letters(filter: DeadLetterFilter) -> Self {
         Self::DeadLetters(Box::new(MatchingLetters::new(filter)))
     }
@@ -143,7 +143,7 @@ pub(super) async fn bind_filter(
         query,
         filter,
         &admitted,
-        FilterContext::by(tx),
+        FilterContext::from_tx(tx),
     ))
 }
 

@@ -18,21 +18,21 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-pub use self::canary::{canary, choose_canary, keep_judgement, waiting};
-pub use self::members::Members;
+pub use self::canary::{canary, choose_canary, save_judged_counts, waiting};
+pub use self::members::MemberSelection;
 pub use self::no_ops::count_no_ops;
-pub use self::progress::{Operation, ResultGroup, operation, results, totals};
+pub use self::progress::{OperationProgress, ResultGroup, operation, results, totals};
 pub use self::reserve::reserved;
 pub use self::selection::{choose, drop_members, keep_members, matches};
-pub use self::summary::{Kinds, Span, kinds_of, page, seen, size};
+pub use self::summary::{GroupSpan, MemberKinds, count_by_kind, page, size, summarize};
 pub use self::warnings::{statuses, warnings};
-use super::operations::{self, Totals};
+use super::operations::{self, OperationTotals};
 use super::repairs;
-use crate::domain::change::{ItemResult, Outcome, Tally};
+use crate::domain::change::{ItemOutcome, ItemResult, ItemTally};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::read;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
@@ -103,7 +103,7 @@ queries! {
 
 /// A planned operation.
 #[derive(Clone, Debug, FromRow)]
-pub struct Plan {
+pub struct SavedPlan {
     pub members: i64,
     /// A hash of the action, parameters and members.
     pub digest: String,
@@ -131,7 +131,7 @@ impl Attribution {
 
 /// The members that a transaction has locked for its chunk.
 #[derive(Clone, Debug, Default)]
-pub struct Claim {
+pub struct MemberClaim {
     pub ordinals: Vec<i32>,
     pub ids: Vec<Uuid>,
     /// The members' work table, if a filter selected them. A bare id may exist in two tables.
@@ -140,7 +140,7 @@ pub struct Claim {
 
 /// Up to `size` ordinals, from the first member at or after `from`, and before `below`.
 #[derive(Clone, Copy, Debug)]
-pub struct Window {
+pub struct OrdinalWindow {
     pub from: i32,
     pub below: Option<i32>,
     pub size: u32,
@@ -148,24 +148,24 @@ pub struct Window {
 
 /// The result of one attempt at a chunk.
 #[derive(Clone, Debug)]
-pub struct Chunk {
+pub struct ChunkResult {
     /// The operation's totals after this chunk. `None` if no item was settled, for example because
     /// other sessions hold the rows or are working on earlier parts of their streams.
-    pub tally: Option<Tally>,
+    pub tally: Option<ItemTally>,
     /// Where the next search for members begins.
     pub next: i32,
 }
 
 #[derive(FromRow)]
-struct Member {
+struct OperationMember {
     ordinal: i32,
     id: Uuid,
     work_table: Option<String>,
 }
 
-impl Claim {
+impl MemberClaim {
     /// A claim for a few explicit ids, in the given order.
-    pub fn named(ids: &[Uuid]) -> Self {
+    pub fn from_ids(ids: &[Uuid]) -> Self {
         Self {
             ordinals: (0..).take(ids.len()).collect(),
             ids: ids.to_vec(),
@@ -174,7 +174,7 @@ impl Claim {
     }
 
     /// The members must all have the same table, or no known table.
-    fn from_members(members: &[Member]) -> Self {
+    fn from_members(members: &[OperationMember]) -> Self {
         let table = members
             .first()
             .and_then(|member| member.work_table.as_deref());
@@ -191,7 +191,7 @@ impl Claim {
     }
 
     /// Splits members into claims that each cover one work table, in the order of their ordinals.
-    fn per_table(mut members: Vec<Member>) -> Vec<Self> {
+    fn per_table(mut members: Vec<OperationMember>) -> Vec<Self> {
         members.sort_unstable_by_key(|member| member.ordinal);
         members
             .chunk_by(|a, b| a.work_table == b.work_table)
@@ -228,14 +228,14 @@ struct ClaimRow {
 }
 
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
-pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
+pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<MemberClaim>> {
     let take = statement(TAKE_ALL).bind(tx.operation_id());
-    let members: Vec<Member> = tx.rows("claim the operation's items", take).await?;
-    Ok(Claim::per_table(members))
+    let members: Vec<OperationMember> = tx.rows("claim the operation's items", take).await?;
+    Ok(MemberClaim::per_table(members))
 }
 
 /// Finishes planning the transaction's operation.
-pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
+pub(in crate::store) async fn save_plan(tx: &mut AuditedTx<'_>) -> Result<SavedPlan> {
     let keep = statement(PLAN)
         .bind(tx.operation_id())
         .bind(Json(tx.parameters().clone()));
@@ -249,17 +249,17 @@ impl Store {
     /// conflict (6) if the operation has ended meanwhile. Any failure rolls back the whole chunk.
     pub async fn chunk(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
-        window: Window,
-        work: impl AsyncFnOnce(&mut AuditedTx<'_>, &Claim) -> Result<Vec<Outcome>>,
-    ) -> Result<Option<Chunk>> {
+        window: OrdinalWindow,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>, &MemberClaim) -> Result<Vec<ItemOutcome>>,
+    ) -> Result<Option<ChunkResult>> {
         let process = async |tx: &mut AuditedTx<'_>| {
             let Some((claim, next)) = claim_next(tx, window).await? else {
                 return Ok(None);
             };
             let Some(&first_ordinal) = claim.ordinals.first() else {
-                return Ok(Some(Chunk { tally: None, next }));
+                return Ok(Some(ChunkResult { tally: None, next }));
             };
 
             tx.begin_chunk(first_ordinal);
@@ -267,10 +267,10 @@ impl Store {
             let outcomes = work(tx, &claim).await?;
 
             let tally = finish_chunk(tx, attribution, claim, outcomes).await?;
-            Ok(Some(Chunk { tally, next }))
+            Ok(Some(ChunkResult { tally, next }))
         };
 
-        Ok(self.transact(request, Mode::Apply, process).await?)
+        Ok(self.transact(request, CommitMode::Apply, process).await?)
     }
 
     /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has
@@ -278,9 +278,9 @@ impl Store {
     /// timeout.
     pub async fn cancel_operation(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
-    ) -> Result<Tally> {
+    ) -> Result<ItemTally> {
         self.unreserve(request, attribution).await?;
 
         let cancel = async |tx: &mut AuditedTx<'_>| {
@@ -298,13 +298,16 @@ impl Store {
                 .await?
                 .ok_or_else(|| Error::bug("the operation no longer exists"))
         };
-        Ok(self.transact(request, Mode::Apply, cancel).await?)
+        Ok(self.transact(request, CommitMode::Apply, cancel).await?)
     }
 }
 
 /// Locks the members in `window` that are free and share a work table. Returns them with the
 /// ordinal to continue from, or `None` if no member is left in the window.
-async fn claim_next(tx: &mut AuditedTx<'_>, window: Window) -> Result<Option<(Claim, i32)>> {
+async fn claim_next(
+    tx: &mut AuditedTx<'_>,
+    window: OrdinalWindow,
+) -> Result<Option<(MemberClaim, i32)>> {
     const DOING: &str = "claim the next items";
 
     let operation = tx.operation_id();
@@ -339,7 +342,7 @@ async fn claim_next(tx: &mut AuditedTx<'_>, window: Window) -> Result<Option<(Cl
         .as_deref()
         .and_then(WorkTable::from_wh_name);
     Ok(Some((
-        Claim {
+        MemberClaim {
             ordinals,
             ids,
             table,
@@ -353,21 +356,21 @@ async fn claim_next(tx: &mut AuditedTx<'_>, window: Window) -> Result<Option<(Cl
 async fn finish_chunk(
     tx: &mut AuditedTx<'_>,
     attribution: &Attribution,
-    claim: Claim,
-    outcomes: Vec<Outcome>,
-) -> Result<Option<Tally>> {
+    claim: MemberClaim,
+    outcomes: Vec<ItemOutcome>,
+) -> Result<Option<ItemTally>> {
     if outcomes.len() != claim.ids.len() {
         return Err(Error::bug("an item is missing from the chunk's results"));
     }
 
-    let (ordinals, outcomes): (Vec<i32>, Vec<Outcome>) = claim
+    let (ordinals, outcomes): (Vec<i32>, Vec<ItemOutcome>) = claim
         .ordinals
         .into_iter()
         .zip(outcomes)
         .filter(|(_, outcome)| outcome.result != ItemResult::Pending)
         .unzip();
     if ordinals.is_empty() {
-        tx.keep_nothing();
+        tx.make_dry_run();
         return Ok(None);
     }
 
@@ -381,8 +384,8 @@ pub(in crate::store) async fn settle(
     tx: &mut AuditedTx<'_>,
     attribution: &Attribution,
     ordinals: &[i32],
-    outcomes: &[Outcome],
-) -> Result<Tally> {
+    outcomes: &[ItemOutcome],
+) -> Result<ItemTally> {
     operations::settle_items(tx, ordinals, outcomes).await?;
 
     let count = |result| -> i32 {
@@ -408,7 +411,7 @@ pub(in crate::store) async fn settle(
         .bind(count(ItemResult::Skipped))
         .bind(count(ItemResult::Failed));
     let [_, totals] = tx.batch(doing, [take_out, end]).await?;
-    let totals: Vec<Totals> = read(doing, &totals)?;
+    let totals: Vec<OperationTotals> = read(doing, &totals)?;
     let Some(totals) = totals.first() else {
         return Err(has_ended(operation));
     };
@@ -441,7 +444,7 @@ pub(in crate::store) async fn append_audit(
     tx: &mut AuditedTx<'_>,
     attribution: &Attribution,
 ) -> Result<()> {
-    tx.learn_xid().await?;
+    tx.fetch_xid().await?;
     let append = statement(APPEND_AUDIT)
         .bind(tx.operation_id())
         .bind(tx.chunk())

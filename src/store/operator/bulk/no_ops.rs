@@ -1,6 +1,6 @@
 //! Counts the matches of a filter that a change leaves out, because it has nothing to do for them.
 
-use super::Members;
+use super::MemberSelection;
 use crate::domain::no_op::NoOpCounts;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -18,10 +18,10 @@ queries! {
         GROUP BY p.no_op"));
 }
 
-pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &Members) -> Result<NoOpCounts> {
+pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &MemberSelection) -> Result<NoOpCounts> {
     let count = match members {
-        Members::DeadLetters(letters) => letters.bind(tx, DEAD_LETTERS).await?,
-        Members::WorkRows(rows) => rows.bind(tx, WORK_ROWS).await?,
+        MemberSelection::DeadLetters(letters) => letters.bind(tx, DEAD_LETTERS).await?,
+        MemberSelection::WorkRows(rows) => rows.bind(tx, WORK_ROWS).await?,
         _ => return Ok(NoOpCounts::default()),
     };
     let found: Vec<(String, i64)> = tx

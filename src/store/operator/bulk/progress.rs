@@ -5,10 +5,10 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::change::{Action, Tally};
-use crate::domain::group_example::Example;
+use crate::domain::change::{ChangeAction, ItemTally};
+use crate::domain::group_example::GroupExample;
 use crate::error::Result;
-use crate::store::operator::operations::Totals;
+use crate::store::operator::operations::OperationTotals;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
@@ -24,9 +24,9 @@ queries! {
     OPERATION = [include_str!("progress/operation.sql")];
 }
 
-pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Tally>> {
+pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<ItemTally>> {
     let query = statement(TOTALS).bind(operation);
-    let totals: Option<Totals> = tx.optional("read the operation", query).await?;
+    let totals: Option<OperationTotals> = tx.optional("read the operation", query).await?;
     Ok(totals.map(|totals| totals.tally()))
 }
 
@@ -44,8 +44,8 @@ pub struct ResultGroup {
 }
 
 impl ResultGroup {
-    pub fn example(&self) -> Option<Example> {
-        Some(Example {
+    pub fn example(&self) -> Option<GroupExample> {
+        Some(GroupExample {
             text: self.message.clone()?,
             is_shared: self.is_shared,
         })
@@ -59,7 +59,7 @@ pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultG
 }
 
 #[derive(Clone, Debug, FromRow)]
-pub struct Operation {
+pub struct OperationProgress {
     pub action: String,
     /// The service's schema.
     pub service: String,
@@ -101,7 +101,7 @@ pub struct Operation {
     pub decided_at: Option<Instant>,
 }
 
-impl Operation {
+impl OperationProgress {
     /// Whether work remains.
     pub fn is_open(&self) -> bool {
         matches!(
@@ -121,12 +121,12 @@ impl Operation {
     }
 
     /// The action, if this version knows it.
-    pub fn action(&self) -> Option<Action> {
+    pub fn action(&self) -> Option<ChangeAction> {
         self.action.parse().ok()
     }
 
-    pub fn tally(&self) -> Tally {
-        let totals = Totals {
+    pub fn tally(&self) -> ItemTally {
+        let totals = OperationTotals {
             done: self.done,
             skipped: self.skipped,
             failed: self.failed,
@@ -136,7 +136,7 @@ impl Operation {
     }
 }
 
-pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operation>> {
+pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     tx.capabilities().require_approvals()?;
     let find = statement(OPERATION).bind(id);
     tx.optional("read the operation", find).await

@@ -9,11 +9,11 @@ use uuid::Uuid;
 
 use super::{Attribution, append_audit};
 use crate::error::Result;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
-use crate::store::service::writes::dispositions::Entry;
+use crate::store::service::writes::dispositions::OperatorNote;
 use crate::store::service::writes::reservations;
 
 queries! {
@@ -48,14 +48,18 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 impl Store {
     /// Reserves a planned operation's dead letters in audited batches, and returns their number.
     /// After a failure, those already reserved stay so until the operation ends.
-    pub async fn reserve(&mut self, request: &Request, attribution: &Attribution) -> Result<usize> {
+    pub async fn reserve(
+        &mut self,
+        request: &OperationSpec,
+        attribution: &Attribution,
+    ) -> Result<usize> {
         let mut from = i32::MIN;
         let mut held = 0;
         loop {
             let reserve = async |tx: &mut AuditedTx<'_>| {
                 tx.require_usable_schema().await?;
                 let text = format!("{NOTE_PREFIX} {}", request.operation_id);
-                let entry = Entry {
+                let entry = OperatorNote {
                     actor: &request.actor.name,
                     text: &text,
                 };
@@ -64,7 +68,7 @@ impl Store {
                 Ok(batch)
             };
 
-            let batch = self.transact(request, Mode::Apply, reserve).await?;
+            let batch = self.transact(request, CommitMode::Apply, reserve).await?;
             held += batch.held;
 
             match batch.last {
@@ -78,16 +82,16 @@ impl Store {
     /// session has them locked.
     pub(super) async fn unreserve(
         &mut self,
-        request: &Request,
+        request: &OperationSpec,
         attribution: &Attribution,
     ) -> Result<()> {
         loop {
             let unreserve = async |tx: &mut AuditedTx<'_>| {
-                let (members, given_back) = reservations::give_back(tx, None, BATCH_SIZE).await?;
+                let (members, given_back) = reservations::release(tx, None, BATCH_SIZE).await?;
                 audit_count(tx, attribution, "given_back", given_back).await?;
                 Ok(members)
             };
-            if self.transact(request, Mode::Apply, unreserve).await? == 0 {
+            if self.transact(request, CommitMode::Apply, unreserve).await? == 0 {
                 return Ok(());
             }
         }
@@ -100,7 +104,7 @@ pub(super) async fn release_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) ->
     if !tx.capabilities().dead_letters() {
         return Ok(());
     }
-    reservations::give_back(tx, Some(ordinals), i64::MAX)
+    reservations::release(tx, Some(ordinals), i64::MAX)
         .await
         .map(drop)
 }

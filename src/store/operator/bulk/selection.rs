@@ -5,8 +5,8 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::members::bind_filter;
-use super::{Claim, Member, Members};
-use crate::domain::change::Action;
+use super::{MemberClaim, MemberSelection, OperationMember};
+use crate::domain::change::ChangeAction;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::operator::column;
@@ -96,10 +96,14 @@ const IDS_PER_STATEMENT: usize = 20_000;
 ///
 /// Members are in stream order. A promote reverses that, because removing a row lets its followers
 /// run.
-pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -> Result<u64> {
+pub async fn choose(
+    tx: &mut AuditedTx<'_>,
+    members: &MemberSelection,
+    action: ChangeAction,
+) -> Result<u64> {
     let operation = tx.operation_id();
     let select = match members {
-        Members::Ids(ids) => return choose_ids(tx, ids, action).await,
+        MemberSelection::Ids(ids) => return choose_ids(tx, ids, action).await,
         members => selection(tx, operation, members, action).await?,
     };
     tx.execute("select the items", select).await
@@ -107,9 +111,9 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
 
 /// Stores explicit ids as members, and returns their number. If they have to be reordered, they are
 /// staged under negative ordinals first.
-async fn choose_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: Action) -> Result<u64> {
+async fn choose_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: ChangeAction) -> Result<u64> {
     let operation = tx.operation_id();
-    let (insert, reorder) = if action == Action::Promote {
+    let (insert, reorder) = if action == ChangeAction::Promote {
         (CHOOSE_IDS, Some(ORDER_IDS_TO_PROMOTE))
     } else if tx.capabilities().dead_letters() {
         (CHOOSE_IDS_OF_DEAD_LETTERS, Some(ORDER_IDS_OF_DEAD_LETTERS))
@@ -139,9 +143,13 @@ async fn choose_ids(tx: &mut AuditedTx<'_>, ids: &[Uuid], action: Action) -> Res
 
 /// Like [`choose`], but returns the members instead of storing them, so it needs no write
 /// privilege.
-pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> Result<Vec<Claim>> {
-    if let Members::Ids(ids) = members {
-        return Ok(vec![Claim::named(ids)]);
+pub async fn matches(
+    tx: &mut ReadTx<'_>,
+    members: &MemberSelection,
+    action: ChangeAction,
+) -> Result<Vec<MemberClaim>> {
+    if let MemberSelection::Ids(ids) = members {
+        return Ok(vec![MemberClaim::from_ids(ids)]);
     }
 
     // Every selection is an INSERT .. SELECT with the same leading columns.
@@ -154,12 +162,12 @@ pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> 
     })
     .await?;
 
-    Ok(Claim::per_table(found))
+    Ok(MemberClaim::per_table(found))
 }
 
 /// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo,
 /// the message id.
-struct SelectedMember(Member);
+struct SelectedMember(OperationMember);
 
 impl FromRow<'_, PgRow> for SelectedMember {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
@@ -169,7 +177,7 @@ impl FromRow<'_, PgRow> for SelectedMember {
         let id = row.try_get(2)?;
         let is_work_row = row.len() == 6 && row.try_get::<Option<Uuid>, _>(4)? == Some(id);
 
-        Ok(Self(Member {
+        Ok(Self(OperationMember {
             ordinal,
             id,
             work_table: if is_work_row { row.try_get(3)? } else { None },
@@ -205,43 +213,43 @@ pub async fn keep_members(
 async fn selection(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
-    members: &Members,
-    action: Action,
+    members: &MemberSelection,
+    action: ChangeAction,
 ) -> Result<Statement> {
-    let last_first = action == Action::Promote;
+    let last_first = action == ChangeAction::Promote;
     Ok(match members {
-        Members::Ids(_) => return Err(Error::bug("explicit ids need no selection")),
-        Members::Quarantined(stream) => statement(CHOOSE_QUARANTINED)
+        MemberSelection::Ids(_) => return Err(Error::bug("explicit ids need no selection")),
+        MemberSelection::Quarantined(stream) => statement(CHOOSE_QUARANTINED)
             .bind(operation)
             .bind(tx.service())
             .bind(stream.to_string()),
-        Members::Tails(heads, table) => statement(CHOOSE_TAILS)
+        MemberSelection::Tails(heads, table) => statement(CHOOSE_TAILS)
             .bind(operation)
             .bind(heads.clone())
             .bind(table.map(|table| vec![table.wh_name()])),
-        Members::DoneBy {
+        MemberSelection::DoneBy {
             operation: undone,
             by_message,
         } => statement(CHOOSE_DONE)
             .bind(operation)
             .bind(*undone)
             .bind(*by_message),
-        Members::DeadLetters(letters) => {
+        MemberSelection::DeadLetters(letters) => {
             letters.bind(tx, CHOOSE_DEAD_LETTERS).await?.bind(operation)
         }
-        Members::Swept(filter, generation) => {
-            let left_alone = dispositions::left_by_sweep(tx);
+        MemberSelection::Swept(filter, generation) => {
+            let left_alone = dispositions::statuses_skipped_by_sweep(tx);
             bind_filter(tx, CHOOSE_SWEPT, filter)
                 .await?
                 .bind(operation)
                 .bind(generation.clone())
                 .bind(left_alone)
         }
-        Members::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter)
+        MemberSelection::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter)
             .await?
             .bind(operation),
-        Members::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
-        Members::WorkRows(rows) => rows
+        MemberSelection::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
+        MemberSelection::WorkRows(rows) => rows
             .bind(tx, WORK_ROW_KEYS)
             .await?
             .bind(operation)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use sqlx::FromRow;
 
 use super::members::MatchingLetters;
-use super::{Claim, Member, Members, same_table_prefix};
+use super::{MemberClaim, MemberSelection, OperationMember, same_table_prefix};
 use crate::base::instant::Instant;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, normalized, signature};
@@ -13,9 +13,9 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::filters;
-use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::fragments::{MATCHING, PASSING, on_work_rows};
 use crate::store::service::writes::dispositions;
 
@@ -57,12 +57,12 @@ queries! {
 }
 
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Size {
+pub struct SelectionSize {
     pub members: i64,
     pub streams: i64,
 }
 
-pub async fn size(tx: &mut AuditedTx<'_>) -> Result<Size> {
+pub async fn size(tx: &mut AuditedTx<'_>) -> Result<SelectionSize> {
     let count = statement(COUNT).bind(tx.operation_id());
     tx.row("count the selected items", count).await
 }
@@ -71,7 +71,7 @@ pub async fn size(tx: &mut AuditedTx<'_>) -> Result<Size> {
 #[derive(Debug, Default)]
 pub struct MemberSummary {
     /// Counts by everything except the error.
-    pub kinds: Kinds,
+    pub kinds: MemberKinds,
     /// Counts by error signature.
     pub signatures: BTreeMap<Option<ErrorSignature>, i64>,
     /// The normalized error text of each signature.
@@ -79,11 +79,11 @@ pub struct MemberSummary {
 }
 
 /// Member counts by kind.
-pub type Kinds = HashMap<Kind, Span>;
+pub type MemberKinds = HashMap<MemberKind, GroupSpan>;
 
 /// The attributes by which members are grouped.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, FromRow)]
-pub struct Kind {
+pub struct MemberKind {
     /// The table's name in the service's schema.
     pub source_table: String,
     /// The service's numeric reason code.
@@ -103,13 +103,13 @@ pub struct Kind {
 
 /// The size of a group, and the time range in which its members were dead-lettered or stored.
 #[derive(Clone, Copy, Debug, Default, FromRow)]
-pub struct Span {
+pub struct GroupSpan {
     pub count: i64,
     pub oldest_at: Option<Instant>,
     pub newest_at: Option<Instant>,
 }
 
-impl Span {
+impl GroupSpan {
     pub fn add(&mut self, other: Self) {
         self.count += other.count;
         self.oldest_at = [self.oldest_at, other.oldest_at]
@@ -123,7 +123,7 @@ impl Span {
 #[derive(FromRow)]
 struct MemberRow {
     #[sqlx(flatten)]
-    kind: Kind,
+    kind: MemberKind,
     at: Option<Instant>,
     #[sqlx(default)]
     hash: Option<i64>,
@@ -145,7 +145,7 @@ struct MemberSummaryBuilder {
 
 impl MemberSummaryBuilder {
     fn add(&mut self, row: MemberRow) {
-        let span = Span {
+        let span = GroupSpan {
             count: 1,
             oldest_at: row.at,
             newest_at: row.at,
@@ -182,16 +182,23 @@ impl MemberSummaryBuilder {
 
 /// Summarises the stored members in one pass. `members` tells whether they are work rows or dead
 /// letters.
-pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSummary> {
+pub async fn summarize(tx: &mut AuditedTx<'_>, members: &MemberSelection) -> Result<MemberSummary> {
     let query = match members {
-        Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
+        MemberSelection::WorkRows(_)
+        | MemberSelection::Quarantined(_)
+        | MemberSelection::Tails(..) => {
             let unfiltered = WorkFilter::default();
-            filters::work_rows(MEMBERS_WORK_ROWS, &unfiltered, &Admitted::ANY, tx.now())
+            filters::work_rows(
+                MEMBERS_WORK_ROWS,
+                &unfiltered,
+                &AdmittedCases::ANY,
+                tx.now(),
+            )
         }
         _ if !tx.capabilities().dead_letters() => return Ok(MemberSummary::default()),
         _ => statement(MEMBERS_DEAD_LETTERS),
     };
-    let query = query.bind(tx.operation_id()).bind(ERROR_TEXT);
+    let query = query.bind(tx.operation_id()).bind(ERROR_TEXT_LENGTH);
 
     let mut builder = MemberSummaryBuilder::default();
     tx.each("read the selected items", query, |row| builder.add(row))
@@ -202,40 +209,43 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
 #[derive(FromRow)]
 struct MemberGroup {
     #[sqlx(flatten)]
-    kind: Kind,
+    kind: MemberKind,
     #[sqlx(flatten)]
-    span: Span,
+    span: GroupSpan,
 }
 
-/// A read-only version of [`seen`] that counts what would be selected. Returns `None` if the
+/// A read-only version of [`summarize`] that counts what would be selected. Returns `None` if the
 /// members can only be counted after they are stored.
-pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Kinds>> {
+pub async fn count_by_kind(
+    tx: &mut ReadTx<'_>,
+    members: &MemberSelection,
+) -> Result<Option<MemberKinds>> {
     let all_of = |filter: &DeadLetterFilter| MatchingLetters::new(filter.clone());
     let (letters, sweep, finished) = match members {
-        Members::DeadLetters(letters) => (letters.as_ref().clone(), None, false),
-        Members::Swept(filter, generation) => (all_of(filter), Some(generation), false),
-        Members::Finished(filter) => (all_of(filter), None, true),
-        Members::WorkRows(rows) => {
+        MemberSelection::DeadLetters(letters) => (letters.as_ref().clone(), None, false),
+        MemberSelection::Swept(filter, generation) => (all_of(filter), Some(generation), false),
+        MemberSelection::Finished(filter) => (all_of(filter), None, true),
+        MemberSelection::WorkRows(rows) => {
             let query = rows.bind(tx, LOOK_WORK_ROWS).await?;
             return count_kinds(tx, query).await.map(Some);
         }
-        Members::Ids(_)
-        | Members::Purged(_)
-        | Members::Quarantined(_)
-        | Members::Tails(..)
-        | Members::DoneBy { .. } => return Ok(None),
+        MemberSelection::Ids(_)
+        | MemberSelection::Purged(_)
+        | MemberSelection::Quarantined(_)
+        | MemberSelection::Tails(..)
+        | MemberSelection::DoneBy { .. } => return Ok(None),
     };
 
     let query = letters
         .bind(tx, LOOK_DEAD_LETTERS)
         .await?
         .bind(sweep.cloned())
-        .bind(dispositions::left_by_sweep(tx))
+        .bind(dispositions::statuses_skipped_by_sweep(tx))
         .bind(finished);
     count_kinds(tx, query).await.map(Some)
 }
 
-async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<Kinds> {
+async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<MemberKinds> {
     let groups: Vec<MemberGroup> = tx
         .rows("count the rows that match the filter", query)
         .await?;
@@ -247,16 +257,16 @@ async fn count_kinds(tx: &mut ReadTx<'_>, query: Statement) -> Result<Kinds> {
 
 /// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the
 /// ordinal to continue from.
-pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
+pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(MemberClaim, i32)> {
     let page = statement(PAGE)
         .bind(tx.operation_id())
         .bind(from)
         .bind(limit);
-    let members: Vec<Member> = tx.rows("read the selected items", page).await?;
+    let members: Vec<OperationMember> = tx.rows("read the selected items", page).await?;
     let same_table = same_table_prefix(&members, |member| member.work_table.as_deref());
     let next = same_table
         .last()
         .map_or(from, |last| last.ordinal.saturating_add(1));
 
-    Ok((Claim::from_members(same_table), next))
+    Ok((MemberClaim::from_members(same_table), next))
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::Kinds;
+use super::MemberKinds;
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::{Next, RecoveryRules};
+use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
@@ -33,7 +33,7 @@ queries! {
 const POISON_ARRIVALS: i32 = 3;
 
 /// Each warning with the number of members or instances that it concerns.
-pub type Warnings = Vec<(String, i64)>;
+pub type PlanWarnings = Vec<(String, i64)>;
 
 #[derive(FromRow)]
 struct MemberCount {
@@ -41,13 +41,13 @@ struct MemberCount {
 }
 
 /// Counts the dead letters of these kinds by what would happen to them without a replay.
-pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
+pub fn statuses(kinds: &MemberKinds, recovery: RecoveryRules) -> PlanWarnings {
     let mut counts: BTreeMap<&'static str, i64> = BTreeMap::new();
     for (kind, span) in kinds {
         let status = RecoveryStatus::from_i32(kind.recovery_status);
         let disposition = Disposition::from_i32(kind.disposition);
         let due_at = (!kind.due).then_some(Instant::Infinity);
-        let next = Next::of(
+        let next = NextRecovery::from_columns(
             status,
             disposition,
             kind.recovered,
@@ -57,15 +57,15 @@ pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
         );
 
         let description = match next {
-            Next::Service(None) => "due for automatic recovery now",
-            Next::Service(_) => "due for automatic recovery later",
-            Next::HeldUntilDeploy => "due for automatic recovery at the next deploy",
-            Next::Held => "held by an operator",
-            Next::Interrupted => "in a recovery that started but did not finish",
-            Next::InQueue => "already requeued, so their messages will run",
+            NextRecovery::Service(None) => "due for automatic recovery now",
+            NextRecovery::Service(_) => "due for automatic recovery later",
+            NextRecovery::HeldUntilDeploy => "due for automatic recovery at the next deploy",
+            NextRecovery::Held => "held by an operator",
+            NextRecovery::Interrupted => "in a recovery that started but did not finish",
+            NextRecovery::InQueue => "already requeued, so their messages will run",
             // Each of these already gets an objection of its own.
-            Next::GivenUp | Next::Done => continue,
-            next => next.shown(),
+            NextRecovery::GivenUp | NextRecovery::Done => continue,
+            next => next.label(),
         };
         *counts.entry(description).or_default() += span.count;
     }
@@ -77,8 +77,8 @@ pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
 }
 
 /// The warnings for the transaction's operation, whose members are dead letters.
-pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
-    let mut warnings = Warnings::new();
+pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<PlanWarnings> {
+    let mut warnings = PlanWarnings::new();
     warnings.extend(poison_warning(tx).await?);
     warnings.extend(old_instances_warning(tx).await?);
     Ok(warnings)

@@ -13,26 +13,26 @@ use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::postgres::PgConnection;
 use sqlx::{Connection, FromRow, Postgres, Transaction};
 
-use super::audited::{CommitFailure, Settled};
+use super::audited::{CommitFailure, OperationResult};
 use super::operations;
 use crate::base::instant::Instant;
-use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::catalog::Capabilities;
-use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::depth::Bounds;
+use crate::store::postgres::change::{AuditedTx, CommitMode, OperationSpec};
+use crate::store::postgres::depth::ScanBounds;
 use crate::store::postgres::failure::failure;
-use crate::store::postgres::prefetch::Answers;
+use crate::store::postgres::prefetch::PrefetchedResults;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{self, Limits, Store};
+use crate::store::postgres::session::{self, Store, StoreTimeouts};
 use crate::store::postgres::statement::{bare, statement};
 use crate::store::service::read::PROBE;
-use crate::store::service::schema::whizbang_schema::{self, Shape};
+use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
 
 pub use plan::script;
-pub use stand_alone::{StandAlone, Task, stand_alone};
+pub use stand_alone::{StandAlonePlan, StandAloneTask, stand_alone};
 
 queries! {
     FOUND = [include_str!("found.sql")];
@@ -69,7 +69,7 @@ queries! {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum State {
+pub enum MigrationState {
     /// Applied, with the same text as in this version of whizbang.
     Applied,
     Pending,
@@ -79,7 +79,7 @@ pub enum State {
     Unknown,
 }
 
-impl State {
+impl MigrationState {
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -90,13 +90,13 @@ impl State {
 pub struct Migration {
     pub version: i64,
     pub description: String,
-    pub state: State,
+    pub state: MigrationState,
     pub applied_at: Option<Instant>,
 }
 
 /// The migration state of a database.
 #[derive(Clone, Debug, Default)]
-pub struct Status {
+pub struct MigrationStatus {
     /// Whether schema `whizbang_operator` exists.
     pub schema_exists: bool,
     /// All migrations that whizbang or the database has, in their order.
@@ -105,11 +105,11 @@ pub struct Status {
     pub whizbang_tables: Vec<String>,
 }
 
-impl Status {
+impl MigrationStatus {
     pub fn pending(&self) -> impl Iterator<Item = &Migration> {
         self.migrations
             .iter()
-            .filter(|migration| migration.state == State::Pending)
+            .filter(|migration| migration.state == MigrationState::Pending)
     }
 
     /// Fails with schema (7) if a newer program migrated the database or a migration was edited.
@@ -120,7 +120,7 @@ impl Status {
                 .find(|migration| migration.state == state)
         };
 
-        if let Some(unknown) = first(State::Unknown) {
+        if let Some(unknown) = first(MigrationState::Unknown) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator was applied by a newer version of \
                  whizbang",
@@ -129,7 +129,7 @@ impl Status {
             .hint("upgrade whizbang"));
         }
 
-        if let Some(changed) = first(State::Changed) {
+        if let Some(changed) = first(MigrationState::Changed) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator differs from the one in this version of \
                  whizbang",
@@ -152,7 +152,7 @@ fn operator_migrator() -> Migrator {
     migrator
 }
 
-pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
+pub async fn status(tx: &mut ReadTx<'_>) -> Result<MigrationStatus> {
     let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
     let mut applied: BTreeMap<i64, AppliedMigration> = BTreeMap::new();
     if found.bookkeeping_exists {
@@ -167,11 +167,11 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
         .map(|migration| {
             let applied = applied.remove(&migration.version);
             let state = match &applied {
-                None => State::Pending,
+                None => MigrationState::Pending,
                 Some(applied) if applied.success && applied.checksum == *migration.checksum => {
-                    State::Applied
+                    MigrationState::Applied
                 }
-                Some(_) => State::Changed,
+                Some(_) => MigrationState::Changed,
             };
 
             Migration {
@@ -186,12 +186,12 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
     migrations.extend(applied.into_values().map(|applied| Migration {
         version: applied.version,
         description: applied.description,
-        state: State::Unknown,
+        state: MigrationState::Unknown,
         applied_at: Some(applied.installed_on),
     }));
     migrations.sort_by_key(|migration| migration.version);
 
-    Ok(Status {
+    Ok(MigrationStatus {
         schema_exists: found.schema_exists,
         migrations,
         whizbang_tables: found.whizbang_tables,
@@ -234,11 +234,15 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
 }
 
 /// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
-pub async fn apply_whizbang(connection: &mut PgConnection, shape: Shape) -> Result<()> {
+pub async fn apply_whizbang(connection: &mut PgConnection, shape: SchemaShape) -> Result<()> {
     apply_files(connection, None, shape).await
 }
 
-async fn apply_files(connection: &mut PgConnection, from: Option<Shape>, to: Shape) -> Result<()> {
+async fn apply_files(
+    connection: &mut PgConnection,
+    from: Option<SchemaShape>,
+    to: SchemaShape,
+) -> Result<()> {
     for (name, sql) in whizbang_schema::files_between(from, to) {
         sqlx::raw_sql(sql)
             .execute(&mut *connection)
@@ -281,7 +285,7 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
 async fn migrate_whizbang(
     connection: &mut PgConnection,
     schema: &str,
-    from: Option<Shape>,
+    from: Option<SchemaShape>,
 ) -> Result<()> {
     let doing = format!("create schema {schema}");
     bare(CHOOSE_SERVICE)
@@ -295,7 +299,7 @@ async fn migrate_whizbang(
     }
 
     run(connection, &doing, ENTER_SERVICE).await?;
-    apply_files(connection, from, Shape::NEWEST).await
+    apply_files(connection, from, SchemaShape::NEWEST).await
 }
 
 fn migration_failure(error: MigrateError) -> Error {
@@ -317,7 +321,11 @@ impl Store {
     ///
     /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if
     /// another run outlasts the lock timeout.
-    pub async fn migrate(&mut self, request: &Request, with_service: bool) -> Result<Settled> {
+    pub async fn migrate(
+        &mut self,
+        request: &OperationSpec,
+        with_service: bool,
+    ) -> Result<OperationResult> {
         let limits = self.limits();
         let progress = self.progress();
         let service = self.scope().single().ok().flatten().map(str::to_owned);
@@ -326,12 +334,12 @@ impl Store {
         self.require_full_view()?;
 
         let mut transaction = self.begin_migration().await?;
-        let wanted = session::Wanted {
+        let wanted = session::WantedService {
             schema: service,
             search_path,
         };
         let (now, backend, capabilities) =
-            session::learn(&mut transaction, "", PROBE, wanted).await?;
+            session::probe_schema(&mut transaction, "", PROBE, wanted).await?;
         progress.opened(backend);
         progress.changing(request.operation_id);
         lock(&mut transaction).await?;
@@ -348,7 +356,7 @@ impl Store {
         let outcomes = apply_pending(&mut transaction, &status, stand_alone.as_ref())
             .await
             .map_err(with_dba_hint)?;
-        let result = Settled {
+        let result = OperationResult {
             operation_id: request.operation_id,
             outcomes,
         };
@@ -366,7 +374,7 @@ impl Store {
             .as_ref()
             .map(|plan| plan.schema.as_str())
             .or(service);
-        let wanted = session::Wanted {
+        let wanted = session::WantedService {
             schema,
             search_path,
         };
@@ -402,17 +410,17 @@ async fn read_tx(
     connection: &mut PgConnection,
     now: Instant,
     capabilities: Capabilities,
-    limits: Limits,
+    limits: StoreTimeouts,
 ) -> Result<ReadTx<'_>> {
     let mut tx = ReadTx {
-        bounds: Bounds::default(),
+        bounds: ScanBounds::default(),
         denied: Default::default(),
         queue: session::settings(&capabilities, limits),
         connection,
         capabilities,
         fit: PROBE.fit,
         now,
-        answers: Answers::default(),
+        prefetched: PrefetchedResults::default(),
         broken: false,
     };
     tx.flush("begin a transaction").await?;
@@ -422,15 +430,15 @@ async fn read_tx(
 /// Writes the operation and its audit record, and returns the transaction id.
 async fn record_migration(
     connection: &mut PgConnection,
-    wanted: session::Wanted<'_>,
-    limits: Limits,
-    request: &Request,
-    result: &Settled,
+    wanted: session::WantedService<'_>,
+    limits: StoreTimeouts,
+    request: &OperationSpec,
+    result: &OperationResult,
 ) -> Result<String> {
     // The migrations have changed the schemas, so their capabilities must be read again.
-    let (now, _, capabilities) = session::learn(connection, "", PROBE, wanted).await?;
+    let (now, _, capabilities) = session::probe_schema(connection, "", PROBE, wanted).await?;
     let read = read_tx(connection, now, capabilities, limits).await?;
-    let mut tx = AuditedTx::of(read, request, Mode::Apply);
+    let mut tx = AuditedTx::new(read, request, CommitMode::Apply);
 
     let state = if result.tally().done == 0 {
         "refused"
@@ -448,21 +456,23 @@ async fn record_migration(
 /// Migrates the stand-alone schema and then ours. If the first is refused, neither changes.
 async fn apply_pending(
     connection: &mut PgConnection,
-    status: &Status,
-    stand_alone: Option<&StandAlone>,
-) -> Result<Vec<Outcome>> {
+    status: &MigrationStatus,
+    stand_alone: Option<&StandAlonePlan>,
+) -> Result<Vec<ItemOutcome>> {
     let mut outcomes = Vec::new();
     if let Some(plan) = stand_alone {
         match plan.task {
-            Task::Create => migrate_whizbang(connection, &plan.schema, None).await?,
-            Task::TakeOver(from) => migrate_whizbang(connection, &plan.schema, Some(from)).await?,
-            Task::Nothing | Task::Refuse { .. } => {}
+            StandAloneTask::Create => migrate_whizbang(connection, &plan.schema, None).await?,
+            StandAloneTask::Upgrade(from) => {
+                migrate_whizbang(connection, &plan.schema, Some(from)).await?
+            }
+            StandAloneTask::Nothing | StandAloneTask::Refuse { .. } => {}
         }
         let done = true;
         outcomes.extend(plan.outcome(done));
     }
 
-    if stand_alone.is_some_and(StandAlone::is_refused) {
+    if stand_alone.is_some_and(StandAlonePlan::is_refused) {
         outcomes.extend(status.pending().map(skipped_outcome));
     } else if status.pending().next().is_some() {
         create_operator(connection, status.schema_exists).await?;
@@ -477,9 +487,9 @@ pub fn item_name(migration: &Migration) -> String {
     format!("{:04} {}", migration.version, migration.description)
 }
 
-fn applied_outcome(migration: &Migration) -> Outcome {
-    Outcome {
-        named: item_name(migration),
+fn applied_outcome(migration: &Migration) -> ItemOutcome {
+    ItemOutcome {
+        requested_id: item_name(migration),
         target: None,
         result: ItemResult::Done,
         code: None,
@@ -489,8 +499,8 @@ fn applied_outcome(migration: &Migration) -> Outcome {
     }
 }
 
-fn skipped_outcome(migration: &Migration) -> Outcome {
-    Outcome {
+fn skipped_outcome(migration: &Migration) -> ItemOutcome {
+    ItemOutcome {
         result: ItemResult::Skipped,
         code: Some("stand-alone-refused".to_owned()),
         message: "not applied, because --stand-alone was refused".to_owned(),

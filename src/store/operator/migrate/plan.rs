@@ -4,10 +4,10 @@ use std::fmt::Write;
 
 use sqlx::migrate::Migration as SqlxMigration;
 
-use super::{StandAlone, State, Status, Task, operator_migrator};
+use super::{MigrationState, MigrationStatus, StandAlonePlan, StandAloneTask, operator_migrator};
 use crate::error::{Error, Result};
 use crate::store::postgres::quoting::quoted;
-use crate::store::service::schema::whizbang_schema::{self, Shape};
+use crate::store::service::schema::whizbang_schema::{self, SchemaShape};
 
 /// Stops the script if an instance is alive. The service may have started since the script was
 /// printed.
@@ -25,13 +25,13 @@ END $$;
 ///
 /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if the
 /// stand-alone schema is refused.
-pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<String> {
+pub fn script(status: &MigrationStatus, stand_alone: Option<&StandAlonePlan>) -> Result<String> {
     status.require_known()?;
     debug_assert!(
         status
             .migrations
             .iter()
-            .all(|migration| migration.state != State::Unknown)
+            .all(|migration| migration.state != MigrationState::Unknown)
     );
 
     let service_section = match stand_alone {
@@ -56,16 +56,16 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
 }
 
 /// The statements that create or upgrade the stand-alone schema. Empty if it is up to date.
-fn service_section(plan: &StandAlone) -> Result<String> {
+fn service_section(plan: &StandAlonePlan) -> Result<String> {
     let schema = quoted(&plan.schema);
     let (from, mut text) = match &plan.task {
-        Task::Nothing => return Ok(String::new()),
-        Task::Refuse { why, .. } => {
+        StandAloneTask::Nothing => return Ok(String::new()),
+        StandAloneTask::Refuse { why, .. } => {
             return Err(Error::conflict(why.clone()).hint(
                 "remove --stand-alone; a live service only needs the whizbang_operator schema",
             ));
         }
-        Task::Create => (
+        StandAloneTask::Create => (
             None,
             format!(
                 "\n-- An empty Whizbang schema.\n\
@@ -73,7 +73,7 @@ fn service_section(plan: &StandAlone) -> Result<String> {
                  SET LOCAL search_path = {schema}, pg_temp;\n"
             ),
         ),
-        Task::TakeOver(from) => (
+        StandAloneTask::Upgrade(from) => (
             Some(*from),
             format!(
                 "\n-- Upgrade an older Whizbang schema, keeping its data.\n\
@@ -83,14 +83,14 @@ fn service_section(plan: &StandAlone) -> Result<String> {
         ),
     };
 
-    for (name, sql) in whizbang_schema::files_between(from, Shape::NEWEST) {
+    for (name, sql) in whizbang_schema::files_between(from, SchemaShape::NEWEST) {
         let _ = write!(text, "\n-- {name}\n\n{}\n", sql.trim_end());
     }
     Ok(text)
 }
 
 /// The statements that apply our pending migrations. Empty if there are none.
-fn operator_section(status: &Status) -> String {
+fn operator_section(status: &MigrationStatus) -> String {
     let pending: Vec<i64> = status
         .pending()
         .map(|migration| migration.version)

@@ -4,14 +4,14 @@
 use serde_json::Value;
 use sqlx::FromRow;
 
-use super::Status;
-use crate::domain::change::{ItemResult, Outcome};
+use super::MigrationStatus;
+use crate::domain::change::{ItemOutcome, ItemResult};
 use crate::error::Result;
 use crate::invocation::suggest::command;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::health::instances;
-use crate::store::service::schema::whizbang_schema::Shape;
+use crate::store::service::schema::whizbang_schema::SchemaShape;
 
 queries! {
     // The version mark that this program wrote when it created the schema. Returns no row if a
@@ -28,17 +28,17 @@ queries! {
 
 /// The plan for the stand-alone schema.
 #[derive(Clone, Debug)]
-pub struct StandAlone {
+pub struct StandAlonePlan {
     pub schema: String,
-    pub task: Task,
+    pub task: StandAloneTask,
 }
 
 #[derive(Clone, Debug)]
-pub enum Task {
+pub enum StandAloneTask {
     /// The database has no Whizbang tables yet.
     Create,
     /// An earlier version of this program created the schema. It is upgraded and keeps its data.
-    TakeOver(Shape),
+    Upgrade(SchemaShape),
     /// The schema is up to date.
     Nothing,
     /// The schema cannot be created or upgraded in this database.
@@ -58,8 +58,8 @@ struct SchemaMark {
 pub async fn stand_alone(
     tx: &mut ReadTx<'_>,
     named: Option<&str>,
-    status: &Status,
-) -> Result<StandAlone> {
+    status: &MigrationStatus,
+) -> Result<StandAlonePlan> {
     let existing = tx.capabilities().service.clone();
     let schema = match named {
         Some(named) => named.to_owned(),
@@ -68,18 +68,21 @@ pub async fn stand_alone(
     };
 
     let task = if status.whizbang_tables.is_empty() {
-        Task::Create
+        StandAloneTask::Create
     } else if schema != existing {
         refuse_foreign_tables(&status.whizbang_tables)
     } else {
         task_for_existing(tx, status).await?
     };
 
-    Ok(StandAlone { schema, task })
+    Ok(StandAlonePlan { schema, task })
 }
 
 /// Decides what to do with a schema that already has Whizbang tables.
-async fn task_for_existing(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
+async fn task_for_existing(
+    tx: &mut ReadTx<'_>,
+    status: &MigrationStatus,
+) -> Result<StandAloneTask> {
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
         .all(|table| tx.capabilities().table(table));
@@ -93,29 +96,29 @@ async fn task_for_existing(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task>
         return Ok(refuse_foreign_tables(&status.whizbang_tables));
     };
 
-    let refuse = |code, why: &str| Task::Refuse {
+    let refuse = |code, why: &str| StandAloneTask::Refuse {
         code,
         why: why.to_owned(),
     };
 
-    Ok(match Shape::marked(&mark) {
+    Ok(match SchemaShape::from_marker(&mark) {
         None => refuse(
             "newer-schema",
             "this schema was created by a newer version of whizbang; upgrade whizbang",
         ),
-        Some(Shape::NEWEST) => Task::Nothing,
+        Some(SchemaShape::NEWEST) => StandAloneTask::Nothing,
         Some(_) if !instances::live(tx).await?.is_empty() => refuse(
             "instances-alive",
             "service instances are running in this schema; stop them first, because the functions \
              they call will change",
         ),
-        Some(shape) => Task::TakeOver(shape),
+        Some(shape) => StandAloneTask::Upgrade(shape),
     })
 }
 
-fn refuse_foreign_tables(tables: &[String]) -> Task {
+fn refuse_foreign_tables(tables: &[String]) -> StandAloneTask {
     let first = tables.first().map(String::as_str).unwrap_or_default();
-    Task::Refuse {
+    StandAloneTask::Refuse {
         code: "whizbang-tables-exist",
         why: format!(
             "this database has Whizbang tables that whizbang did not create in this schema \
@@ -125,15 +128,15 @@ fn refuse_foreign_tables(tables: &[String]) -> Task {
     }
 }
 
-impl StandAlone {
+impl StandAlonePlan {
     pub fn is_refused(&self) -> bool {
-        matches!(self.task, Task::Refuse { .. })
+        matches!(self.task, StandAloneTask::Refuse { .. })
     }
 
     /// What the operator still has to do after an upgrade.
     fn warnings(&self) -> Vec<String> {
         match self.task {
-            Task::TakeOver(_) => {
+            StandAloneTask::Upgrade(_) => {
                 vec![format!(
                     "other roles need privileges on the new objects: {}",
                     command!("migrate grants --role NAME")
@@ -144,19 +147,19 @@ impl StandAlone {
     }
 
     /// The report item, as planned or as done. `None` if there is nothing to do.
-    pub fn outcome(&self, done: bool) -> Option<Outcome> {
+    pub fn outcome(&self, done: bool) -> Option<ItemOutcome> {
         let (result, tense) = if done {
             (ItemResult::Done, "")
         } else {
             (ItemResult::Pending, "would be ")
         };
         let (result, code, message) = match &self.task {
-            Task::Nothing => return None,
-            Task::Refuse { code, why } => {
+            StandAloneTask::Nothing => return None,
+            StandAloneTask::Refuse { code, why } => {
                 (ItemResult::Skipped, Some((*code).to_owned()), why.clone())
             }
-            Task::Create => (result, None, format!("{tense}created")),
-            Task::TakeOver(from) => {
+            StandAloneTask::Create => (result, None, format!("{tense}created")),
+            StandAloneTask::Upgrade(from) => {
                 let upgrade = upgrade_phrase(*from);
                 (
                     result,
@@ -166,8 +169,8 @@ impl StandAlone {
             }
         };
 
-        Some(Outcome {
-            named: format!("whizbang schema {}", self.schema),
+        Some(ItemOutcome {
+            requested_id: format!("whizbang schema {}", self.schema),
             target: None,
             result,
             code,
@@ -178,10 +181,10 @@ impl StandAlone {
     }
 }
 
-fn upgrade_phrase(from: Shape) -> String {
+fn upgrade_phrase(from: SchemaShape) -> String {
     format!(
         "from the {} layout to the {} layout",
         from.month(),
-        Shape::NEWEST.month()
+        SchemaShape::NEWEST.month()
     )
 }

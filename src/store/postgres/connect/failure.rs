@@ -12,7 +12,9 @@ use sqlx::postgres::PgDatabaseError;
 
 use crate::error::{Error, ExitStatus};
 use crate::invocation::suggest::quote;
-use crate::settings::{ConnectTarget, Host, Origin, Server, Sourced, SslMode, WantedServer};
+use crate::settings::{
+    ConnectTarget, Host, Origin, ServerEndpoint, Sourced, SslMode, WantedServer,
+};
 
 /// Whether other servers would fail in the same way, because the login or the settings are at
 /// fault. This is not the case for a server that is starting or shutting down.
@@ -26,7 +28,7 @@ pub(super) fn is_final(cause: &SqlxError) -> bool {
 }
 
 /// The server did not answer in time.
-pub(super) fn silent(target: &ConnectTarget, limit: Duration) -> Error {
+pub(super) fn no_response(target: &ConnectTarget, limit: Duration) -> Error {
     let limit = humantime::format_duration(limit);
     unavailable(target, &format!("no response within {limit}"))
         .hint("check the host, and whether a firewall is dropping the connection")
@@ -43,7 +45,7 @@ pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Err
 }
 
 /// The server answered, but does not match `target_session_attrs`.
-pub(super) fn unwanted(
+pub(super) fn wrong_role(
     target: &ConnectTarget,
     role: &str,
     wanted: &Sourced<WantedServer>,
@@ -59,7 +61,7 @@ pub(super) fn unwanted(
 }
 
 /// Combines the failures of all servers into one error.
-pub(super) fn all(mut failures: Vec<Error>) -> Error {
+pub(super) fn combine(mut failures: Vec<Error>) -> Error {
     if failures.len() <= 1 {
         return failures
             .pop()
@@ -330,7 +332,7 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
     }
 
     if message.contains("UnsupportedCertVersion") {
-        let Server { host, port, .. } = &target.server;
+        let ServerEndpoint { host, port, .. } = &target.server;
         let tunnel = format!(
             "ssh -N -L 6543:localhost:{} {}",
             port.value,

@@ -100,7 +100,7 @@ fn ssl_mode(mode: SslMode) -> PgSslMode {
 
 /// A connection that is logged in.
 #[derive(Debug)]
-pub struct Opened {
+pub struct OpenConnection {
     pub connection: PgConnection,
     /// The target narrowed to this server and address, so that further connections reach the same
     /// server.
@@ -111,7 +111,7 @@ pub struct Opened {
 ///
 /// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files
 /// are unusable. Messages never contain a password.
-pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
+pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<OpenConnection> {
     let target = &target.with_fresh_password().await?;
     let mut servers: Vec<_> = target.servers().collect();
     if target.shuffled.value {
@@ -126,7 +126,7 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
     let mut failures = Vec::new();
     let mut fallback = None;
     for server in servers {
-        let mut opened = match connect_to_server(&target.on(server), limit).await {
+        let mut opened = match connect_to_server(&target.with_only_server(server), limit).await {
             Ok(opened) => opened,
             Err(ConnectFailure::Refused(error)) => return fallback.ok_or(error),
             Err(ConnectFailure::Unreachable(error)) => {
@@ -142,7 +142,7 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
             Ok(role) if role.suits(wanted.value) => return Ok(opened),
             Ok(_) if is_preference => fallback = fallback.or(Some(opened)),
             Ok(role) => {
-                failures.push(failure::unwanted(
+                failures.push(failure::wrong_role(
                     &opened.target,
                     role.description(),
                     wanted,
@@ -154,7 +154,7 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
         }
     }
 
-    fallback.ok_or_else(|| failure::all(failures))
+    fallback.ok_or_else(|| failure::combine(failures))
 }
 
 /// Why a server was not reached.
@@ -169,8 +169,8 @@ enum ConnectFailure {
 async fn connect_to_server(
     target: &ConnectTarget,
     limit: Duration,
-) -> Result<Opened, ConnectFailure> {
-    let timed_out = || ConnectFailure::Unreachable(failure::silent(target, limit));
+) -> Result<OpenConnection, ConnectFailure> {
+    let timed_out = || ConnectFailure::Unreachable(failure::no_response(target, limit));
     let mut resolved = tokio::time::timeout(limit, addresses(target))
         .await
         .map_err(|_| timed_out())?
@@ -182,7 +182,7 @@ async fn connect_to_server(
     let mut last_failure = None;
     for target in resolved {
         let unreachable = match tokio::time::timeout(limit, options(&target).connect()).await {
-            Ok(Ok(connection)) => return Ok(Opened { connection, target }),
+            Ok(Ok(connection)) => return Ok(OpenConnection { connection, target }),
             Ok(Err(cause)) if failure::is_final(&cause) => {
                 return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
             }
@@ -203,12 +203,12 @@ async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
         _ => return Ok(vec![target.clone()]),
     };
     if let Ok(address) = name.parse::<IpAddr>() {
-        return Ok(vec![target.clone().at(address)]);
+        return Ok(vec![target.clone().with_address(address)]);
     }
 
     let found = tokio::net::lookup_host((name.as_str(), server.port.value)).await?;
     Ok(found
-        .map(|address| target.clone().at(address.ip()))
+        .map(|address| target.clone().with_address(address.ip()))
         .collect())
 }
 
@@ -245,11 +245,11 @@ impl ServerRole {
     }
 }
 
-async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole> {
+async fn server_role(opened: &mut OpenConnection, limit: Duration) -> Result<ServerRole> {
     let query = sqlx::raw_sql(sqlx::AssertSqlSafe(SERVER_ROLE.text()));
     tokio::time::timeout(limit, query.fetch_one(&mut opened.connection))
         .await
-        .map_err(|_| failure::silent(&opened.target, limit))?
+        .map_err(|_| failure::no_response(&opened.target, limit))?
         .and_then(|row| ServerRole::from_row(&row))
         .map_err(|error| super::failure::failure("check whether the server is the primary", error))
 }

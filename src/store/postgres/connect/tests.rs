@@ -7,12 +7,12 @@ use tokio::net::TcpListener;
 
 use super::*;
 use crate::error::ExitStatus;
-use crate::settings::{Env, SettingsFlags, resolve};
+use crate::settings::{ConnectionArgs, Env, resolve};
 
 fn target(url: &str) -> ConnectTarget {
-    let flags = SettingsFlags {
+    let flags = ConnectionArgs {
         database_url: Some(url.to_owned()),
-        ..SettingsFlags::default()
+        ..ConnectionArgs::default()
     };
     resolve(&flags, &Env::empty().with_os_user("ann"))
         .unwrap()

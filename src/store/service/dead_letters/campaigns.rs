@@ -6,11 +6,11 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use crate::domain::campaign::{Campaign, CampaignVerdict, Cohort};
+use crate::domain::campaign::{Campaign, CampaignVerdict, HeldCohort};
 use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     LIST = [include_str!("campaigns/list.sql")],
@@ -41,7 +41,7 @@ const ERROR_TEXT_LENGTH: i32 = 400;
 /// The service's function that releases a cohort.
 pub const RELEASE: &str = "release_held_dead_letter_cohort";
 
-impl FromRow<'_, PgRow> for Cohort {
+impl FromRow<'_, PgRow> for HeldCohort {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let campaign = match row.try_get::<Option<String>, _>("generation")? {
             None => None,
@@ -68,20 +68,20 @@ impl FromRow<'_, PgRow> for Cohort {
 }
 
 /// Whether the service has campaigns at all.
-pub fn known(tx: &ReadTx<'_>) -> bool {
+pub fn are_supported(tx: &ReadTx<'_>) -> bool {
     tx.capabilities().table(CAMPAIGNS)
 }
 
 /// Lists campaigns, latest first, along with errors that have held dead letters but no campaign.
 /// Returns `None` if the service does not support campaigns.
-pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>> {
-    if !known(tx) {
+pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<HeldCohort>>> {
+    if !are_supported(tx) {
         return Ok(None);
     }
 
-    partial_reads::narrow(tx, Part::DeadLetters).await;
+    partial_reads::narrow(tx, TablePart::DeadLetters).await;
     let list = statement(LIST)
-        .up_to(partial_reads::cut(tx, Part::DeadLetters))
+        .up_to(partial_reads::cut(tx, TablePart::DeadLetters))
         .bind(limit)
         .bind(ERROR_TEXT_LENGTH);
 
@@ -93,7 +93,7 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
 struct LetterCampaign {
     dead_letter_id: Uuid,
     probe: bool,
-    cohort: Cohort,
+    cohort: HeldCohort,
 }
 
 impl FromRow<'_, PgRow> for LetterCampaign {
@@ -101,7 +101,7 @@ impl FromRow<'_, PgRow> for LetterCampaign {
         Ok(Self {
             dead_letter_id: row.try_get("dead_letter_id")?,
             probe: row.try_get("probe")?,
-            cohort: Cohort::from_row(row)?,
+            cohort: HeldCohort::from_row(row)?,
         })
     }
 }
@@ -111,11 +111,11 @@ impl FromRow<'_, PgRow> for LetterCampaign {
 ///
 /// With `counts`, all held dead letters with that error are counted, which is slow. Otherwise only
 /// the given one is.
-pub async fn of_dead_letters(
+pub async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     counts: bool,
-) -> Result<BTreeMap<Uuid, (Cohort, bool)>> {
+) -> Result<BTreeMap<Uuid, (HeldCohort, bool)>> {
     if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS) {
         return Ok(BTreeMap::new());
     }
@@ -131,7 +131,7 @@ pub async fn of_dead_letters(
 /// Finds the held dead letters that the service would release together. Fails with a schema error
 /// if the service cannot release cohorts.
 pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
-    if !known(tx) || !tx.capabilities().function(RELEASE) {
+    if !are_supported(tx) || !tx.capabilities().function(RELEASE) {
         return Err(release_unsupported(&tx.capabilities().service));
     }
     let find = statement(COHORT).bind(fingerprint.to_owned());

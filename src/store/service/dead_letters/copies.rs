@@ -10,7 +10,7 @@ use crate::domain::filter::DeadLetterFilter;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::{self, Admitted};
+use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::PASSING;
 
@@ -44,7 +44,7 @@ const FIRST_PAGE_ROWS: i64 = 1_000;
 const PAGE_BYTES: i64 = 8 * 1024 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
+pub enum CopyFormat {
     /// One JSON object per line.
     Ndjson,
     /// RFC 4180 without the header. NULL is an empty field, and an empty string is quoted.
@@ -53,12 +53,12 @@ pub enum Form {
 
 /// The position of an export.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub struct ExportCursor {
     after: Option<Uuid>,
     limit: i64,
 }
 
-impl Default for Place {
+impl Default for ExportCursor {
     fn default() -> Self {
         Self {
             after: None,
@@ -69,11 +69,11 @@ impl Default for Place {
 
 /// The next dead letters of an export.
 #[derive(Clone, Debug, Default)]
-pub struct Page {
+pub struct ExportPage {
     pub text: String,
     pub count: u64,
     /// Where the next page begins; `None` when this was the last.
-    pub next: Option<Place>,
+    pub next: Option<ExportCursor>,
 }
 
 #[derive(FromRow)]
@@ -90,7 +90,7 @@ struct CsvFieldsRow {
 
 /// A column of wh_dead_letters.
 #[derive(Clone, Debug, Default, FromRow)]
-pub struct ColumnName {
+pub struct DeadLetterColumn {
     pub name: String,
     pub required: bool,
     /// Whether its CSV field contains JSON.
@@ -101,7 +101,7 @@ pub struct ColumnName {
     pub is_time: bool,
 }
 
-pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
+pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<DeadLetterColumn>> {
     tx.capabilities().require_dead_letters()?;
     tx.rows("read the columns", statement(COLUMNS)).await
 }
@@ -131,7 +131,7 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
 }
 
 /// Evaluates the filter's signatures and verdicts once for the whole export.
-pub async fn admitted(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<Admitted> {
+pub async fn admitted(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<AdmittedCases> {
     tx.capabilities().require_dead_letters()?;
     verdict_filter::admitted_dead_letters(tx, filter).await
 }
@@ -147,12 +147,12 @@ pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     only: Option<&[Uuid]>,
-    admitted: &Admitted,
+    admitted: &AdmittedCases,
 ) -> Result<u64> {
     tx.capabilities().require_dead_letters()?;
-    tx.limit(Duration::from_secs(2)).await?;
+    tx.set_timeout(Duration::from_secs(2)).await?;
 
-    let query = filters::dead_letters(COUNT, filter, admitted, FilterContext::by(tx))
+    let query = filters::dead_letters(COUNT, filter, admitted, FilterContext::from_tx(tx))
         .bind(only.map(<[Uuid]>::to_vec));
     let row: CopyCountRow = tx.row("count the dead letters", query).await?;
     Ok(row.count.unsigned_abs())
@@ -164,29 +164,29 @@ pub async fn page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     only: Option<&[Uuid]>,
-    admitted: &Admitted,
-    format: Form,
-    cursor: Place,
-) -> Result<Page> {
+    admitted: &AdmittedCases,
+    format: CopyFormat,
+    cursor: ExportCursor,
+) -> Result<ExportPage> {
     tx.capabilities().require_dead_letters()?;
 
     let sql = match format {
-        Form::Ndjson => EXPORT,
-        Form::Csv => EXPORT_CSV,
+        CopyFormat::Ndjson => EXPORT,
+        CopyFormat::Csv => EXPORT_CSV,
     };
-    let rows = filters::dead_letters(sql, filter, admitted, FilterContext::by(tx))
+    let rows = filters::dead_letters(sql, filter, admitted, FilterContext::from_tx(tx))
         .bind(cursor.after)
         .bind(cursor.limit)
         .bind(PAGE_BYTES)
         .bind(only.map(<[Uuid]>::to_vec));
 
-    let mut page = Page::default();
+    let mut page = ExportPage::default();
     let mut bytes = 0;
     let mut last = None;
     let doing = "read the dead letters";
 
     match format {
-        Form::Ndjson => {
+        CopyFormat::Ndjson => {
             tx.each(doing, rows, |row: JsonLineRow| {
                 page.count += 1;
                 last = Some(row.id);
@@ -196,7 +196,7 @@ pub async fn page(
             })
             .await?;
         }
-        Form::Csv => {
+        CopyFormat::Csv => {
             tx.each(doing, rows, |row: CsvFieldsRow| {
                 page.count += 1;
                 last = Some(row.id);
@@ -207,7 +207,7 @@ pub async fn page(
         }
     }
 
-    page.next = last.map(|id| Place {
+    page.next = last.map(|id| ExportCursor {
         after: Some(id),
         limit: next_limit(i64::try_from(page.count).unwrap_or(i64::MAX), bytes),
     });
@@ -225,7 +225,7 @@ fn next_limit(seen: i64, bytes: usize) -> i64 {
 
 /// A dead letter to import, compared with the table's contents.
 #[derive(Clone, Debug, FromRow)]
-pub struct Arrival {
+pub struct ImportCandidate {
     pub dead_letter_id: Uuid,
     pub source_table: String,
     pub source_id: Uuid,
@@ -244,19 +244,19 @@ pub struct Arrival {
 
 /// Compares exported dead letters with the table. Returns one entry per line, in order: the
 /// comparison, or the reason why the table cannot store the line.
-pub async fn arrivals(
+pub async fn import_candidates(
     tx: &mut ReadTx<'_>,
     lines: &[String],
-) -> Result<Vec<std::result::Result<Arrival, String>>> {
+) -> Result<Vec<std::result::Result<ImportCandidate, String>>> {
     tx.capabilities().require_dead_letters()?;
-    if let Some(all) = try_arrivals(tx, lines).await? {
+    if let Some(all) = try_import_candidates(tx, lines).await? {
         return Ok(all.into_iter().map(Ok).collect());
     }
 
     // The server does not say which line is invalid, so try them one at a time.
     let mut results = Vec::with_capacity(lines.len());
     for line in lines {
-        let arrival = try_arrivals(tx, std::slice::from_ref(line))
+        let arrival = try_import_candidates(tx, std::slice::from_ref(line))
             .await?
             .and_then(|mut arrivals| arrivals.pop());
         results.push(arrival.ok_or_else(|| "a value does not fit its column".to_owned()));
@@ -272,7 +272,10 @@ pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
     Ok(unless_invalid(tx, parse).await?.is_some())
 }
 
-async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
+async fn try_import_candidates(
+    tx: &mut ReadTx<'_>,
+    lines: &[String],
+) -> Result<Option<Vec<ImportCandidate>>> {
     let query = statement(IMPORT_LOOK).bind(lines.to_vec());
     unless_invalid(tx, async |tx| {
         tx.rows("compare with the existing dead letters", query)

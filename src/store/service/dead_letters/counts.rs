@@ -2,7 +2,7 @@
 
 use sqlx::FromRow;
 
-use super::ERROR_TEXT;
+use super::ERROR_TEXT_LENGTH;
 use crate::base::instant::Instant;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
@@ -20,7 +20,7 @@ queries! {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum CountBy {
+pub enum DeadLetterCountBy {
     /// failure_reason, as its number.
     Reason,
     Type,
@@ -37,7 +37,7 @@ pub enum CountBy {
 
 /// Dead letters with the same key and, if requested, the same error text.
 #[derive(Clone, Debug, FromRow)]
-pub struct Counted {
+pub struct DeadLetterCount {
     #[sqlx(try_from = "LossyText")]
     pub key: Option<String>,
     /// The start of the error text.
@@ -62,21 +62,21 @@ pub struct Counted {
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    by: CountBy,
+    by: DeadLetterCountBy,
     limit: Option<i64>,
-    take: impl FnMut(Counted),
+    take: impl FnMut(DeadLetterCount),
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
 
-    let by_error = by == CountBy::Error;
+    let by_error = by == DeadLetterCountBy::Error;
     let limit = if by_error { None } else { limit };
-    let query = filters::dead_letters(HISTOGRAM, filter, &admitted, FilterContext::by(tx))
+    let query = filters::dead_letters(HISTOGRAM, filter, &admitted, FilterContext::from_tx(tx))
         .bind(<&'static str>::from(by))
         .bind(age_bounds(tx.now()))
         .bind(by_error)
-        .bind(ERROR_TEXT)
+        .bind(ERROR_TEXT_LENGTH)
         .bind(limit);
     tx.each("count the dead letters", query, take).await
 }

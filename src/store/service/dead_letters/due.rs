@@ -2,14 +2,14 @@
 
 use uuid::Uuid;
 
-use super::ERROR_TEXT;
+use super::ERROR_TEXT_LENGTH;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, columns};
-use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
+use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::PASSING;
 use crate::store::service::partial_reads;
@@ -20,12 +20,12 @@ queries! {
 
 /// The sort key of a due dead letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct DuePlace {
+pub struct DuePosition {
     pub due_at: Instant,
     pub dead_letter_id: Uuid,
 }
 
-columns!(DuePlace {
+columns!(DuePosition {
     due_at,
     dead_letter_id
 });
@@ -35,9 +35,9 @@ columns!(DuePlace {
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    after: Option<(DuePlace, bool)>,
+    after: Option<(DuePosition, bool)>,
     limit: i64,
-) -> Result<Vec<(DuePlace, Decoded<DeadLetter>)>> {
+) -> Result<Vec<(DuePosition, DecodedRow<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
 
     let mut open = filter.clone();
@@ -48,12 +48,12 @@ pub async fn list(
         partial_reads::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
     }
 
-    let list = filters::dead_letters(DUE, filter, &Admitted::ANY, FilterContext::by(tx))
+    let list = filters::dead_letters(DUE, filter, &AdmittedCases::ANY, FilterContext::from_tx(tx))
         .bind(after.map(|(position, _)| position.due_at))
         .bind(after.map(|(position, _)| position.dead_letter_id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
-        .bind(ERROR_TEXT)
+        .bind(ERROR_TEXT_LENGTH)
         .bind(tx.capabilities().recovery().follows_message);
 
     tx.keyed("list the dead letters that are due", "dead_letter_id", list)

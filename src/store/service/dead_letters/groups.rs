@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::ERROR_TEXT;
+use super::ERROR_TEXT_LENGTH;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
@@ -18,10 +18,10 @@ use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::{self, Admitted};
+use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{NEEDS_DECISION, PASSING};
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     // Lists distinct error texts, whose signatures are computed here.
@@ -39,7 +39,7 @@ queries! {
 
 /// Dead letters that failed with the same error.
 #[derive(Clone, Debug)]
-pub struct Group {
+pub struct SignatureGroup {
     /// `None` if the error text is uninformative.
     pub signature: Option<ErrorSignature>,
     pub count: i64,
@@ -63,9 +63,9 @@ pub struct Group {
     pub verdicts: Vec<(Verdict, i64)>,
 }
 
-/// The fields of a [`Group`] that take extra work.
+/// The fields of a [`SignatureGroup`] that take extra work.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Details {
+pub struct GroupDetails {
     pub verdicts: bool,
     /// `new_in` and `is_new`, for which dead letters outside the filter must be read too.
     pub first_appearance: bool,
@@ -73,8 +73,8 @@ pub struct Details {
 
 /// The groups with the most dead letters.
 #[derive(Clone, Debug, Default)]
-pub struct Groups {
-    pub groups: Vec<Group>,
+pub struct SignatureGroups {
+    pub groups: Vec<SignatureGroup>,
     /// The number of groups, including those beyond the limit.
     pub group_count: i64,
     /// The number of dead letters in all groups.
@@ -193,14 +193,14 @@ impl SignatureIndex {
 async fn types_that_pass(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    admitted: &Admitted,
+    admitted: &AdmittedCases,
 ) -> Result<Option<Vec<String>>> {
     if !filter.narrows() {
         return Ok(None);
     }
 
-    let query = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx))
-        .bind(ERROR_TEXT);
+    let query = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::from_tx(tx))
+        .bind(ERROR_TEXT_LENGTH);
     let mut patterns = BTreeSet::new();
     let mut has_untyped = false;
     tx.each("read the errors", query, |row: ErrorTextRow| {
@@ -222,14 +222,14 @@ async fn types_that_pass(
 async fn index_signatures(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    admitted: &Admitted,
+    admitted: &AdmittedCases,
     only_passing: bool,
 ) -> Result<(SignatureIndex, Option<String>)> {
     // The filter may exclude an error's first appearance, so search all dead letters that could
     // have the error.
     let (query, types) = if only_passing {
         (
-            filters::dead_letters(FIRSTS, filter, admitted, FilterContext::by(tx)),
+            filters::dead_letters(FIRSTS, filter, admitted, FilterContext::from_tx(tx)),
             None,
         )
     } else {
@@ -237,7 +237,7 @@ async fn index_signatures(
         (filters::unfiltered(FIRSTS, tx), types)
     };
     let is_narrowed = types.is_some();
-    let query = query.bind(ERROR_TEXT).bind(types);
+    let query = query.bind(ERROR_TEXT_LENGTH).bind(types);
 
     let mut index = SignatureIndex::default();
     let mut cache = ShapeCache::default();
@@ -266,14 +266,14 @@ pub async fn groups(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     limit: i64,
-    details: Details,
-) -> Result<Groups> {
+    details: GroupDetails,
+) -> Result<SignatureGroups> {
     tx.capabilities().require_dead_letters()?;
     let is_cut = partial_reads::narrow_dead_letters(tx, filter).await?;
 
     // Finding where an error first appeared takes all dead letters, however few pass the filter.
     let too_many =
-        is_cut || (filter.narrows() && partial_reads::bound(tx, Part::DeadLetters).is_some());
+        is_cut || (filter.narrows() && partial_reads::bound(tx, TablePart::DeadLetters).is_some());
     if too_many && details.first_appearance {
         partial_reads::leave_out(tx, "which errors are new");
     }
@@ -284,15 +284,15 @@ pub async fn groups(
     let (index, newest) = index_signatures(tx, filter, &admitted, only_passing).await?;
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = index.numbers.iter().unzip();
-    let query = filters::dead_letters(GROUPS, filter, &admitted, FilterContext::by(tx))
+    let query = filters::dead_letters(GROUPS, filter, &admitted, FilterContext::from_tx(tx))
         .bind(hashes)
         .bind(numbers)
-        .bind(ERROR_TEXT)
+        .bind(ERROR_TEXT_LENGTH)
         .bind(limit);
     let rows: Vec<GroupRow> = tx.rows("group the dead letters", query).await?;
 
     let signatures = index.signatures_by_number();
-    let mut found = Groups::default();
+    let mut found = SignatureGroups::default();
     for row in rows {
         found.group_count = row.groups;
         found.total = row.total;
@@ -306,7 +306,7 @@ pub async fn groups(
             index.first_build(signature)
         };
 
-        found.groups.push(Group {
+        found.groups.push(SignatureGroup {
             signature,
             count: row.count,
             needs_decision: row.needs_decision,

@@ -8,14 +8,14 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::ERROR_TEXT;
+use super::ERROR_TEXT_LENGTH;
 use crate::base::ids::parse_uuid;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::message;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::messages::bodies::StoredBody;
 
@@ -61,23 +61,23 @@ queries! {
 
 /// Reads all dead letters of these messages, newest first. A dead letter id stands for its message.
 /// `whole_errors` includes the full error texts, which can be megabytes.
-pub async fn of_messages(
+pub async fn for_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     whole_errors: bool,
-) -> Result<Vec<Decoded<Incarnation>>> {
+) -> Result<Vec<DecodedRow<Incarnation>>> {
     tx.capabilities().require_dead_letters()?;
     let find = statement(INCARNATIONS)
         .bind(ids.to_vec())
-        .bind(ERROR_TEXT)
+        .bind(ERROR_TEXT_LENGTH)
         .bind(whole_errors);
     tx.decoded(FIND, "dead_letter_id", find).await
 }
 
 pub(in crate::store) const FIND: &str = "find the dead letters";
 
-/// The query behind [`of_messages`], for batching. Empty if the service keeps no dead letters.
-pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+/// The query behind [`for_messages`], for batching. Empty if the service keeps no dead letters.
+pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     if !tx.capabilities().dead_letters() {
         return statement(NOTHING);
     }
@@ -85,7 +85,7 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     let whole_errors = false;
     statement(INCARNATIONS)
         .bind(ids)
-        .bind(ERROR_TEXT)
+        .bind(ERROR_TEXT_LENGTH)
         .bind(whole_errors)
 }
 
@@ -112,7 +112,7 @@ pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
 
 /// The same dead letter in another schema (facts §0).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Copy {
+pub struct OtherSchemaCopy {
     pub schema: String,
     pub recovered: bool,
 }
@@ -121,7 +121,7 @@ pub struct Copy {
 #[derive(Clone, Debug, Default)]
 pub struct OtherSchemaCopies {
     /// Copies by dead letter.
-    pub copies: BTreeMap<Uuid, Vec<Copy>>,
+    pub copies: BTreeMap<Uuid, Vec<OtherSchemaCopy>>,
     /// Schemas that this role may not read.
     pub unreadable: Vec<String>,
 }
@@ -166,7 +166,7 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
 
         for row in rows {
             let copies = elsewhere.copies.entry(row.dead_letter_id).or_default();
-            copies.push(Copy {
+            copies.push(OtherSchemaCopy {
                 schema: home.schema.clone(),
                 recovered: row.recovered,
             });

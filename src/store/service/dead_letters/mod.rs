@@ -17,7 +17,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::verdict_filter::Admitted;
+use super::filters::verdict_filter::AdmittedCases;
 use super::filters::{self, FilterContext};
 use super::fragments::{ASKED, PASSING};
 use super::partial_reads;
@@ -31,9 +31,9 @@ use crate::domain::sort_order::{DeadLetterPosition, TimeOrder};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::lenient::{AnyDepth, LossyText};
+use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::query::NOTHING;
-use crate::store::postgres::read::{Decoded, ReadTx, Unreadable};
+use crate::store::postgres::read::{DecodedRow, ReadTx, UnreadableRow};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
@@ -56,7 +56,7 @@ queries! {
 }
 
 /// How many characters of the error text a list reads. This is enough for the error signature too.
-pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
+pub(in crate::store) const ERROR_TEXT_LENGTH: i32 = 4_000;
 /// The column that identifies an unreadable dead letter.
 const ID_COLUMN: &str = "dead_letter_id";
 
@@ -77,21 +77,26 @@ pub async fn list(
     order: TimeOrder,
     after: Option<(DeadLetterPosition, bool)>,
     limit: i64,
-) -> Result<Vec<(DeadLetterPosition, Decoded<DeadLetter>)>> {
+) -> Result<Vec<(DeadLetterPosition, DecodedRow<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
     let beyond = partial_reads::narrow_search(tx, filter, order).await?;
 
     let previous = after.map(|(position, _)| position);
     let by_id_alone = previous.is_some_and(|position| position.dead_lettered_at.is_none());
     let previous_time = previous.and_then(|position| position.dead_lettered_at);
-    let list = filters::dead_letters(LIST, filter, &Admitted::ANY, FilterContext::by(tx))
-        .bind(previous_time.unwrap_or(Instant::NegInfinity))
-        .bind(previous.map(|position| position.id))
-        .bind(after.is_some_and(|(_, inclusive)| inclusive))
-        .bind(limit)
-        .bind(ERROR_TEXT)
-        .bind(order == TimeOrder::Newest)
-        .bind(by_id_alone);
+    let list = filters::dead_letters(
+        LIST,
+        filter,
+        &AdmittedCases::ANY,
+        FilterContext::from_tx(tx),
+    )
+    .bind(previous_time.unwrap_or(Instant::NegInfinity))
+    .bind(previous.map(|position| position.id))
+    .bind(after.is_some_and(|(_, inclusive)| inclusive))
+    .bind(limit)
+    .bind(ERROR_TEXT_LENGTH)
+    .bind(order == TimeOrder::Newest)
+    .bind(by_id_alone);
     let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", ID_COLUMN, list).await?;
 
     if let Some(beyond) = beyond
@@ -144,7 +149,7 @@ pub struct UnreadableLetter {
 }
 
 impl UnreadableLetter {
-    fn new(source: LetterSource, row: Unreadable) -> Self {
+    fn new(source: LetterSource, row: UnreadableRow) -> Self {
         Self {
             dead_letter_id: row.id,
             source_id: source.source_id,
@@ -182,7 +187,7 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
     tx.capabilities().require_dead_letters()?;
 
     let mut named = BTreeMap::new();
-    let by_dead_letter = by_id(ids.to_vec(), Ids::DeadLetters);
+    let by_dead_letter = by_id(ids.to_vec(), LookupBy::DeadLetters);
     let found = tx
         .keyed("find the dead letters", ID_COLUMN, by_dead_letter)
         .await?;
@@ -194,7 +199,7 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
         .filter(|id| !named.contains_key(id))
         .collect();
     if !messages.is_empty() {
-        let by_message = by_id(messages, Ids::Messages);
+        let by_message = by_id(messages, LookupBy::Messages);
         let found = tx
             .keyed("find the messages' dead letters", ID_COLUMN, by_message)
             .await?;
@@ -206,27 +211,27 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
 
 /// What the ids of a lookup name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ids {
+pub(super) enum LookupBy {
     DeadLetters,
     Messages,
 }
 
-pub(super) fn by_id(ids: Vec<Uuid>, kind: Ids) -> Statement {
+pub(super) fn by_id(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
     statement(BY_ID)
         .bind(ids)
-        .bind(ERROR_TEXT)
-        .bind(kind == Ids::Messages)
+        .bind(ERROR_TEXT_LENGTH)
+        .bind(kind == LookupBy::Messages)
 }
 
 fn add_named(
     named: &mut BTreeMap<Uuid, LetterMatches>,
-    rows: Vec<(RequestedSource, Decoded<ResolvedLetter>)>,
+    rows: Vec<(RequestedSource, DecodedRow<ResolvedLetter>)>,
 ) {
     for (key, row) in rows {
         let named = named.entry(key.named).or_default();
         match row {
-            Decoded::Read(found) => named.found.push(found),
-            Decoded::Unreadable(row) => named
+            DecodedRow::Read(found) => named.found.push(found),
+            DecodedRow::Unreadable(row) => named
                 .unreadable
                 .push(UnreadableLetter::new(key.source, row)),
         }
@@ -252,8 +257,8 @@ pub async fn of_same_messages(
     let mut unreadable = Vec::new();
     for (source, row) in tx.keyed("find the dead letters", ID_COLUMN, find).await? {
         match row {
-            Decoded::Read(letter) => letters.push(letter),
-            Decoded::Unreadable(row) => unreadable.push(UnreadableLetter::new(source, row)),
+            DecodedRow::Read(letter) => letters.push(letter),
+            DecodedRow::Unreadable(row) => unreadable.push(UnreadableLetter::new(source, row)),
         }
     }
 
@@ -267,7 +272,7 @@ fn same_messages_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
 }
 
 /// The queries behind [`of_same_messages`] and [`requeued_before`], for prefetching.
-pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
+pub fn history_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
     let requeued = if tx.capabilities().recovery().follows_message {
         REQUEUED
     } else {
@@ -277,9 +282,9 @@ pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
 }
 
 /// The queries behind [`named`] and [`back_in_work`], for prefetching.
-pub fn ask_state(ids: &[Uuid]) -> [Statement; 2] {
+pub fn state_queries(ids: &[Uuid]) -> [Statement; 2] {
     [
-        by_id(ids.to_vec(), Ids::DeadLetters),
+        by_id(ids.to_vec(), LookupBy::DeadLetters),
         statement(BACK_IN_WORK).bind(ids),
     ]
 }
@@ -342,7 +347,7 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BT
 impl FromRow<'_, PgRow> for ResolvedLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let schedule = row
-            .try_get::<Option<AnyDepth>, _>("schedule")?
+            .try_get::<Option<DeepJson>, _>("schedule")?
             .map(|json| json.0);
         let at_most_once = schedule.as_ref().and_then(message::at_most_once);
 

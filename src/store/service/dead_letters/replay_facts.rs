@@ -6,19 +6,21 @@ use serde_json::Value;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::ERROR_TEXT;
+use super::ERROR_TEXT_LENGTH;
 use super::replay_owners::ReplayCandidates;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::message;
-use crate::domain::replay::facts::{BeforeImage, Body, Details, Event, Habits};
-use crate::domain::replay::holder::held;
-use crate::domain::replay::order::{Cursor, LaterMessages};
-use crate::domain::replay::ownership::Owner;
-use crate::domain::replay::placement::Neighbours;
+use crate::domain::replay::facts::{
+    BeforeImage, DeadLetterBody, EventFacts, ReplayDetails, TypicalColumns,
+};
+use crate::domain::replay::holder::from_notes;
+use crate::domain::replay::order::{CursorPosition, LaterMessages};
+use crate::domain::replay::ownership::DeadLetterOwner;
+use crate::domain::replay::placement::WaitingNeighbours;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::health::instances;
 
@@ -91,7 +93,7 @@ struct DetailsRow {
 }
 
 /// The query behind [`details`], for prefetching.
-pub fn ask_details(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> Statement {
+pub fn details_query(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> Statement {
     let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) = ids
         .iter()
         .map(|id| found.images.get(id).copied().unzip())
@@ -116,12 +118,12 @@ pub async fn details(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
     ids: &[Uuid],
-) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
-    let query = ask_details(tx, found, ids);
+) -> Result<(BTreeMap<Uuid, ReplayDetails>, BTreeMap<Uuid, String>)> {
+    let query = details_query(tx, found, ids);
     let rows = tx
         .decoded::<DetailsRow>("read the dead letters", "dead_letter_id", query)
         .await?;
-    let (rows, unreadable) = Decoded::split(rows);
+    let (rows, unreadable) = DecodedRow::split(rows);
 
     let mut details = rows
         .into_iter()
@@ -152,13 +154,13 @@ impl DetailsRow {
         })
     }
 
-    fn into_details(self, found: &ReplayCandidates) -> Details {
+    fn into_details(self, found: &ReplayCandidates) -> ReplayDetails {
         let before = self.before_image(found);
         let event_id = found.events.get(&self.dead_letter_id).copied();
         let event = self
             .event_version
             .zip(self.event_created_at)
-            .map(|(version, created_at)| Event {
+            .map(|(version, created_at)| EventFacts {
                 version,
                 stamped: self.event_stamped.unwrap_or_default(),
                 scope_is_json_null: self.event_scope_is_json_null.unwrap_or_default(),
@@ -166,16 +168,16 @@ impl DetailsRow {
                 created_at,
             });
 
-        Details {
+        ReplayDetails {
             body: match self.body.as_str() {
-                "whole" => Body::Whole,
-                "null" => Body::Null,
-                _ => Body::Missing,
+                "whole" => DeadLetterBody::Whole,
+                "null" => DeadLetterBody::Null,
+                _ => DeadLetterBody::Missing,
             },
             at_most_once: message::at_most_once(&self.schedule),
             too_long: self.too_long,
             event_id,
-            held: self.held_notes.as_deref().and_then(held),
+            held: self.held_notes.as_deref().and_then(from_notes),
             present: self.present,
             refused_row_remains: self.refused_row_remains,
             unique_holder: self.unique_holder,
@@ -186,13 +188,13 @@ impl DetailsRow {
             observations: self.observation_count,
             saved_is_event: self.saved_is_event,
             has_hops: self.has_hops,
-            tried: self.tried,
+            recovery_was_tried: self.tried,
             follower_ran: self.follower_ran,
             cursor: match self.cursor.as_str() {
-                "past" => Cursor::Past,
-                "on" => Cursor::On,
-                "before" => Cursor::Before,
-                _ => Cursor::Missing,
+                "past" => CursorPosition::Past,
+                "on" => CursorPosition::On,
+                "before" => CursorPosition::Before,
+                _ => CursorPosition::Missing,
             },
         }
     }
@@ -202,16 +204,16 @@ impl DetailsRow {
 async fn find_missing_bodies(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
-    details: &mut BTreeMap<Uuid, Details>,
+    details: &mut BTreeMap<Uuid, ReplayDetails>,
 ) -> Result<()> {
     let lacking: BTreeMap<Uuid, Uuid> = found
         .candidates
         .iter()
         .map(|candidate| (candidate.letter.source_id, candidate.letter.dead_letter_id))
         .filter(|(_, id)| {
-            details
-                .get(id)
-                .is_some_and(|details| details.body == Body::Missing && details.event_id.is_none())
+            details.get(id).is_some_and(|details| {
+                details.body == DeadLetterBody::Missing && details.event_id.is_none()
+            })
         })
         .collect();
     if lacking.is_empty() {
@@ -221,7 +223,7 @@ async fn find_missing_bodies(
     let query = statement(EVENT_BODY).bind(lacking.keys().copied().collect::<Vec<_>>());
     for event in tx.ids::<Vec<_>>("look for the bodies", query).await? {
         if let Some(details) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
-            details.body = Body::InEventStore;
+            details.body = DeadLetterBody::InEventStore;
         }
     }
 
@@ -247,8 +249,8 @@ struct NeighboursRow {
 }
 
 impl NeighboursRow {
-    fn neighbours(&self) -> Neighbours {
-        Neighbours {
+    fn neighbours(&self) -> WaitingNeighbours {
+        WaitingNeighbours {
             latest_before: self.latest_before,
             earliest_after: self.earliest_after,
             last: self.last,
@@ -281,16 +283,16 @@ struct LaterRow {
 
 /// Waiting and later messages in the streams of some dead letters.
 #[derive(Clone, Debug, Default)]
-pub struct Surroundings {
+pub struct StreamNeighbours {
     /// Waiting rows, by outbox dead letter.
-    pub neighbours: BTreeMap<Uuid, Neighbours>,
+    pub neighbours: BTreeMap<Uuid, WaitingNeighbours>,
     /// Later messages, by dead letter.
     pub later: BTreeMap<Uuid, LaterMessages>,
 }
 
-impl Surroundings {
+impl StreamNeighbours {
     /// What is known about the messages that follow this dead letter's message.
-    pub fn later_of(&self, dead_letter: Uuid, details: &Details) -> LaterMessages {
+    pub fn later_messages(&self, dead_letter: Uuid, details: &ReplayDetails) -> LaterMessages {
         LaterMessages {
             version: details.event.map(|event| event.version),
             cursor: details.cursor,
@@ -305,11 +307,11 @@ pub async fn surroundings(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
     ids: &[Uuid],
-) -> Result<Surroundings> {
+) -> Result<StreamNeighbours> {
     let doing = "read the streams";
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
-    let mut surroundings = Surroundings::default();
+    let mut surroundings = StreamNeighbours::default();
 
     let outbox = letters_from(found, "wh_outbox", &requested);
     if !outbox.is_empty() {
@@ -385,7 +387,7 @@ struct HabitsRow {
 pub async fn habits(
     tx: &mut ReadTx<'_>,
     types: &BTreeSet<String>,
-) -> Result<BTreeMap<String, Habits>> {
+) -> Result<BTreeMap<String, TypicalColumns>> {
     if types.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -408,7 +410,7 @@ pub async fn habits(
 
     let mut by_type = BTreeMap::new();
     for row in rows {
-        let habits = Habits {
+        let habits = TypicalColumns {
             is_event: row.is_event,
             flags: row.flags,
         };
@@ -435,7 +437,7 @@ pub async fn deaths(
 ) -> Result<BTreeMap<Uuid, usize>> {
     let mut by_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
     for candidate in &found.candidates {
-        if candidate.owner != Owner::Foreign {
+        if candidate.owner != DeadLetterOwner::Foreign {
             by_message
                 .entry(candidate.letter.source_id)
                 .or_default()
@@ -478,7 +480,7 @@ async fn former_deaths(
     let query = statement(FORMER_DEATHS)
         .bind(messages)
         .bind(tx.service())
-        .bind(ERROR_TEXT);
+        .bind(ERROR_TEXT_LENGTH);
     let rows: Vec<FormerDeathRow> = tx.rows("check for earlier dead letters", query).await?;
     for row in rows {
         by_message.entry(row.message_id).or_default().push(row);
@@ -521,7 +523,7 @@ struct LetterErrorRow {
 
 /// Reads the start of each dead letter's error text, omitting those without one.
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
-    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
+    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
     let found: Vec<LetterErrorRow> = tx.rows("read the errors", query).await?;
     Ok(found
         .into_iter()
@@ -539,7 +541,7 @@ async fn error_signatures(
         return Ok(signatures);
     }
 
-    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
+    let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
     tx.each("compare the errors", query, |row: LetterErrorRow| {
         if let Some(signature) = row.text.as_deref().and_then(signature) {
             signatures.insert(row.id, signature);

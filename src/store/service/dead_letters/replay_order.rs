@@ -76,7 +76,7 @@ impl StreamLetterRow {
 
 /// The query behind [`stream_letters`], for prefetching. Returns `None` if no dead letter has a
 /// stream.
-pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
+pub fn stream_letters_query(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
         .iter()
         .filter_map(|letter| letter.stream())
@@ -103,7 +103,7 @@ pub async fn stream_letters(
     tx: &mut ReadTx<'_>,
     letters: &[&DeadLetter],
 ) -> Result<Vec<StreamLetter>> {
-    let Some(query) = ask_stream_letters(tx, letters) else {
+    let Some(query) = stream_letters_query(tx, letters) else {
         return Ok(Vec::new());
     };
 

@@ -9,8 +9,8 @@ use uuid::Uuid;
 use super::UnreadableLetter;
 use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::replay::choice::{Candidate, replay_table};
-use crate::domain::replay::ownership::Evidence;
+use crate::domain::replay::choice::{DeadLetterCandidate, replay_table};
+use crate::domain::replay::ownership::OwnershipEvidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -62,7 +62,7 @@ queries! {
 #[derive(Clone, Debug, Default)]
 pub struct ReplayCandidates {
     /// The dead letters and their ownership, sorted by message.
-    pub candidates: Vec<Candidate>,
+    pub candidates: Vec<DeadLetterCandidate>,
     pub unreadable: Vec<UnreadableLetter>,
     /// Message ids, by dead letter.
     messages: BTreeMap<Uuid, Uuid>,
@@ -75,7 +75,7 @@ pub struct ReplayCandidates {
 impl ReplayCandidates {
     /// Returns all dead letters of a message. `id` is tried as a dead letter id first, then as a
     /// message id.
-    pub fn of(&self, id: Uuid) -> &[Candidate] {
+    pub fn for_message(&self, id: Uuid) -> &[DeadLetterCandidate] {
         let message = self.messages.get(&id).copied().unwrap_or(id);
         let begin = self
             .candidates
@@ -100,7 +100,7 @@ struct OwnershipRow {
 }
 
 impl OwnershipRow {
-    fn into_evidence(self) -> Evidence {
+    fn into_evidence(self) -> OwnershipEvidence {
         let mut traces_here = Vec::new();
         if self.deduplicated {
             traces_here.push("its id is in the deduplication table");
@@ -109,11 +109,11 @@ impl OwnershipRow {
             traces_here.push("its event is in the event store");
         }
 
-        Evidence {
+        OwnershipEvidence {
             promoted_in: self.promoted_in,
             mover_here: self.mover_here,
             traces_here,
-            ..Evidence::default()
+            ..OwnershipEvidence::default()
         }
     }
 }
@@ -151,7 +151,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         found
             .messages
             .insert(letter.dead_letter_id, letter.source_id);
-        found.candidates.push(Candidate {
+        found.candidates.push(DeadLetterCandidate {
             letter: letter.into(),
             owner,
             evidence: reason,
@@ -196,7 +196,7 @@ async fn evidence_here(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
     found: &mut ReplayCandidates,
-) -> Result<(BTreeMap<Uuid, Evidence>, Vec<OtherSchema>)> {
+) -> Result<(BTreeMap<Uuid, OwnershipEvidence>, Vec<OtherSchema>)> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
     let movers: BTreeSet<Uuid> = letters
         .iter()
@@ -216,7 +216,7 @@ async fn evidence_here(
     let doing = "determine which service owns the dead letters";
     let [rows, evicted, associated, others] = tx.batch(doing, queries).await?;
 
-    let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
+    let mut evidence: BTreeMap<Uuid, OwnershipEvidence> = BTreeMap::new();
     for row in read::<OwnershipRow>(doing, &rows)? {
         if let (Some(operation), Some(ordinal)) = (row.operation_id, row.ordinal) {
             found
@@ -303,7 +303,7 @@ async fn evidence_elsewhere(
     schemas: &[OtherSchema],
     letters: &[DeadLetter],
     events: &BTreeMap<Uuid, Uuid>,
-    evidence: &mut BTreeMap<Uuid, Evidence>,
+    evidence: &mut BTreeMap<Uuid, OwnershipEvidence>,
 ) -> Result<()> {
     for schema in schemas {
         let may_have_traces = schema.service && schema.traces;
@@ -325,7 +325,7 @@ async fn evidence_in_schema(
     schema: &OtherSchema,
     letters: &[DeadLetter],
     events: &BTreeMap<Uuid, Uuid>,
-    evidence: &mut BTreeMap<Uuid, Evidence>,
+    evidence: &mut BTreeMap<Uuid, OwnershipEvidence>,
 ) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
     let doing = "read another service";

@@ -9,7 +9,7 @@ use sqlx::postgres::types::PgInterval;
 use sqlx::{FromRow, Row};
 
 use crate::base::instant::Instant;
-use crate::domain::dead_letter::{Next, RecoveryRules};
+use crate::domain::dead_letter::{NextRecovery, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -17,7 +17,7 @@ use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     TOTALS = [include_str!("totals/totals.sql")], needs: ["wh_dead_letters"];
@@ -28,11 +28,11 @@ pub const HOURS: usize = 24;
 
 /// Dead letters that share all attributes that determine what happens to them next.
 #[derive(Clone, Copy, Debug)]
-struct Bucket {
+struct TotalsBucket {
     status: RecoveryStatus,
     reason: FailureReason,
-    next: Next,
-    /// Whether the service recovers them at its first scan after the time in [`Next`].
+    next: NextRecovery,
+    /// Whether the service recovers them at its first scan after the time in [`NextRecovery`].
     retried_automatically: bool,
     hours_ago: Option<usize>,
     count: i64,
@@ -50,7 +50,7 @@ pub struct StatusCount {
 
 #[derive(Clone, Debug)]
 pub struct DeadLetterTotals {
-    buckets: Vec<Bucket>,
+    buckets: Vec<TotalsBucket>,
     rules: RecoveryRules,
 }
 
@@ -64,9 +64,9 @@ pub async fn count(
     const DOING: &str = "count the dead letters";
 
     tx.capabilities().require_dead_letters()?;
-    let [rows] = tx.batch(DOING, [ask(tx, within, by_hour)]).await?;
+    let [rows] = tx.batch(DOING, [count_query(tx, within, by_hour)]).await?;
     let rules = tx.capabilities().recovery();
-    let buckets = read::<BucketRow>(DOING, &rows)?
+    let buckets = read::<TotalsBucketRow>(DOING, &rows)?
         .into_iter()
         .map(|row| row.into_bucket(rules))
         .collect();
@@ -75,7 +75,7 @@ pub async fn count(
 }
 
 /// The query behind [`count`], for batching.
-pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statement {
+pub fn count_query(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statement {
     if !tx.capabilities().dead_letters() {
         return statement(NOTHING);
     }
@@ -88,7 +88,7 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statemen
     statement(TOTALS)
         .bind(within)
         .bind(by_hour)
-        .up_to(partial_reads::cut(tx, Part::DeadLetters))
+        .up_to(partial_reads::cut(tx, TablePart::DeadLetters))
 }
 
 impl DeadLetterTotals {
@@ -142,7 +142,7 @@ impl DeadLetterTotals {
 
     /// Counts what `--status held-by-operator` finds, and says when the oldest was dead-lettered.
     pub fn held_by_operators(&self) -> Option<(i64, Instant)> {
-        let is_held = |bucket: &Bucket| bucket.next == Next::Held;
+        let is_held = |bucket: &TotalsBucket| bucket.next == NextRecovery::Held;
         let oldest = self
             .buckets
             .iter()
@@ -171,7 +171,7 @@ impl DeadLetterTotals {
         self.buckets.iter().map(|bucket| bucket.newest).max()
     }
 
-    fn sum(&self, predicate: impl Fn(&Bucket) -> bool) -> i64 {
+    fn sum(&self, predicate: impl Fn(&TotalsBucket) -> bool) -> i64 {
         self.buckets
             .iter()
             .filter(|bucket| predicate(bucket))
@@ -190,14 +190,14 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
 }
 
 /// The same condition as in [`PASSING`](crate::store::service::fragments::PASSING).
-fn is_undecided(next: Next) -> bool {
+fn is_undecided(next: NextRecovery) -> bool {
     !matches!(
         next,
-        Next::Held | Next::GivenUp | Next::InQueue | Next::Done
+        NextRecovery::Held | NextRecovery::GivenUp | NextRecovery::InQueue | NextRecovery::Done
     )
 }
 
-struct BucketRow {
+struct TotalsBucketRow {
     status: RecoveryStatus,
     disposition: Disposition,
     recovered: bool,
@@ -210,7 +210,7 @@ struct BucketRow {
     newest: Instant,
 }
 
-impl FromRow<'_, PgRow> for BucketRow {
+impl FromRow<'_, PgRow> for TotalsBucketRow {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
             status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
@@ -227,9 +227,9 @@ impl FromRow<'_, PgRow> for BucketRow {
     }
 }
 
-impl BucketRow {
-    fn into_bucket(self, rules: RecoveryRules) -> Bucket {
-        let next = Next::of(
+impl TotalsBucketRow {
+    fn into_bucket(self, rules: RecoveryRules) -> TotalsBucket {
+        let next = NextRecovery::from_columns(
             self.status,
             self.disposition,
             self.recovered,
@@ -239,9 +239,11 @@ impl BucketRow {
         );
 
         let step = next_step(self.reason, self.recovery_attempts);
-        let retried_automatically =
-            matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
-        Bucket {
+        let retried_automatically = matches!(
+            (next, step),
+            (NextRecovery::Service(_), PolicyStep::Recover { .. })
+        );
+        TotalsBucket {
             status: self.status,
             reason: self.reason,
             next,

@@ -8,15 +8,15 @@ pub mod verdict_filter;
 use serde_json::{Value, json};
 use sqlx::types::Json;
 
-use self::verdict_filter::Admitted;
-use super::partial_reads::{self, Part};
+use self::verdict_filter::AdmittedCases;
+use super::partial_reads::{self, TablePart};
 use crate::base::glob::Glob;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::recovery_policy::recoveries;
-use crate::store::postgres::depth::Cut;
+use crate::domain::recovery_policy::max_attempts_by_reason;
+use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -27,15 +27,15 @@ pub(in crate::store) struct FilterContext {
     /// The server's clock.
     now: Instant,
     recovery: RecoveryRules,
-    cut: Option<Cut>,
+    cut: Option<ScanCutoff>,
 }
 
 impl FilterContext {
-    pub(in crate::store) fn by(tx: &ReadTx<'_>) -> Self {
+    pub(in crate::store) fn from_tx(tx: &ReadTx<'_>) -> Self {
         Self {
             now: tx.now(),
             recovery: tx.capabilities().recovery(),
-            cut: partial_reads::cut(tx, Part::DeadLetters),
+            cut: partial_reads::cut(tx, TablePart::DeadLetters),
         }
     }
 }
@@ -45,7 +45,7 @@ impl FilterContext {
 pub(in crate::store) fn dead_letters(
     sql: Query,
     filter: &DeadLetterFilter,
-    admitted: &Admitted,
+    admitted: &AdmittedCases,
     context: FilterContext,
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
@@ -56,12 +56,12 @@ pub(in crate::store) fn dead_letters(
         .collect();
 
     messages(sql, &filter.messages, context.now, context.cut)
-        .bind(any(tables))
-        .bind(any(statuses))
-        .bind(any(filter.generations.clone()))
+        .bind(non_empty(tables))
+        .bind(non_empty(statuses))
+        .bind(non_empty(filter.generations.clone()))
         .bind(admitted.0.clone())
         .bind(context.recovery.follows_message)
-        .bind(recoveries())
+        .bind(max_attempts_by_reason())
 }
 
 /// Like [`dead_letters`], with a filter that every dead letter passes.
@@ -69,8 +69,8 @@ pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
     dead_letters(
         sql,
         &DeadLetterFilter::default(),
-        &Admitted::ANY,
-        FilterContext::by(tx),
+        &AdmittedCases::ANY,
+        FilterContext::from_tx(tx),
     )
 }
 
@@ -78,7 +78,7 @@ pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
 pub(in crate::store) fn work_rows(
     sql: Query,
     filter: &WorkFilter,
-    admitted: &Admitted,
+    admitted: &AdmittedCases,
     now: Instant,
 ) -> Statement {
     work_rows_up_to(sql, filter, admitted, now, None)
@@ -88,20 +88,25 @@ pub(in crate::store) fn work_rows(
 pub(super) fn work_rows_up_to(
     sql: Query,
     filter: &WorkFilter,
-    admitted: &Admitted,
+    admitted: &AdmittedCases,
     now: Instant,
-    cut: Option<Cut>,
+    cut: Option<ScanCutoff>,
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
 
     messages(sql, &filter.messages, now, cut)
-        .bind(any(tables))
+        .bind(non_empty(tables))
         .bind(like_patterns(&filter.handlers))
         .bind(filter.failed_only)
         .bind(admitted.0.clone())
 }
 
-fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
+fn messages(
+    sql: Query,
+    filter: &MessageFilter,
+    now: Instant,
+    cut: Option<ScanCutoff>,
+) -> Statement {
     let reasons = filter
         .failure_reasons
         .iter()
@@ -110,28 +115,28 @@ fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) 
     let error_patterns = filter
         .error_contains
         .iter()
-        .map(|text| contains(text))
+        .map(|text| substring_pattern(text))
         .collect();
 
     statement(sql)
         .up_to(cut)
-        .bind(any(reasons))
+        .bind(non_empty(reasons))
         .bind(like_patterns(&filter.message_types))
         .bind(like_patterns(&filter.destinations))
         .bind(like_patterns(&filter.perspectives))
-        .bind(any(filter.stream_ids.clone()))
-        .bind(any(error_patterns))
-        .bind(any(filter.error_matches.clone()))
+        .bind(non_empty(filter.stream_ids.clone()))
+        .bind(non_empty(error_patterns))
+        .bind(non_empty(filter.error_matches.clone()))
         .bind(filter.attempts.least)
         .bind(filter.attempts.most)
         .bind(filter.never_attempted)
-        .bind(filter.older_than.as_ref().map(|bound| bound.fix(now)))
-        .bind(filter.newer_than.as_ref().map(|bound| bound.fix(now)))
+        .bind(filter.older_than.as_ref().map(|bound| bound.resolve(now)))
+        .bind(filter.newer_than.as_ref().map(|bound| bound.resolve(now)))
         .bind(conditions(&filter.conditions))
 }
 
 /// Turns an empty list into `None`, which means no condition.
-pub(in crate::store) fn any<T>(values: Vec<T>) -> Option<Vec<T>> {
+pub(in crate::store) fn non_empty<T>(values: Vec<T>) -> Option<Vec<T>> {
     if values.is_empty() {
         None
     } else {
@@ -140,11 +145,11 @@ pub(in crate::store) fn any<T>(values: Vec<T>) -> Option<Vec<T>> {
 }
 
 fn like_patterns(globs: &[Glob]) -> Option<Vec<String>> {
-    any(globs.iter().map(Glob::to_like).collect())
+    non_empty(globs.iter().map(Glob::to_like).collect())
 }
 
 /// A pattern for LIKE that finds the text anywhere.
-pub(super) fn contains(text: &str) -> String {
+pub(super) fn substring_pattern(text: &str) -> String {
     let escaped = text
         .replace('\\', "\\\\")
         .replace('%', "\\%")
@@ -158,5 +163,5 @@ pub(in crate::store) fn conditions(clauses: &[WhereClause]) -> Option<Json<Value
         .iter()
         .map(|clause| json!({"path": clause.stored_path(), "value": clause.value}))
         .collect();
-    any(clauses).map(|clauses| Json(Value::Array(clauses)))
+    non_empty(clauses).map(|clauses| Json(Value::Array(clauses)))
 }

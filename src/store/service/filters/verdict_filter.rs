@@ -15,20 +15,20 @@ use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::judgement::{Case, Judge, Judgement, Prospects, Verdict};
+use crate::domain::judgement::{FailureCase, Judge, Judgement, Verdict, VerdictProspects};
 use crate::domain::message::at_most_once;
 use crate::domain::signature::{ErrorSignature, ShapeCache, signature};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::lenient::{AnyDepth, LossyText};
+use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::dead_letters::replay_facts::FORMER_DEATHS;
 use crate::store::service::filters;
 use crate::store::service::fragments::{PASSING, on_work_rows};
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     DEAD_LETTERS = [PASSING, include_str!("verdict_filter/dead_letters.sql")],
@@ -105,15 +105,15 @@ const BATCH_SIZE: usize = 2_000;
 
 /// The keys of the matching cases and their exceptions. `None` admits every case.
 #[derive(Clone, Debug, Default)]
-pub struct Admitted(pub(in crate::store) Option<Vec<String>>);
+pub struct AdmittedCases(pub(in crate::store) Option<Vec<String>>);
 
-impl Admitted {
+impl AdmittedCases {
     /// For lists, which judge each page themselves.
     pub(in crate::store) const ANY: Self = Self(None);
 }
 
 /// Row counts by signature and verdict.
-pub type Verdicts = BTreeMap<Option<ErrorSignature>, BTreeMap<Verdict, i64>>;
+pub type VerdictCounts = BTreeMap<Option<ErrorSignature>, BTreeMap<Verdict, i64>>;
 
 #[derive(FromRow)]
 struct CaseRow {
@@ -129,13 +129,13 @@ struct CaseRow {
 }
 
 impl CaseRow {
-    fn case(&self, dead: bool, now: Instant) -> Case<'_> {
-        Case {
+    fn case(&self, dead: bool, now: Instant) -> FailureCase<'_> {
+        FailureCase {
             message_type: self.message_type.as_deref(),
             reason: self.failure_reason.map(FailureReason::from_i32),
             attempts: self.attempts,
-            dead,
-            ..Case::of(self.error.as_deref(), now)
+            is_dead_lettered: dead,
+            ..FailureCase::from_error(self.error.as_deref(), now)
         }
     }
 }
@@ -185,7 +185,7 @@ struct ScheduledCaseRow {
 #[derive(FromRow)]
 struct OccurrenceRow {
     id: Uuid,
-    metadata: AnyDepth,
+    metadata: DeepJson,
 }
 
 impl OccurrenceRow {
@@ -201,15 +201,15 @@ struct JudgedCases {
     repeated: HashMap<String, VerdictException>,
     /// Cases whose verdict differs for at-most-once rows.
     once: HashMap<String, VerdictException>,
-    verdicts: Verdicts,
+    verdicts: VerdictCounts,
 }
 
 impl JudgedCases {
-    fn add_case(&mut self, row: CaseRow, prospects: Prospects, request: &CaseRequest<'_>) {
-        let Prospects {
+    fn add_case(&mut self, row: CaseRow, prospects: VerdictProspects, request: &CaseRequest<'_>) {
+        let VerdictProspects {
             signature,
             verdict,
-            if_once,
+            if_at_most_once: if_once,
             if_repeated,
         } = prospects;
 
@@ -243,16 +243,16 @@ impl JudgedCases {
                 .insert(row.key.clone(), exception(extra_tries, changed_verdict));
         }
 
-        if filter.is_judged() && filter.admits_verdict(verdict) {
+        if filter.has_client_side_conditions() && filter.admits_verdict(verdict) {
             self.keys.push(row.key);
         }
     }
 
-    fn admitted(&self, filter: &MessageFilter) -> Admitted {
-        if filter.is_judged() {
-            Admitted(Some(self.keys.clone()))
+    fn admitted(&self, filter: &MessageFilter) -> AdmittedCases {
+        if filter.has_client_side_conditions() {
+            AdmittedCases(Some(self.keys.clone()))
         } else {
-            Admitted::ANY
+            AdmittedCases::ANY
         }
     }
 
@@ -297,18 +297,18 @@ pub(in crate::store) async fn dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     counts: bool,
-) -> Result<(Admitted, Verdicts)> {
-    let context = FilterContext::by(tx);
-    let query = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, context);
+) -> Result<(AdmittedCases, VerdictCounts)> {
+    let context = FilterContext::from_tx(tx);
+    let query = |sql, keys: AdmittedCases| filters::dead_letters(sql, filter, &keys, context);
     let request = CaseRequest {
         filter: &filter.messages,
         counts,
         dead: true,
     };
 
-    let cases = query(DEAD_LETTERS, Admitted::ANY);
+    let cases = query(DEAD_LETTERS, AdmittedCases::ANY);
     let members = |keys| query(WHICH_DEAD_LETTERS, keys);
-    let scheduled = query(ONCE_DEAD_LETTERS, Admitted::ANY);
+    let scheduled = query(ONCE_DEAD_LETTERS, AdmittedCases::ANY);
     let judged = judge_all(tx, &request, cases, members, scheduled).await?;
     Ok((judged.admitted(&filter.messages), judged.verdicts))
 }
@@ -317,7 +317,7 @@ pub(in crate::store) async fn dead_letters(
 pub(in crate::store) async fn admitted_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-) -> Result<Admitted> {
+) -> Result<AdmittedCases> {
     let counts = false;
     let (admitted, _) = dead_letters(tx, filter, counts).await?;
     Ok(admitted)
@@ -327,19 +327,19 @@ pub(in crate::store) async fn admitted_dead_letters(
 pub(in crate::store) async fn work_rows(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
-) -> Result<Admitted> {
+) -> Result<AdmittedCases> {
     let now = tx.now();
-    let cut = partial_reads::cut(tx, Part::Outbox);
-    let query = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
+    let cut = partial_reads::cut(tx, TablePart::Outbox);
+    let query = |sql, keys: AdmittedCases| filters::work_rows_up_to(sql, filter, &keys, now, cut);
     let request = CaseRequest {
         filter: &filter.messages,
         counts: false,
         dead: false,
     };
 
-    let cases = query(WORK_ROWS, Admitted::ANY);
+    let cases = query(WORK_ROWS, AdmittedCases::ANY);
     let members = |keys| query(WHICH_WORK_ROWS, keys);
-    let scheduled = query(ONCE_WORK_ROWS, Admitted::ANY);
+    let scheduled = query(ONCE_WORK_ROWS, AdmittedCases::ANY);
     let judged = judge_all(tx, &request, cases, members, scheduled).await?;
     Ok(judged.admitted(&filter.messages))
 }
@@ -352,17 +352,17 @@ async fn judge_all(
     tx: &mut ReadTx<'_>,
     request: &CaseRequest<'_>,
     cases: Statement,
-    members: impl FnOnce(Admitted) -> Statement,
+    members: impl FnOnce(AdmittedCases) -> Statement,
     scheduled: Statement,
 ) -> Result<JudgedCases> {
-    if !request.filter.is_judged() && !request.counts {
+    if !request.filter.has_client_side_conditions() && !request.counts {
         return Ok(JudgedCases::default());
     }
 
     let mut judged = judge_cases(tx, request, cases).await?;
 
     if !judged.repeated.is_empty() {
-        let keys = Admitted(Some(judged.repeated.keys().cloned().collect()));
+        let keys = AdmittedCases(Some(judged.repeated.keys().cloned().collect()));
         apply_repeat_exceptions(tx, request, members(keys), &mut judged).await?;
     }
 
@@ -398,9 +398,9 @@ async fn judge_cases(
             if request.needs_verdicts() {
                 judge.prospects(&row.case(request.dead, now))
             } else {
-                Prospects {
+                VerdictProspects {
                     signature: signature(error),
-                    ..Prospects::default()
+                    ..VerdictProspects::default()
                 }
             }
         });
@@ -431,7 +431,7 @@ async fn apply_repeat_exceptions(
             };
 
             let own_dead_letter = request.dead.then_some(row.id);
-            let earlier_tries = deaths.before(
+            let earlier_tries = deaths.earlier_tries(
                 &row.source_table,
                 row.message_id,
                 own_dead_letter,
@@ -482,7 +482,7 @@ struct PastDeathRow {
 /// The known deaths of messages. They come from dead letters, and from the audit log of replayed
 /// dead letters that the service has since deleted.
 #[derive(Debug, Default)]
-pub struct DeadLetterSeries(HashMap<Uuid, Vec<PastDeath>>);
+pub struct PastDeaths(HashMap<Uuid, Vec<PastDeath>>);
 
 #[derive(Debug)]
 struct PastDeath {
@@ -492,10 +492,10 @@ struct PastDeath {
     tries: i64,
 }
 
-impl DeadLetterSeries {
+impl PastDeaths {
     /// Counts a message's tries in incarnations from the same table that ended with this signature,
     /// excluding the dead letter `own`.
-    pub fn before(
+    pub fn earlier_tries(
         &self,
         table: &str,
         message_id: Uuid,
@@ -513,8 +513,8 @@ impl DeadLetterSeries {
     }
 }
 
-pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetterSeries> {
-    let mut deaths = DeadLetterSeries::default();
+pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastDeaths> {
+    let mut deaths = PastDeaths::default();
     if messages.is_empty() || !tx.capabilities().dead_letters() {
         return Ok(deaths);
     }
@@ -525,7 +525,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
         statement(FORMER_DEATHS)
             .bind(messages)
             .bind(tx.service())
-            .bind(ERROR_TEXT)
+            .bind(ERROR_TEXT_LENGTH)
     } else {
         statement(NOTHING)
     };
@@ -547,27 +547,27 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
 
 /// A row that is judged individually.
 #[derive(Clone, Debug)]
-pub struct Subject<'r> {
+pub struct JudgedRow<'r> {
     /// The row's own facts. [`judge`] adds those of other incarnations.
-    pub case: Case<'r>,
+    pub case: FailureCase<'r>,
     /// The work table, or the source table of a dead letter.
     pub table: &'r str,
     pub message_id: Uuid,
     pub dead_letter_id: Option<Uuid>,
 }
 
-impl<'r> Subject<'r> {
-    pub fn of_letter(letter: &'r DeadLetter, tx: &ReadTx<'_>) -> Self {
+impl<'r> JudgedRow<'r> {
+    pub fn from_dead_letter(letter: &'r DeadLetter, tx: &ReadTx<'_>) -> Self {
         Self {
-            case: Case {
+            case: FailureCase {
                 message_type: letter
                     .perspective_name
                     .as_deref()
                     .or(Some(&letter.message_type)),
                 reason: Some(letter.failure_reason),
                 attempts: Some(letter.attempts),
-                dead: true,
-                ..Case::of(letter.error_text.as_deref(), tx.now())
+                is_dead_lettered: true,
+                ..FailureCase::from_error(letter.error_text.as_deref(), tx.now())
             },
             table: &letter.source_table,
             message_id: letter.source_id,
@@ -575,17 +575,17 @@ impl<'r> Subject<'r> {
         }
     }
 
-    pub fn of_row(row: &'r WorkRow, tx: &ReadTx<'_>) -> Self {
+    pub fn from_work_row(row: &'r WorkRow, tx: &ReadTx<'_>) -> Self {
         Self {
-            case: Case {
+            case: FailureCase {
                 message_type: row
                     .message_type
                     .as_deref()
                     .or(row.perspective_name.as_deref()),
                 reason: row.failure_reason,
                 attempts: Some(row.tries()),
-                once: row.at_most_once.is_some() && row.parked(),
-                ..Case::of(row.error.as_deref(), tx.now())
+                at_most_once: row.at_most_once.is_some() && row.is_parked(),
+                ..FailureCase::from_error(row.error.as_deref(), tx.now())
             },
             table: row.table.wh_name(),
             message_id: row.message_id,
@@ -598,11 +598,11 @@ impl<'r> Subject<'r> {
 pub async fn note_guarantees(
     tx: &mut ReadTx<'_>,
     judge: &Judge,
-    subjects: &mut [Subject<'_>],
+    subjects: &mut [JudgedRow<'_>],
 ) -> Result<()> {
-    let guarantee_matters = |case: &Case<'_>| {
-        let if_once = Case {
-            once: true,
+    let guarantee_matters = |case: &FailureCase<'_>| {
+        let if_once = FailureCase {
+            at_most_once: true,
             ..case.clone()
         };
         judge.judge(case) != judge.judge(&if_once)
@@ -628,7 +628,7 @@ pub async fn note_guarantees(
 
     for subject in subjects {
         if subject.dead_letter_id.is_some_and(|id| once.contains(&id)) {
-            subject.case.once = true;
+            subject.case.at_most_once = true;
         }
     }
 
@@ -639,20 +639,20 @@ pub async fn note_guarantees(
 pub async fn judge(
     tx: &mut ReadTx<'_>,
     judge: &Judge,
-    subjects: &mut [Subject<'_>],
+    subjects: &mut [JudgedRow<'_>],
 ) -> Result<Vec<Option<Judgement>>> {
     note_guarantees(tx, judge, subjects).await?;
 
     let messages: Vec<Uuid> = subjects
         .iter()
-        .filter(|subject| judge.turns_at(&subject.case).is_some())
+        .filter(|subject| judge.repeats_to_change_verdict(&subject.case).is_some())
         .map(|subject| subject.message_id)
         .collect();
     let deaths = deaths(tx, &messages).await?;
 
     let mut judgements = Vec::new();
     for subject in subjects {
-        subject.case.before = deaths.before(
+        subject.case.earlier_attempts = deaths.earlier_tries(
             subject.table,
             subject.message_id,
             subject.dead_letter_id,

@@ -6,11 +6,11 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::base::instant::Instant;
-use crate::domain::index_advice::{Index, RecommendedIndex, WANTED};
+use crate::domain::index_advice::{ExistingIndex, RECOMMENDED_INDEXES, RecommendedIndex};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     SERVER = [include_str!("doctor/server.sql")];
@@ -52,7 +52,7 @@ queries! {
 
 /// The server and the session.
 #[derive(Clone, Debug, FromRow)]
-pub struct Server {
+pub struct ServerInfo {
     pub version: String,
     /// 150014 for 15.14.
     pub version_number: i32,
@@ -75,13 +75,13 @@ pub struct Server {
     pub clock: Instant,
 }
 
-pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
+pub async fn server(tx: &mut ReadTx<'_>) -> Result<ServerInfo> {
     tx.row("read the server settings", statement(SERVER)).await
 }
 
 /// A function of the service with the arguments of each overload.
 #[derive(Clone, Debug, FromRow)]
-pub struct Function {
+pub struct ServiceFunction {
     pub name: String,
     pub overloads: Vec<String>,
 }
@@ -105,7 +105,7 @@ const CALLED_FUNCTIONS: [&str; 14] = [
 ];
 
 /// Functions required for changing dead letters.
-pub const REQUIRED: [&str; 5] = [
+pub const REQUIRED_FUNCTIONS: [&str; 5] = [
     "compute_partition",
     "mark_dead_letter_holding",
     "mark_dead_letter_permanently_failed",
@@ -114,7 +114,7 @@ pub const REQUIRED: [&str; 5] = [
 ];
 
 /// Lists the service's existing functions with their overloads.
-pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
+pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<ServiceFunction>> {
     let service = tx.capabilities().service.clone();
     let shared = tx.capabilities().dead_letters_in_public;
     let functions = statement(FUNCTIONS)
@@ -125,7 +125,7 @@ pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Indexes {
+pub struct IndexReport {
     /// Missing indexes that our queries would use, each with its table's quoted name.
     pub missing: Vec<(RecommendedIndex, String)>,
     /// Indexes left by a failed build. They have a cost but are never used.
@@ -145,7 +145,7 @@ struct IndexRow {
 impl IndexRow {
     fn serves(&self, wanted: &RecommendedIndex) -> bool {
         self.valid
-            && wanted.served_by(&Index {
+            && wanted.served_by(&ExistingIndex {
                 table: self.table.clone(),
                 columns: self.columns.clone(),
                 predicate: self.predicate.clone(),
@@ -154,8 +154,8 @@ impl IndexRow {
 }
 
 /// Compares the existing indexes with those that our queries need.
-pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
-    let wanted: Vec<RecommendedIndex> = WANTED
+pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
+    let wanted: Vec<RecommendedIndex> = RECOMMENDED_INDEXES
         .into_iter()
         .filter(|wanted| is_wanted(tx, wanted))
         .collect();
@@ -178,7 +178,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
         .filter(|row| !row.valid)
         .filter_map(|row| row.index.clone())
         .collect();
-    Ok(Indexes { missing, invalid })
+    Ok(IndexReport { missing, invalid })
 }
 
 /// Whether the index applies to this schema. The table must have its columns, and where projections
@@ -188,19 +188,19 @@ fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
     let superseded = wanted.columns == ["attempts"] && has("failures");
     wanted.columns.iter().all(|column| has(column))
         && !superseded
-        && (!wanted.waiting || has("processed_at"))
+        && (!wanted.unprocessed_only || has("processed_at"))
 }
 
 /// Dead letters that are in the service's schema and in public.
 #[derive(Clone, Debug, FromRow)]
-pub struct Twins {
+pub struct TwinDeadLetters {
     pub twins: i64,
     /// How many are still unrecovered in public.
     pub unrecovered_in_public: i64,
 }
 
 /// Returns `None` if dead letters are stored in only one schema.
-pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
+pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<TwinDeadLetters>> {
     if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
@@ -210,14 +210,14 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
 }
 
 #[derive(Clone, Debug, FromRow)]
-pub struct OddRows {
+pub struct InconsistentRows {
     pub count: i64,
     /// The earliest few of them.
     pub earliest: Vec<Uuid>,
 }
 
 /// Finds inbox rows without a state row. Returns `None` if the inbox is a single table.
-pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
+pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
     if !tx.capabilities().split_inbox() {
         return Ok(None);
     }
@@ -229,14 +229,14 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
 
 /// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no
 /// positions, or if only a part of the table was read and no such row was in it.
-pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
+pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<InconsistentRows>> {
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);
     }
 
-    let is_partial = partial_reads::narrow(tx, Part::Outbox).await;
-    let find = statement(UNPLACED_OUTBOX).up_to(partial_reads::cut(tx, Part::Outbox));
-    let found: OddRows = tx
+    let is_partial = partial_reads::narrow(tx, TablePart::Outbox).await;
+    let find = statement(UNPLACED_OUTBOX).up_to(partial_reads::cut(tx, TablePart::Outbox));
+    let found: InconsistentRows = tx
         .row("look for outbox rows without a position", find)
         .await?;
     if found.count == 0 && is_partial {

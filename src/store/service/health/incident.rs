@@ -3,14 +3,14 @@
 
 use sqlx::FromRow;
 
-use crate::base::time_window::{Series, Window};
+use crate::base::time_window::{PeriodCounts, TimeWindow};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::{
     PASSING, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
@@ -38,13 +38,13 @@ struct IncidentPeriodRow {
 
 /// Dead letters by when they died.
 pub struct DeadLetterSeries {
-    pub recovered: Series,
-    pub not_recovered: Series,
+    pub recovered: PeriodCounts,
+    pub not_recovered: PeriodCounts,
 }
 
 /// A tenant, or one customer of a tenant, with its dead letters.
 #[derive(FromRow)]
-pub struct Affected {
+pub struct AffectedCustomer {
     pub tenant: Option<String>,
     /// `None` in the row of a whole tenant.
     pub customer: Option<String>,
@@ -65,7 +65,7 @@ pub struct BodySum {
     pub unknown: i64,
 }
 
-pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<DeadLetterSeries> {
+pub async fn deaths(tx: &mut ReadTx<'_>, window: &TimeWindow) -> Result<DeadLetterSeries> {
     tx.capabilities().require_dead_letters()?;
     let count = statement(DEATHS)
         .bind(window.since)
@@ -80,7 +80,11 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<DeadLetterSe
 }
 
 /// The rows of a table that are unprocessed now, by when they were stored.
-pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> Result<Series> {
+pub async fn backlog(
+    tx: &mut ReadTx<'_>,
+    window: &TimeWindow,
+    table: WorkTable,
+) -> Result<PeriodCounts> {
     let query = match table {
         WorkTable::Outbox => BACKLOG_OUTBOX,
         WorkTable::Inbox => BACKLOG_INBOX,
@@ -94,7 +98,11 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
 }
 
 /// Up to `limit` tenants and as many customers, those with the most dead letters first.
-pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Result<Vec<Affected>> {
+pub async fn affected(
+    tx: &mut ReadTx<'_>,
+    window: &TimeWindow,
+    limit: i64,
+) -> Result<Vec<AffectedCustomer>> {
     tx.capabilities().require_dead_letters()?;
     let count = filters::unfiltered(AFFECTED, tx)
         .bind(window.since)
@@ -111,7 +119,12 @@ pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>>
         statuses: vec![RecoveryStatus::HELD_BY_OPERATOR],
         ..DeadLetterFilter::default()
     };
-    let count = filters::dead_letters(HELD, &filter, &Admitted::ANY, FilterContext::by(tx));
+    let count = filters::dead_letters(
+        HELD,
+        &filter,
+        &AdmittedCases::ANY,
+        FilterContext::from_tx(tx),
+    );
     tx.rows("count the held dead letters", count.bind(limit))
         .await
 }
@@ -119,7 +132,7 @@ pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>>
 /// Sums amounts by currency. The paths begin at the envelope.
 pub async fn money(
     tx: &mut ReadTx<'_>,
-    window: &Window,
+    window: &TimeWindow,
     amount: Vec<String>,
     currency: Option<Vec<String>>,
 ) -> Result<Vec<BodySum>> {
@@ -132,15 +145,15 @@ pub async fn money(
     tx.rows("sum the amounts", sum).await
 }
 
-fn edges(window: &Window) -> Vec<String> {
+fn edges(window: &TimeWindow) -> Vec<String> {
     window.edges.iter().map(ToString::to_string).collect()
 }
 
 fn series(
-    window: &Window,
+    window: &TimeWindow,
     rows: &[IncidentPeriodRow],
     count: fn(&IncidentPeriodRow) -> i64,
-) -> Series {
+) -> PeriodCounts {
     window.series(
         rows.iter()
             .map(|row| (usize::try_from(row.period).unwrap_or(0), count(row))),

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use crate::domain::diagnosis::InstanceFacts;
 use crate::error::Result;
-use crate::store::postgres::failure::RULE;
+use crate::store::postgres::failure::LIVENESS_FUNCTION;
 use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -30,7 +30,7 @@ columns!(InstanceFacts {
 
 /// All registered instances, latest heartbeat first.
 pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
-    let [instances] = tx.batch(DOING, [ask(tx)]).await?;
+    let [instances] = tx.batch(DOING, [list_query(tx)]).await?;
     read(DOING, &instances)
 }
 
@@ -38,8 +38,8 @@ pub(in crate::store) const DOING: &str = "list the instances";
 
 /// The query behind [`list`], for batching. If the service has a liveness function, that function
 /// alone decides.
-pub fn ask(tx: &ReadTx<'_>) -> Statement {
-    if tx.capabilities().function(RULE) {
+pub fn list_query(tx: &ReadTx<'_>) -> Statement {
+    if tx.capabilities().function(LIVENESS_FUNCTION) {
         statement(ALIVE_BY_RULE)
     } else {
         statement(ALIVE_BY_SIGNS)
@@ -64,7 +64,7 @@ struct OthersWorkRow {
 
 /// Whether other programs may have used this server within the last `period`. Sessions of other
 /// roles count as active if we cannot inspect them.
-pub async fn others_work(tx: &mut ReadTx<'_>, period: Duration) -> Result<bool> {
+pub async fn others_are_active(tx: &mut ReadTx<'_>, period: Duration) -> Result<bool> {
     let query = statement(OTHERS_WORK).bind(period.as_secs_f64() * 1000.0);
     let row: OthersWorkRow = tx
         .row("check whether other instances are working", query)

@@ -10,10 +10,12 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::invariant::{self, BuiltIn, Invariant, Violation, merged, violations};
+use crate::domain::invariant::{
+    self, BuiltInInvariant, Invariant, Violation, merge_by_key, violations,
+};
 use crate::domain::message;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::lenient::AnyDepth;
+use crate::store::postgres::lenient::DeepJson;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -88,7 +90,7 @@ const MAX_ROWS: i64 = 10_000;
 const DELETION_MARGIN: Duration = Duration::from_secs(86_400);
 
 #[derive(Clone, Debug)]
-pub struct Answer {
+pub struct InvariantOutcome {
     /// One violation per key.
     pub violations: Vec<Violation>,
     /// Whether all violations were read.
@@ -102,16 +104,16 @@ pub struct Answer {
 ///
 /// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction,
 /// so give each invariant its own.
-pub async fn ask(
+pub async fn check(
     tx: &mut ReadTx<'_>,
     invariant: &Invariant,
     limit: Duration,
-) -> Result<Option<Answer>> {
+) -> Result<Option<InvariantOutcome>> {
     let at = tx.now();
     let limit = invariant.timeout.unwrap_or(limit);
 
     let (found, read) = match &invariant.query {
-        invariant::Query::Configured(sql) => {
+        invariant::InvariantQuery::Configured(sql) => {
             let query = ConfiguredQuery {
                 sql,
                 arguments: &[],
@@ -122,13 +124,13 @@ pub async fn ask(
             let count = rows.len();
             (violations(rows), count)
         }
-        invariant::Query::BuiltIn(built_in) => {
+        invariant::InvariantQuery::BuiltIn(built_in) => {
             if !applies(*built_in, tx.capabilities()) {
                 return Ok(None);
             }
-            tx.limit(limit).await?;
+            tx.set_timeout(limit).await?;
             let ViolationScan { violations, read } = scan_built_in(tx, *built_in).await?;
-            (merged(violations), read)
+            (merge_by_key(violations), read)
         }
     };
 
@@ -141,7 +143,7 @@ pub async fn ask(
         ));
     }
 
-    Ok(Some(Answer {
+    Ok(Some(InvariantOutcome {
         violations,
         complete: !partial_view && (read as i64) < MAX_ROWS,
         at,
@@ -149,24 +151,24 @@ pub async fn ask(
 }
 
 /// Whether the schema has what the invariant checks.
-pub fn applies(built_in: BuiltIn, capabilities: &Capabilities) -> bool {
+pub fn applies(built_in: BuiltInInvariant, capabilities: &Capabilities) -> bool {
     match built_in {
-        BuiltIn::InboxWithoutState => capabilities.split_inbox(),
-        BuiltIn::RecoveredButNowhere | BuiltIn::TwoUnrecoveredIncarnations => {
+        BuiltInInvariant::InboxWithoutState => capabilities.split_inbox(),
+        BuiltInInvariant::RecoveredButNowhere | BuiltInInvariant::TwoUnrecoveredIncarnations => {
             capabilities.dead_letters()
         }
-        BuiltIn::DeadLetterInTwoPlaces => {
+        BuiltInInvariant::DeadLetterInTwoPlaces => {
             capabilities.dead_letters()
                 && !capabilities.dead_letters_in_public
                 && capabilities.service != "public"
                 && capabilities.dead_letters_left_in_public
         }
-        BuiltIn::ParkedPastUntil => capabilities.operator_schema,
-        BuiltIn::LeaseOfGoneInstance
-        | BuiltIn::PerspectiveEventWithoutEvent
-        | BuiltIn::PastCapWithoutError
-        | BuiltIn::StreamBlockedForEver
-        | BuiltIn::InboxAboutToBeDeleted => true,
+        BuiltInInvariant::ParkedPastUntil => capabilities.operator_schema,
+        BuiltInInvariant::LeaseOfGoneInstance
+        | BuiltInInvariant::PerspectiveEventWithoutEvent
+        | BuiltInInvariant::PastCapWithoutError
+        | BuiltInInvariant::StreamBlockedForEver
+        | BuiltInInvariant::InboxAboutToBeDeleted => true,
     }
 }
 
@@ -195,31 +197,31 @@ struct ViolationScan {
     read: usize,
 }
 
-async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
+async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Result<ViolationScan> {
     let limited = |sql: Query| statement(sql).bind(MAX_ROWS);
     match built_in {
-        BuiltIn::InboxWithoutState => scan(tx, limited(INBOX_WITHOUT_STATE)).await,
-        BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
-        BuiltIn::DeadLetterInTwoPlaces => scan(tx, limited(IN_TWO_PLACES)).await,
-        BuiltIn::LeaseOfGoneInstance => {
+        BuiltInInvariant::InboxWithoutState => scan(tx, limited(INBOX_WITHOUT_STATE)).await,
+        BuiltInInvariant::RecoveredButNowhere => recovered_but_nowhere(tx).await,
+        BuiltInInvariant::DeadLetterInTwoPlaces => scan(tx, limited(IN_TWO_PLACES)).await,
+        BuiltInInvariant::LeaseOfGoneInstance => {
             let held = streams::circumstances(tx)
                 .await?
                 .instances_needing_no_operator();
             scan(tx, limited(LEASES).bind(held)).await
         }
-        BuiltIn::PerspectiveEventWithoutEvent => {
+        BuiltInInvariant::PerspectiveEventWithoutEvent => {
             scan(tx, limited(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
         }
-        BuiltIn::ParkedPastUntil => {
+        BuiltInInvariant::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
             scan(tx, limited(PARKED).bind(service)).await
         }
-        BuiltIn::TwoUnrecoveredIncarnations => scan(tx, limited(TWO_INCARNATIONS)).await,
-        BuiltIn::PastCapWithoutError => {
+        BuiltInInvariant::TwoUnrecoveredIncarnations => scan(tx, limited(TWO_INCARNATIONS)).await,
+        BuiltInInvariant::PastCapWithoutError => {
             scan(tx, limited(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await
         }
-        BuiltIn::StreamBlockedForEver => blocked_indefinitely(tx).await,
-        BuiltIn::InboxAboutToBeDeleted => {
+        BuiltInInvariant::StreamBlockedForEver => blocked_indefinitely(tx).await,
+        BuiltInInvariant::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
             let margin = DELETION_MARGIN.min(retention / 4);
             let before = tx.now().saturating_sub(retention.saturating_sub(margin));
@@ -244,7 +246,7 @@ async fn scan(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan
 struct ParkedViolationRow {
     #[sqlx(flatten)]
     violation: ViolationRow,
-    metadata: AnyDepth,
+    metadata: DeepJson,
 }
 
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.

@@ -11,7 +11,7 @@ pub mod visibility;
 use uuid::Uuid;
 
 use super::streams::delays;
-use crate::domain::diagnosis::{Circumstances, Symptoms, Topic};
+use crate::domain::diagnosis::{HealthSymptoms, HealthTopic, ServiceCircumstances};
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement};
@@ -32,7 +32,7 @@ pub(super) const FUNCTIONS: [&str; 3] = [ROLE_IS_HELD, delays::MAY_CLAIM, delays
 /// How many rows a quick search reads of a table that has no suitable index.
 const QUICK_ROWS: i32 = 20_000;
 
-columns!(Symptoms {
+columns!(HealthSymptoms {
     count,
     partial,
     name,
@@ -45,65 +45,71 @@ columns!(Symptoms {
 /// How much to search for schedules, rewinds and projection items. The other topics always concern
 /// the whole service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Extent {
+pub enum CheckupExtent {
     Quick,
     Whole,
     Stream(Uuid),
 }
 
 /// The query behind [`symptoms`], for prefetching.
-pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
+pub fn symptoms_query(
+    tx: &ReadTx<'_>,
+    topic: HealthTopic,
+    extent: CheckupExtent,
+) -> Option<Statement> {
     let can_check = |tables: &[&str]| tables.iter().all(|table| tx.can_check(table));
     let (stream, limit) = match extent {
-        Extent::Quick => (None, Some(QUICK_ROWS)),
-        Extent::Whole => (None, None),
-        Extent::Stream(stream) => (Some(stream), None),
+        CheckupExtent::Quick => (None, Some(QUICK_ROWS)),
+        CheckupExtent::Whole => (None, None),
+        CheckupExtent::Stream(stream) => (Some(stream), None),
     };
     let within = |query| statement(query).bind(stream).bind(limit);
 
     match topic {
         // It is read with the circumstances, because it also explains single rows.
-        Topic::PartitionMap => None,
-        Topic::Roles => {
+        HealthTopic::PartitionMap => None,
+        HealthTopic::Roles => {
             let is_available = tx.can_call(ROLE_IS_HELD)
                 && can_check(&["wh_role_assignments", "wh_instance_evictions"]);
             is_available.then(|| statement(ROLES))
         }
-        Topic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
-        Topic::EventBodies => {
+        HealthTopic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
+        HealthTopic::EventBodies => {
             can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
                 .then(|| within(EVENT_BODIES))
         }
-        Topic::Rewinds => can_check(&["wh_perspective_cursors"]).then(|| within(REWINDS)),
-        Topic::Maintenance => {
+        HealthTopic::Rewinds => can_check(&["wh_perspective_cursors"]).then(|| within(REWINDS)),
+        HealthTopic::Maintenance => {
             can_check(&["wh_settings", "wh_message_deduplication"]).then(|| statement(MAINTENANCE))
         }
     }
 }
 
 /// The queries behind [`checkup`], for prefetching.
-pub fn ask_all(tx: &ReadTx<'_>, extent: Extent) -> Vec<Statement> {
-    Topic::ALL
+pub fn checkup_queries(tx: &ReadTx<'_>, extent: CheckupExtent) -> Vec<Statement> {
+    HealthTopic::ALL
         .into_iter()
-        .filter_map(|topic| ask(tx, topic, extent))
+        .filter_map(|topic| symptoms_query(tx, topic, extent))
         .collect()
 }
 
 /// Returns `None` if the topic is skipped.
 pub async fn symptoms(
     tx: &mut ReadTx<'_>,
-    topic: Topic,
-    extent: Extent,
-    circumstances: &Circumstances,
-) -> Result<Option<Symptoms>> {
-    if topic == Topic::PartitionMap {
-        return Ok(circumstances.partition_map_valid.map(|valid| Symptoms {
-            count: if valid { 0 } else { 1 },
-            ..Symptoms::default()
-        }));
+    topic: HealthTopic,
+    extent: CheckupExtent,
+    circumstances: &ServiceCircumstances,
+) -> Result<Option<HealthSymptoms>> {
+    if topic == HealthTopic::PartitionMap {
+        return Ok(circumstances
+            .partition_map_valid
+            .map(|valid| HealthSymptoms {
+                count: if valid { 0 } else { 1 },
+                ..HealthSymptoms::default()
+            }));
     }
 
-    let Some(query) = ask(tx, topic, extent) else {
+    let Some(query) = symptoms_query(tx, topic, extent) else {
         return Ok(None);
     };
 
@@ -112,19 +118,19 @@ pub async fn symptoms(
     Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
 }
 
-/// Checks all topics. Prefetch [`ask_all`] first: that saves round trips, and a topic that fails
+/// Checks all topics. Prefetch [`checkup_queries`] first: that saves round trips, and a topic that fails
 /// doesn't affect the rest.
 pub async fn checkup(
     tx: &mut ReadTx<'_>,
-    extent: Extent,
-    circumstances: &Circumstances,
-) -> Result<Checkup> {
-    let mut checkup = Checkup::default();
+    extent: CheckupExtent,
+    circumstances: &ServiceCircumstances,
+) -> Result<ServiceCheckup> {
+    let mut checkup = ServiceCheckup::default();
     if let Some(problem) = circumstances.all_instances_idle() {
         checkup.notes.push(problem.to_string());
     }
 
-    for topic in Topic::ALL {
+    for topic in HealthTopic::ALL {
         match symptoms(tx, topic, extent, circumstances).await {
             Ok(None) => {}
             Ok(Some(symptoms)) => {
@@ -142,10 +148,10 @@ pub async fn checkup(
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Checkup {
+pub struct ServiceCheckup {
     /// Each problem with its remedy, most urgent first, and the error of each topic that could not
     /// be checked.
     pub notes: Vec<String>,
     /// The topics that have a problem.
-    pub affected: Vec<Topic>,
+    pub affected: Vec<HealthTopic>,
 }

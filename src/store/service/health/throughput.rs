@@ -12,14 +12,14 @@ queries! {
 
 /// The cumulative inserts and deletes of a table.
 #[derive(Clone, Debug, FromRow)]
-pub struct Counter {
+pub struct TableCounter {
     pub table_name: String,
     pub stored: i64,
     pub taken: i64,
 }
 
 /// Reads the server's statistics for the work tables and dead letters.
-pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<Counter>> {
+pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<TableCounter>> {
     let service = tx.capabilities().service.clone();
     let home = tx.capabilities().dead_letter_home().to_owned();
     let count = statement(COUNTERS).bind(service).bind(home);

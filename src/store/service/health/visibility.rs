@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::domain::standby::Standby;
+use crate::domain::standby::StandbyLag;
 use crate::error::{Error, Result};
 use crate::store::postgres::failure::is_invalid_text;
 use crate::store::postgres::read::{ReadTx, columns};
@@ -25,7 +25,7 @@ queries! {
     INVALID_TEXT = [include_str!("visibility/invalid_text.sql")], needs: ["wh_dead_letters"];
 }
 
-columns!(Standby {
+columns!(StandbyLag {
     lag_seconds,
     paused
 });
@@ -33,7 +33,7 @@ columns!(Standby {
 /// The query behind [`standby`], for batching.
 ///
 /// It is not part of each transaction's probe, because some managed servers refuse its functions.
-pub fn ask_standby(tx: &ReadTx<'_>) -> Vec<Statement> {
+pub fn standby_queries(tx: &ReadTx<'_>) -> Vec<Statement> {
     if tx.capabilities().standby {
         vec![statement(STANDBY)]
     } else {
@@ -42,7 +42,7 @@ pub fn ask_standby(tx: &ReadTx<'_>) -> Vec<Statement> {
 }
 
 /// Returns `None` on a primary.
-pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<Standby>> {
+pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<StandbyLag>> {
     if !tx.capabilities().standby {
         return Ok(None);
     }

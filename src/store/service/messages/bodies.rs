@@ -40,13 +40,13 @@ pub struct StoredBody {
     pub scope: Option<String>,
 }
 
-pub async fn of_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
+pub async fn from_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
     let find = statement(WORK_BODIES).bind(id);
     tx.rows("read the body", find).await
 }
 
 /// Reads the body of a stored event. The text is missing if the body was reaped (facts §1.8).
-pub async fn of_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
+pub async fn from_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
     tx.optional("read the event body", statement(EVENT_BODY).bind(id))
         .await
 }

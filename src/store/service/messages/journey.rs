@@ -8,12 +8,12 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::correlation::Correlation;
-use crate::domain::journey::{Event, Evidence};
+use crate::domain::journey::{JourneyEvent, JourneyEvidence};
 use crate::domain::trace::MessageTrace;
 use crate::error::Result;
-use crate::store::postgres::lenient::AnyDepth;
+use crate::store::postgres::lenient::DeepJson;
 use crate::store::postgres::query::Query;
-use crate::store::postgres::read::{Decoded, ReadTx, columns};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::incarnations;
 use crate::store::service::work_rows;
@@ -44,31 +44,31 @@ queries! {
 
 /// How far before and after a message to search, in seconds. The range widens in steps, so that a
 /// busy service still yields the nearest messages.
-pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
+pub const SEARCH_RANGES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
 /// A search stops at this many rows.
 const MAX_ROWS: usize = 200;
 
 /// A message id, and a JSON array of its metadata and hops.
-type Headers = (Uuid, AnyDepth);
+type Headers = (Uuid, DeepJson);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum CorrelationSource {
     /// Event store, outbox and inbox.
     Messages,
     DeadLetters,
 }
 
 #[derive(Debug, Default)]
-pub struct Related {
+pub struct RelatedMessages {
     pub ids: BTreeSet<Uuid>,
-    /// The widest of [`REACHES`] that was searched in full, or 0.
+    /// The widest of [`SEARCH_RANGES`] that was searched in full, or 0.
     pub reach: u64,
 }
 
-fn headers_query(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
+fn headers_query(place: CorrelationSource, [first, last]: [Uuid; 2], text: &str) -> Statement {
     let sql = match place {
-        Place::Messages => MESSAGES,
-        Place::DeadLetters => DEAD_LETTERS,
+        CorrelationSource::Messages => MESSAGES,
+        CorrelationSource::DeadLetters => DEAD_LETTERS,
     };
     let quoted = Value::from(text).to_string();
 
@@ -82,9 +82,9 @@ fn headers_query(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statemen
 /// The correlations of a message. A projection item has those of its event.
 pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Correlation>> {
     let id = trace.event_id().unwrap_or(trace.message_id);
-    let mut sources = vec![(Place::Messages, id)];
+    let mut sources = vec![(CorrelationSource::Messages, id)];
     if let Some(dead) = trace.dead.iter().find(|row| row.letter.source_id == id) {
-        sources.push((Place::DeadLetters, dead.letter.dead_letter_id));
+        sources.push((CorrelationSource::DeadLetters, dead.letter.dead_letter_id));
     }
 
     let mut found = Vec::new();
@@ -105,13 +105,13 @@ pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<V
 /// bounds the search.
 pub async fn related(
     tx: &mut ReadTx<'_>,
-    place: Place,
+    place: CorrelationSource,
     correlation: &Correlation,
     around: i64,
     deadline: Clock,
-) -> Result<Related> {
-    let mut related = Related::default();
-    for reach in REACHES {
+) -> Result<RelatedMessages> {
+    let mut related = RelatedMessages::default();
+    for reach in SEARCH_RANGES {
         let remaining = deadline.saturating_duration_since(Clock::now());
         // A shorter timeout could cancel the very statement that resets the limit.
         if remaining < Duration::from_millis(20) {
@@ -149,10 +149,10 @@ fn first_id_at(millis: i64) -> Uuid {
 }
 
 /// The rows of some messages and of their projections.
-pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence> {
+pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyEvidence> {
     let doing = "follow the messages";
     let query = |sql: Query| statement(sql).bind(messages.to_vec());
-    let events: Vec<Event> = tx.rows(doing, query(EVENTS)).await?;
+    let events: Vec<JourneyEvent> = tx.rows(doing, query(EVENTS)).await?;
     let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
     if tx.capabilities().table("wh_message_deduplication") {
         receipts = Some(tx.rows(doing, query(RECEIPTS)).await?);
@@ -170,14 +170,14 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
         let projections: Vec<Uuid> = tx.ids(doing, query(DEAD_PROJECTIONS)).await?;
         ids.extend(projections);
         let whole_errors = false;
-        dead = incarnations::of_messages(tx, &ids, whole_errors).await?;
+        dead = incarnations::for_messages(tx, &ids, whole_errors).await?;
     }
 
-    let (dead, unreadable_dead) = Decoded::split(dead);
+    let (dead, unreadable_dead) = DecodedRow::split(dead);
     let work = work_rows::by_id(tx, &ids).await?;
-    let (work, unreadable_work) = Decoded::split(work.into_iter().map(|(_, row)| row).collect());
+    let (work, unreadable_work) = DecodedRow::split(work.into_iter().map(|(_, row)| row).collect());
 
-    Ok(Evidence {
+    Ok(JourneyEvidence {
         service: tx.capabilities().service.clone(),
         dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
         now: tx.now(),
@@ -193,7 +193,7 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
     })
 }
 
-columns!(Event {
+columns!(JourneyEvent {
     event_id,
     event_type,
     created_at,

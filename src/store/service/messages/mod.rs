@@ -19,10 +19,10 @@ use super::health::instances;
 use super::work_rows;
 use crate::base::ids::parse_uuid;
 use crate::domain::incarnation::Incarnation;
-use crate::domain::trace::{Cursor, MessageTrace, Schedule};
+use crate::domain::trace::{MessageTrace, TracedCursor, TracedSchedule};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, columns, read_each};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read_each};
 use crate::store::postgres::statement::statement;
 
 queries! {
@@ -90,7 +90,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         receptors: Vec::new(),
         cursors: Vec::new(),
         operations: Vec::new(),
-        live: BTreeSet::new(),
+        live_instances: BTreeSet::new(),
         recovery: tx.capabilities().recovery(),
         unread_work: Vec::new(),
         unread_dead: Vec::new(),
@@ -98,11 +98,12 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     };
 
     // The id is almost always a message id, in which case one batch fetches everything.
-    let [event, deduplication, receptors, runs, unsearched] = other_tables::ask(tx, &[id, id]);
+    let [event, deduplication, receptors, runs, unsearched] =
+        other_tables::search_queries(tx, &[id, id]);
     let queries = [
-        incarnations::ask(tx, &[id]),
-        work_rows::ask(&[id]),
-        other_tables::ask_changed(tx, id),
+        incarnations::incarnations_query(tx, &[id]),
+        work_rows::by_id_query(&[id]),
+        other_tables::changed_query(tx, id),
         event,
         deduplication,
         receptors,
@@ -125,7 +126,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     // Operations on dead letters and the event of a projection have other ids, so they need another
     // query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
-        other_tables::answered(tx, &mut trace, &other_rows, &changed).await?;
+        other_tables::add_results(tx, &mut trace, &other_rows, &changed).await?;
     } else {
         other_tables::search(tx, &mut trace, id).await?;
     }
@@ -135,13 +136,13 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         load_work_rows(tx, &mut trace, &projections).await?;
         load_dead_letters(tx, &mut trace, &projections).await?;
         let ids = [vec![message_id], projections].concat();
-        other_tables::of_messages(tx, &mut trace, ids).await?;
+        other_tables::load_operations(tx, &mut trace, ids).await?;
     }
 
     load_cursors(tx, &mut trace).await?;
     load_schedule(tx, &mut trace).await?;
     if trace.work.iter().any(|row| row.instance_id.is_some()) {
-        trace.live = instances::live(tx).await?;
+        trace.live_instances = instances::live(tx).await?;
     }
 
     Ok(trace)
@@ -177,8 +178,8 @@ async fn load_work_rows(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uu
     Ok(())
 }
 
-fn add_work(trace: &mut MessageTrace, found: Vec<Decoded<WorkRow>>) {
-    let (rows, unreadable) = Decoded::split(found);
+fn add_work(trace: &mut MessageTrace, found: Vec<DecodedRow<WorkRow>>) {
+    let (rows, unreadable) = DecodedRow::split(found);
     trace.work.extend(rows);
     for row in unreadable {
         trace.unread_work.push(format!("work {row}"));
@@ -192,15 +193,15 @@ async fn load_dead_letters(
 ) -> Result<()> {
     if tx.capabilities().dead_letters() {
         let whole_errors = false;
-        let found = incarnations::of_messages(tx, ids, whole_errors).await?;
+        let found = incarnations::for_messages(tx, ids, whole_errors).await?;
         add_dead_letters(trace, found);
     }
     Ok(())
 }
 
 /// Adds the dead letters and returns the ids of unreadable ones.
-fn add_dead_letters(trace: &mut MessageTrace, found: Vec<Decoded<Incarnation>>) -> Vec<Uuid> {
-    let (rows, unreadable) = Decoded::split(found);
+fn add_dead_letters(trace: &mut MessageTrace, found: Vec<DecodedRow<Incarnation>>) -> Vec<Uuid> {
+    let (rows, unreadable) = DecodedRow::split(found);
     trace.dead.extend(rows);
     trace
         .dead
@@ -297,7 +298,11 @@ fn schedule_id(trace: &MessageTrace) -> Option<Uuid> {
 
 /// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield
 /// nothing.
-pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> Result<Vec<Uuid>> {
+pub async fn ids_in_audit_log(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    limit: i64,
+) -> Result<Vec<Uuid>> {
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
     }
@@ -314,7 +319,7 @@ pub struct FoundBody {
 /// The body of a message from the first place that has it: its work row, the event store, its
 /// newest dead letter.
 pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
-    let in_work = bodies::of_work_rows(tx, trace.message_id).await?;
+    let in_work = bodies::from_work_rows(tx, trace.message_id).await?;
     if let Some(stored) = in_work.into_iter().next() {
         return Ok(Some(FoundBody {
             place: "work row",
@@ -323,7 +328,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
     }
 
     if let Some(event) = trace.event.as_ref().filter(|event| event.has_body) {
-        let stored = bodies::of_event(tx, event.event_id).await?;
+        let stored = bodies::from_event(tx, event.event_id).await?;
         return Ok(stored.map(|stored| FoundBody {
             place: "event store",
             stored,
@@ -346,14 +351,14 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
     }))
 }
 
-columns!(Schedule {
+columns!(TracedSchedule {
     schedule_id,
     schedule_key,
     next_fire_at,
     delivery_guarantee,
     status
 });
-columns!(Cursor {
+columns!(TracedCursor {
     perspective_name,
     last_event_id,
     processed_at,

@@ -159,7 +159,7 @@ fn lookup_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 8] {
         query_if(capabilities.dead_letters(), DEAD_LETTER_STREAMS),
         query_if(capabilities.operations_readable, OPERATIONS),
         query_if(capabilities.table("wh_schedules"), SCHEDULES),
-        instances::ask(tx),
+        instances::list_query(tx),
         query_if(capabilities.operations_readable, RECORDED).bind(tx.service()),
     ]
 }

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::trace::{
-    Deduplication, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
+    DeduplicationRecord, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
@@ -60,7 +60,7 @@ struct TraceRow {
 
 /// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any
 /// others.
-pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
+pub(super) fn search_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
     let query_on = |table, sql| {
         let has_table = tx.capabilities().table(table);
         statement_if(has_table, sql).bind(ids)
@@ -76,13 +76,13 @@ pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
 }
 
 /// A query that returns a row if any of our operations involved the message.
-pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Statement {
+pub(super) fn changed_query(tx: &ReadTx<'_>, id: Uuid) -> Statement {
     let readable = tx.capabilities().operations_readable;
     statement_if(readable, CHANGED).bind(id)
 }
 
-/// Adds the results of [`ask`] and [`ask_changed`] for a message without dead letters.
-pub(super) async fn answered(
+/// Adds the results of [`search_queries`] and [`changed_query`] for a message without dead letters.
+pub(super) async fn add_results(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
     results: &[Vec<PgRow>],
@@ -91,7 +91,7 @@ pub(super) async fn answered(
     add_all(trace, results)?;
     if !changed.is_empty() {
         let ids = vec![trace.message_id; 2];
-        of_messages(tx, trace, ids).await?;
+        load_operations(tx, trace, ids).await?;
     }
     finish(tx, trace);
     Ok(())
@@ -105,9 +105,9 @@ pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uu
         trace.message_id,
         id,
     ];
-    let results = tx.batch(DOING, ask(tx, &ids)).await?;
+    let results = tx.batch(DOING, search_queries(tx, &ids)).await?;
     add_all(trace, &results)?;
-    of_messages(tx, trace, ids).await?;
+    load_operations(tx, trace, ids).await?;
     finish(tx, trace);
     Ok(())
 }
@@ -137,7 +137,7 @@ fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
 
 /// Adds our operations on these messages and on the trace's dead letters, if this role may read
 /// them. The first id is the event's and is skipped.
-pub(super) async fn of_messages(
+pub(super) async fn load_operations(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
     ids: Vec<Uuid>,
@@ -193,7 +193,7 @@ fn add(trace: &mut MessageTrace, row: TraceRow) {
             });
         }
         ("deduplication", _, Some(first_seen_at)) => {
-            trace.deduplication = Some(Deduplication {
+            trace.deduplication = Some(DeduplicationRecord {
                 first_seen_at,
                 observation_count: row.count,
             });

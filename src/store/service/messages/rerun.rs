@@ -8,7 +8,9 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::rerun::{Evidence, Purge, Restore, Stream, Successor};
+use crate::domain::rerun::{
+    RerunEvidence, StreamLifecycle, StreamPurge, StreamRestore, SupersedingEvent,
+};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -48,29 +50,32 @@ queries! {
 }
 
 /// The evidence for each message, by the id of its dead letter or work row.
-pub type EvidenceById = BTreeMap<Uuid, Evidence>;
+pub type EvidenceById = BTreeMap<Uuid, RerunEvidence>;
 
 /// Follows a query that selects the messages.
 const EVIDENCE: &str = include_str!("rerun/evidence.sql");
 
-pub async fn of_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
+pub async fn for_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
     if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
-    read_evidence(tx, ask_of_dead_letters(&ids)).await
+    read_evidence(tx, dead_letters_query(&ids)).await
 }
 
-/// The query behind [`of_dead_letters`], for prefetching.
-pub fn ask_of_dead_letters(ids: &[Uuid]) -> Statement {
+/// The query behind [`for_dead_letters`], for prefetching.
+pub fn dead_letters_query(ids: &[Uuid]) -> Statement {
     statement(OF_DEAD_LETTERS).bind(ids)
 }
 
 /// `lines` are dead letters as JSON that fits the table.
-pub async fn of_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
+pub async fn for_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
     read_evidence(tx, statement(OF_EXPORTED).bind(lines)).await
 }
 
-pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Result<EvidenceById> {
+pub async fn for_work_rows(
+    tx: &mut ReadTx<'_>,
+    rows: &[(WorkTable, Uuid)],
+) -> Result<EvidenceById> {
     if rows.is_empty() {
         return Ok(EvidenceById::new());
     }
@@ -140,24 +145,24 @@ struct RerunEvidenceRow {
 }
 
 impl RerunEvidenceRow {
-    fn into_evidence(self, knows_archive: bool) -> Evidence {
+    fn into_evidence(self, knows_archive: bool) -> RerunEvidence {
         let restore = match self.restore_state.as_deref() {
-            Some("Pending" | "Restoring") => Some(Restore::Running),
-            Some("Failed") => Some(Restore::Failed {
+            Some("Pending" | "Restoring") => Some(StreamRestore::Running),
+            Some("Failed") => Some(StreamRestore::Failed {
                 error: self.restore_error,
             }),
             _ => None,
         };
 
-        Evidence {
+        RerunEvidence {
             table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
             is_event: self.is_event,
             is_stored: self.is_stored,
-            stream: Stream {
+            stream: StreamLifecycle {
                 purge: self
                     .stream_id
                     .zip(self.purged_at)
-                    .map(|(stream_id, at)| Purge { stream_id, at }),
+                    .map(|(stream_id, at)| StreamPurge { stream_id, at }),
                 sealed_at: self.sealed_at,
                 archived: knows_archive.then_some(self.archived),
                 restore,
@@ -166,7 +171,7 @@ impl RerunEvidenceRow {
             successor: self
                 .successor
                 .zip(self.successor_waits)
-                .map(|(event_id, waits)| Successor { event_id, waits }),
+                .map(|(event_id, waits)| SupersedingEvent { event_id, waits }),
             body_gone: self.body_gone,
             awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
         }

@@ -10,12 +10,12 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::text_search::{self, Document, Search, SearchText, TextMatch};
+use crate::domain::text_search::{self, ContentSearch, MessageDocument, SearchText, TextMatch};
 use crate::error::Result;
-use crate::store::postgres::lenient::{AnyDepth, LossyText};
+use crate::store::postgres::lenient::{DeepJson, LossyText};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::filters::contains;
+use crate::store::service::filters::substring_pattern;
 
 queries! {
     NEXT_DEAD_LETTERS = [include_str!("search/next_dead_letters.sql"), HAVING],
@@ -38,11 +38,11 @@ const MAX_BATCH: i64 = 4_000;
 /// The target duration of a batch, whatever the size of the documents.
 const TARGET_BATCH_TIME: Duration = Duration::from_millis(200);
 /// The search of a place stops after this many hits.
-pub const ENOUGH: usize = 1_000;
+pub const MAX_HITS: usize = 1_000;
 
 /// The places to search, in order. Those with failures come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Place {
+pub enum SearchPlace {
     DeadLetters,
     /// Outbox rows that failed, are parked or wait for a time.
     FailedOutbox,
@@ -57,7 +57,7 @@ pub enum Place {
     Events,
 }
 
-impl Place {
+impl SearchPlace {
     pub const ALL: [Self; 7] = [
         Self::DeadLetters,
         Self::FailedOutbox,
@@ -87,7 +87,7 @@ impl Place {
     }
 
     /// The place to report for a work row that was found by id.
-    pub const fn of_table(table: WorkTable) -> Self {
+    pub const fn for_table(table: WorkTable) -> Self {
         match table {
             WorkTable::Outbox => Self::Outbox,
             WorkTable::Inbox => Self::Inbox,
@@ -98,7 +98,7 @@ impl Place {
 
 /// A row that has the text.
 #[derive(Clone, Debug)]
-pub struct Hit {
+pub struct SearchHit {
     /// The dead letter, message, work item or event.
     pub id: Uuid,
     pub stream_id: Option<Uuid>,
@@ -117,7 +117,7 @@ pub struct Hit {
     pub error: Option<String>,
 }
 
-impl Hit {
+impl SearchHit {
     pub fn by_id(
         id: Uuid,
         stream_id: Option<Uuid>,
@@ -141,11 +141,11 @@ impl Hit {
 #[derive(Clone, Debug, Default)]
 pub struct SearchOutcome {
     /// The newest first.
-    pub hits: Vec<Hit>,
+    pub hits: Vec<SearchHit>,
     pub rows: i64,
     /// Whether all rows were searched.
     pub complete: bool,
-    /// Whether it ended because [`ENOUGH`] were found.
+    /// Whether it ended because [`MAX_HITS`] were found.
     pub enough: bool,
 }
 
@@ -160,32 +160,32 @@ struct SearchRow {
     at: Option<Instant>,
     #[sqlx(try_from = "LossyText")]
     error: Option<String>,
-    body: Option<AnyDepth>,
-    metadata: Option<AnyDepth>,
-    scope: Option<AnyDepth>,
+    body: Option<DeepJson>,
+    metadata: Option<DeepJson>,
+    scope: Option<DeepJson>,
 }
 
 impl SearchRow {
-    fn into_hit(self, search: &Search, place: Place) -> Option<Hit> {
+    fn into_hit(self, search: &ContentSearch, place: SearchPlace) -> Option<SearchHit> {
         let [body, scope, metadata] =
             [self.body, self.scope, self.metadata].map(|value| value.map(|value| value.0));
         let tenant = text_search::tenant(scope.as_ref(), body.as_ref());
-        let kind = if place == Place::Events {
-            Document::Payload
+        let kind = if place == SearchPlace::Events {
+            MessageDocument::Payload
         } else {
-            Document::Envelope
+            MessageDocument::Envelope
         };
         let documents = [
             (kind, body),
-            (Document::Scope, scope),
-            (Document::Metadata, metadata),
+            (MessageDocument::Scope, scope),
+            (MessageDocument::Metadata, metadata),
         ];
 
         // `Some(None)` is a match in the error.
         let locate = |text: &SearchText| {
             let inside = documents
                 .iter()
-                .filter_map(|(document, value)| text.place(*document, value.as_ref()?))
+                .filter_map(|(document, value)| text.find_match(*document, value.as_ref()?))
                 .min_by_key(|found| found.value.is_none());
             let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
 
@@ -209,7 +209,7 @@ impl SearchRow {
             return None;
         }
 
-        Some(Hit {
+        Some(SearchHit {
             id: self.id?,
             stream_id: self.stream_id,
             message_type: self.message_type,
@@ -227,24 +227,24 @@ impl SearchRow {
 /// schema lacks counts as fully searched.
 pub async fn search(
     tx: &mut ReadTx<'_>,
-    place: Place,
-    search: &Search,
+    place: SearchPlace,
+    search: &ContentSearch,
     deadline: Clock,
 ) -> Result<SearchOutcome> {
     let (sql, scheduled) = match place {
-        Place::DeadLetters if !tx.capabilities().dead_letters() => {
+        SearchPlace::DeadLetters if !tx.capabilities().dead_letters() => {
             return Ok(SearchOutcome {
                 complete: true,
                 ..SearchOutcome::default()
             });
         }
-        Place::DeadLetters => (NEXT_DEAD_LETTERS, None),
-        Place::FailedOutbox => (NEXT_OUTBOX, Some(true)),
-        Place::Outbox => (NEXT_OUTBOX, Some(false)),
-        Place::FailedInbox => (NEXT_INBOX, Some(true)),
-        Place::Inbox => (NEXT_INBOX, Some(false)),
-        Place::FailedProjections => (NEXT_PROJECTIONS, None),
-        Place::Events => (NEXT_EVENTS, None),
+        SearchPlace::DeadLetters => (NEXT_DEAD_LETTERS, None),
+        SearchPlace::FailedOutbox => (NEXT_OUTBOX, Some(true)),
+        SearchPlace::Outbox => (NEXT_OUTBOX, Some(false)),
+        SearchPlace::FailedInbox => (NEXT_INBOX, Some(true)),
+        SearchPlace::Inbox => (NEXT_INBOX, Some(false)),
+        SearchPlace::FailedProjections => (NEXT_PROJECTIONS, None),
+        SearchPlace::Events => (NEXT_EVENTS, None),
     };
 
     let first = search.words.first().unwrap_or(&search.phrase);
@@ -253,13 +253,13 @@ pub async fn search(
         .words
         .iter()
         .chain(&tenant)
-        .map(|word| contains(&word.plain_part()))
+        .map(|word| substring_pattern(&word.plain_part()))
         .collect();
 
     let mut outcome = SearchOutcome::default();
     let mut before = Uuid::max();
     let mut batch_size = FIRST_BATCH;
-    while outcome.hits.len() < ENOUGH {
+    while outcome.hits.len() < MAX_HITS {
         let started = Clock::now();
         let remaining = deadline.saturating_duration_since(started);
         if remaining.is_zero() {

@@ -39,7 +39,7 @@ pub enum IdSpace {
 }
 
 #[derive(Clone, Debug, FromRow)]
-pub struct Candidate {
+pub struct ShortIdCandidate {
     pub id: Uuid,
     pub kind: String,
 }
@@ -50,7 +50,7 @@ pub async fn candidates(
     space: IdSpace,
     short: &ShortId,
     limit: Duration,
-) -> Result<Option<Vec<Candidate>>> {
+) -> Result<Option<Vec<ShortIdCandidate>>> {
     let query = match space {
         IdSpace::Messages => MESSAGES,
         IdSpace::Operations if tx.capabilities().operations_readable => OPERATIONS,

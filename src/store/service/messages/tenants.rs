@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::histogram::Group;
+use crate::domain::histogram::HistogramGroup;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -52,24 +52,24 @@ struct TenantRow {
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    mut take: impl FnMut(Group),
+    mut take: impl FnMut(HistogramGroup),
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
     let admitted = verdict_filter::admitted_dead_letters(tx, filter).await?;
-    let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx))
+    let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::from_tx(tx))
         .bind(None::<Vec<Uuid>>);
 
     tx.each(
         "count the dead letters by tenant",
         count,
         |row: TenantRow| {
-            take(Group {
+            take(HistogramGroup {
                 key: row.tenant,
                 count: row.count,
                 oldest: row.oldest,
                 newest: row.newest,
-                ..Group::default()
+                ..HistogramGroup::default()
             });
         },
     )
@@ -77,7 +77,10 @@ pub async fn count(
 }
 
 /// The tenants of these dead letters; those without one are left out.
-pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
+pub async fn by_dead_letter(
+    tx: &mut ReadTx<'_>,
+    letters: &[Uuid],
+) -> Result<BTreeMap<Uuid, String>> {
     if letters.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -90,7 +93,7 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
         .collect())
 }
 
-pub async fn of_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
+pub async fn for_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
     let rows: Vec<(Option<String>,)> = tx
         .rows("look for the tenant", statement(OF_WORK_ROW).bind(id))
         .await?;

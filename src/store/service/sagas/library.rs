@@ -9,9 +9,9 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::apart;
+use super::in_savepoint;
 use crate::base::instant::Instant;
-use crate::domain::saga::Definition;
+use crate::domain::saga::SagaDefinition;
 use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::query::Query;
@@ -38,7 +38,7 @@ queries! {
 }
 
 /// The timeout for each query when the sagas are only a part of the report.
-pub const QUICK: Duration = Duration::from_secs(2);
+pub const QUICK_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(FromRow)]
 pub struct ReadModel {
@@ -50,7 +50,7 @@ pub struct ReadModel {
 
 /// The tables that hold sagas and items.
 #[derive(Clone, Debug, Default)]
-pub struct Tables {
+pub struct SagaTables {
     sagas: Vec<String>,
     items: Vec<String>,
     /// Tables that this role can't read. They may hold sagas, or a part of their state.
@@ -58,14 +58,14 @@ pub struct Tables {
 }
 
 #[derive(Default)]
-pub struct Found {
-    pub definitions: Vec<Definition>,
-    /// See [`Tables::unreadable`].
+pub struct LibrarySagas {
+    pub definitions: Vec<SagaDefinition>,
+    /// See [`SagaTables::unreadable`].
     pub unreadable: Vec<String>,
 }
 
 #[derive(FromRow)]
-pub struct Item {
+pub struct LibrarySagaItem {
     pub stream_id: Uuid,
     pub identifier: Option<String>,
     pub state: String,
@@ -78,7 +78,7 @@ pub struct Item {
 
 /// The saga that a stream belongs to.
 #[derive(FromRow)]
-pub struct Owner {
+pub struct OwningSaga {
     pub stream_id: Uuid,
     pub saga_id: String,
     pub name: String,
@@ -86,12 +86,12 @@ pub struct Owner {
 }
 
 /// The query behind [`read_models`], for prefetching.
-pub fn ask_read_models(tx: &ReadTx<'_>) -> Statement {
+pub fn read_models_query(tx: &ReadTx<'_>) -> Statement {
     statement(TABLES).bind(tx.service())
 }
 
 pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
-    let query = ask_read_models(tx);
+    let query = read_models_query(tx);
     tx.rows("list the read models", query).await
 }
 
@@ -102,19 +102,19 @@ pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
 pub async fn with_tables<T: Default>(
     tx: &mut ReadTx<'_>,
     timeout: Option<Duration>,
-    work: impl AsyncFnOnce(&mut ReadTx<'_>, Tables) -> Result<T>,
+    work: impl AsyncFnOnce(&mut ReadTx<'_>, SagaTables) -> Result<T>,
 ) -> Result<Result<T>> {
     let models = read_models(tx).await?;
     if models.is_empty() {
         return Ok(Ok(T::default()));
     }
 
-    apart(tx, async |tx| {
+    in_savepoint(tx, async |tx| {
         if let Some(timeout) = timeout {
-            tx.limit(timeout).await?;
+            tx.set_timeout(timeout).await?;
         }
 
-        let tables = Tables::from_read_models(tx, models).await?;
+        let tables = SagaTables::from_read_models(tx, models).await?;
         if tables.sagas.is_empty() && tables.unreadable.is_empty() {
             return Ok(T::default());
         }
@@ -127,9 +127,9 @@ pub async fn with_tables<T: Default>(
 /// are noted.
 pub async fn definitions(
     tx: &mut ReadTx<'_>,
-    configured: &[Definition],
+    configured: &[SagaDefinition],
     timeout: Option<Duration>,
-) -> Result<Result<Found>> {
+) -> Result<Result<LibrarySagas>> {
     with_tables(tx, timeout, async |tx, tables| {
         for table in &tables.unreadable {
             tx.denied.insert(table.clone());
@@ -142,14 +142,14 @@ pub async fn definitions(
             .into_iter()
             .map(|(name,)| name)
             .filter(|name| configured.iter().all(|own| own.name != *name))
-            .map(|name| Definition {
+            .map(|name| SagaDefinition {
                 query: tables.query(tx, &name),
                 timeout,
-                ..Definition::of_library(name)
+                ..SagaDefinition::for_library(name)
             })
             .collect();
 
-        Ok(Found {
+        Ok(LibrarySagas {
             definitions,
             unreadable: tables.unreadable,
         })
@@ -157,7 +157,7 @@ pub async fn definitions(
     .await
 }
 
-impl Tables {
+impl SagaTables {
     /// For a saga that is known to be the library's. Fails with forbidden (9) if its tables may be
     /// unreadable.
     pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
@@ -246,7 +246,12 @@ impl Tables {
     }
 
     /// Up to `limit` items in each state.
-    pub async fn items(&self, tx: &mut ReadTx<'_>, saga_id: &str, limit: i64) -> Result<Vec<Item>> {
+    pub async fn items(
+        &self,
+        tx: &mut ReadTx<'_>,
+        saga_id: &str,
+        limit: i64,
+    ) -> Result<Vec<LibrarySagaItem>> {
         let query = self
             .statement(tx, ITEMS)
             .bind(saga_id.to_owned())
@@ -271,7 +276,7 @@ impl Tables {
         tx.ids("find messages for the saga's items", find).await
     }
 
-    pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<Owner>> {
+    pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<OwningSaga>> {
         let query = self.statement(tx, OWNERS).bind(streams);
         tx.rows("find the messages' sagas", query).await
     }

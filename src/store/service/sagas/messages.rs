@@ -3,15 +3,15 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::library::Tables;
+use super::library::SagaTables;
 use crate::base::ids::parse_uuid;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
-use crate::domain::saga::{Messages, Saga};
+use crate::domain::saga::{Saga, SagaMessageMatch};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::streams::{self, Entry};
+use crate::store::service::streams::{self, StreamTimelineEntry};
 
 queries! {
     // The newest events of streams.
@@ -41,10 +41,10 @@ const MAX_ROWS: i64 = 500;
 #[derive(Debug, Default)]
 pub struct SagaMessages {
     /// Work rows and dead letters, by stream and table.
-    pub entries: Vec<Entry>,
-    pub events: Vec<Event>,
+    pub entries: Vec<StreamTimelineEntry>,
+    pub events: Vec<SagaEvent>,
     /// Whether `entries` is complete.
-    pub whole: bool,
+    pub is_complete: bool,
     /// One sentence for each thing that was not searched.
     pub left_out: Vec<String>,
 }
@@ -52,13 +52,13 @@ pub struct SagaMessages {
 impl SagaMessages {
     /// Notes that `entries` lacks something.
     fn mark_incomplete(&mut self, left_out: String) {
-        self.whole = false;
+        self.is_complete = false;
         self.left_out.push(left_out);
     }
 }
 
 #[derive(Clone, Debug, FromRow)]
-pub struct Event {
+pub struct SagaEvent {
     pub event_id: Uuid,
     pub event_type: String,
     /// Its place in the stream.
@@ -68,22 +68,22 @@ pub struct Event {
 
 /// How many of the items of one of the library's sagas to include. There may be very many.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Items {
+pub enum SagaItemScope {
     All,
     FirstInTrouble,
 }
 
-/// The number of streams for [`Items::FirstInTrouble`].
+/// The number of streams for [`SagaItemScope::FirstInTrouble`].
 const FIRST_STREAMS: i64 = 10;
 
-pub async fn of(
+pub async fn for_saga(
     tx: &mut ReadTx<'_>,
-    messages: &Messages,
+    messages: &SagaMessageMatch,
     saga: &Saga,
-    items: Items,
+    items: SagaItemScope,
 ) -> Result<SagaMessages> {
     let mut found = SagaMessages {
-        whole: true,
+        is_complete: true,
         ..SagaMessages::default()
     };
 
@@ -93,7 +93,7 @@ pub async fn of(
     }
 
     let mut with_items = scope.streams.clone();
-    if *messages == Messages::Items {
+    if *messages == SagaMessageMatch::Items {
         with_items.extend(item_streams(tx, saga, items, &mut found).await?);
     }
 
@@ -130,12 +130,12 @@ struct SagaSearchScope {
 
 async fn search_scope(
     tx: &mut ReadTx<'_>,
-    messages: &Messages,
+    messages: &SagaMessageMatch,
     saga: &Saga,
     found: &mut SagaMessages,
 ) -> Result<SagaSearchScope> {
     match messages {
-        Messages::Stream | Messages::Items => {
+        SagaMessageMatch::Stream | SagaMessageMatch::Items => {
             let Ok(stream) = parse_uuid(&saga.saga_id) else {
                 found.mark_incomplete("its messages, because its id is not a stream id".to_owned());
                 return Ok(SagaSearchScope::default());
@@ -145,7 +145,7 @@ async fn search_scope(
                 message_ids: None,
             })
         }
-        Messages::Metadata(path) => {
+        SagaMessageMatch::Metadata(path) => {
             let clause = WhereClause {
                 path: std::iter::once("metadata".to_owned())
                     .chain(path.iter().cloned())
@@ -175,17 +175,17 @@ async fn search_scope(
 async fn item_streams(
     tx: &mut ReadTx<'_>,
     saga: &Saga,
-    items: Items,
+    items: SagaItemScope,
     found: &mut SagaMessages,
 ) -> Result<Vec<Uuid>> {
-    let only_in_trouble = items == Items::FirstInTrouble;
+    let only_in_trouble = items == SagaItemScope::FirstInTrouble;
     let limit = if only_in_trouble {
         FIRST_STREAMS
     } else {
         MAX_ROWS
     };
 
-    let tables = Tables::required(tx).await?;
+    let tables = SagaTables::required(tx).await?;
     let mut streams = tables
         .streams(tx, &saga.saga_id, limit + 1, only_in_trouble)
         .await?;
@@ -196,10 +196,12 @@ async fn item_streams(
     Ok(streams)
 }
 
-fn events_query(streams: Vec<Uuid>, messages: &Messages, saga: &Saga) -> Statement {
+fn events_query(streams: Vec<Uuid>, messages: &SagaMessageMatch, saga: &Saga) -> Statement {
     match messages {
-        Messages::Stream | Messages::Items => statement(EVENTS).bind(streams).bind(MAX_ROWS + 1),
-        Messages::Metadata(path) => statement(EVENTS_WITH)
+        SagaMessageMatch::Stream | SagaMessageMatch::Items => {
+            statement(EVENTS).bind(streams).bind(MAX_ROWS + 1)
+        }
+        SagaMessageMatch::Metadata(path) => statement(EVENTS_WITH)
             .bind(streams)
             .bind(MAX_ROWS + 1)
             .bind(path.clone())

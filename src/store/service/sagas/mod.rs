@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::configured::{self, ConfiguredQuery, within};
+use super::configured::{self, ConfiguredQuery, wrap_query};
 use crate::base::ids::parse_uuid;
-use crate::domain::saga::call::Answer;
-use crate::domain::saga::library::Progress;
+use crate::domain::saga::call::ProbeAnswer;
+use crate::domain::saga::library::SagaItemCounts;
 use crate::domain::saga::row::parse_flag;
-use crate::domain::saga::steps::Step;
-use crate::domain::saga::{Definition, Row, Saga};
+use crate::domain::saga::steps::SagaStep;
+use crate::domain::saga::{Saga, SagaDefinition, SagaQueryRow};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::prefetch::LEAVE_SAVEPOINT;
 use crate::store::postgres::query::Query;
@@ -62,7 +62,7 @@ queries! {
 /// configuration error.
 pub async fn each(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     mut take: impl FnMut(Saga),
 ) -> Result<()> {
     let mut first_error = None;
@@ -89,7 +89,7 @@ pub async fn each(
 /// Finds sagas by id, in no particular order. It can use an index on the column behind `saga_id`.
 pub async fn find(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     ids: &[String],
 ) -> Result<Vec<Saga>> {
     let doing = doing(definition);
@@ -101,7 +101,7 @@ pub async fn find(
     }
 
     let query = ConfiguredQuery {
-        sql: &within(wrapper, &sql),
+        sql: &wrap_query(wrapper, &sql),
         arguments: &[&json!(ids).to_string()],
         limit: i64::MAX,
         timeout: definition.timeout,
@@ -114,11 +114,11 @@ pub async fn find(
 }
 
 /// The query of a definition. A section without one extends the library's sagas of that name.
-async fn definition_sql(tx: &mut ReadTx<'_>, definition: &Definition) -> Result<String> {
+async fn definition_sql(tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Result<String> {
     if !definition.query.is_empty() {
         return Ok(definition.query.clone());
     }
-    let tables = library::Tables::required(tx).await?;
+    let tables = library::SagaTables::required(tx).await?;
     Ok(tables.query(tx, &definition.name))
 }
 
@@ -127,22 +127,22 @@ async fn definition_sql(tx: &mut ReadTx<'_>, definition: &Definition) -> Result<
 /// The inner error is the query's. The outer error means that the database is unreachable.
 pub async fn find_in_savepoint(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     ids: &[String],
 ) -> Result<Result<Vec<Saga>>> {
-    apart(tx, async |tx| find(tx, definition, ids).await).await
+    in_savepoint(tx, async |tx| find(tx, definition, ids).await).await
 }
 
 /// Like [`find_in_savepoint`], for every saga of a definition.
 pub async fn each_in_savepoint(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     take: impl FnMut(Saga),
 ) -> Result<Result<()>> {
-    apart(tx, async |tx| each(tx, definition, take).await).await
+    in_savepoint(tx, async |tx| each(tx, definition, take).await).await
 }
 
-async fn apart<T>(
+async fn in_savepoint<T>(
     tx: &mut ReadTx<'_>,
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Result<T>> {
@@ -165,9 +165,9 @@ async fn apart<T>(
 /// without a step name is a configuration error.
 pub async fn steps(
     tx: &mut ReadTx<'_>,
-    definition: &Definition,
+    definition: &SagaDefinition,
     saga_id: &str,
-) -> Result<Option<Vec<Step>>> {
+) -> Result<Option<Vec<SagaStep>>> {
     let Some(sql) = &definition.steps else {
         return Ok(None);
     };
@@ -190,7 +190,7 @@ pub async fn steps(
     };
 
     rows.into_iter()
-        .map(|row| Step::read(row).ok_or_else(missing_step))
+        .map(|row| SagaStep::from_row(row).ok_or_else(missing_step))
         .collect::<Result<_>>()
         .map(Some)
 }
@@ -201,13 +201,13 @@ const MAX_STEPS: i64 = 10_000;
 /// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable`
 /// column and optionally `unique`. If the answer can be read, the whole row is also returned as
 /// JSON.
-pub async fn ask(
+pub async fn run_probe(
     tx: &mut ReadTx<'_>,
     probe: &str,
     sql: &str,
     saga_id: &str,
     timeout: Duration,
-) -> Result<(Answer, Option<Value>)> {
+) -> Result<(ProbeAnswer, Option<Value>)> {
     let query = ConfiguredQuery {
         sql,
         arguments: &[saga_id],
@@ -216,7 +216,7 @@ pub async fn ask(
     };
     let mut rows = configured::rows(tx, &format!("run the probe {probe}"), query).await?;
 
-    let unknown = |why: String| Ok((Answer::Unknown(why), None));
+    let unknown = |why: String| Ok((ProbeAnswer::Unknown(why), None));
     let row = match rows.len() {
         0 => return unknown("it returned no rows".to_owned()),
         1 => rows.swap_remove(0),
@@ -233,14 +233,16 @@ pub async fn ask(
             .transpose()
     };
     match (flag("durable"), flag("unique")) {
-        (Ok(durable), Ok(unique)) => Ok((Answer::of(durable, unique), Some(json!(row)))),
+        (Ok(durable), Ok(unique)) => {
+            Ok((ProbeAnswer::from_flags(durable, unique), Some(json!(row))))
+        }
         (Err(problem), _) | (_, Err(problem)) => unknown(problem),
     }
 }
 
 /// Finds the type of `saga_id`, so that ids can be compared without bypassing its index.
 async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String> {
-    let sql = within(ID_TYPE, query);
+    let sql = wrap_query(ID_TYPE, query);
     let (name,) = tx.row(doing, Statement::configured(sql)).await?;
     Ok(name)
 }
@@ -256,11 +258,11 @@ fn id_filter(id_type: &str) -> (Query, fn(&str) -> bool) {
     }
 }
 
-fn read_saga(definition: &Definition, row: Row) -> Result<Saga> {
+fn read_saga(definition: &SagaDefinition, row: SagaQueryRow) -> Result<Saga> {
     let progress = definition
-        .is_of_library()
-        .then(|| Progress::of(&row).sentence(None));
-    let saga = Saga::read(row).map(|saga| Saga {
+        .is_library_saga()
+        .then(|| SagaItemCounts::from_row(&row).sentence(None));
+    let saga = Saga::from_row(row).map(|saga| Saga {
         progress: progress.or(saga.progress),
         ..saga
     });
@@ -274,6 +276,6 @@ fn read_saga(definition: &Definition, row: Row) -> Result<Saga> {
     })
 }
 
-fn doing(definition: &Definition) -> String {
+fn doing(definition: &SagaDefinition) -> String {
     format!("read the sagas of {}", definition.name)
 }

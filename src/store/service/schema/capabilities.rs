@@ -302,13 +302,13 @@ pub(in crate::store) fn older_schema() -> Error {
 /// Catches names that the probe does not list, because they would always appear to be missing.
 fn assert_probed(table: &str) {
     debug_assert!(
-        PROBE.question.text().contains(table),
+        PROBE.query.text().contains(table),
         "the probe does not ask for {table}"
     );
 }
 
 fn has_probed_columns(table: &str) -> bool {
-    let sql = PROBE.question.text();
+    let sql = PROBE.query.text();
     let (columns, _) = sql.split_once("AS columns").unwrap_or_default();
     columns.contains(table)
 }

@@ -200,7 +200,7 @@ fn lock_order(table: &str) -> &'static str {
 
 impl Statement {
     /// Fills in the placeholders for a table, which has to be one that the query declares.
-    pub(in crate::store) fn on(self, table: &str) -> Self {
+    pub(in crate::store) fn for_table(self, table: &str) -> Self {
         debug_assert!(
             self.is_declared_for(table),
             "the query is not declared for {table}"
@@ -211,7 +211,7 @@ impl Statement {
     }
 
     /// Chooses whether to wait for locked rows or skip them.
-    pub(in crate::store) fn held(self, wait: bool) -> Self {
+    pub(in crate::store) fn wait_for_locks(self, wait: bool) -> Self {
         self.fill("{held}", if wait { "" } else { "SKIP LOCKED" })
     }
 
@@ -274,18 +274,21 @@ struct ImageKeyRow {
 }
 
 /// Finds the columns common to the before-images of these items.
-pub(in crate::store) async fn of_images(
+pub(in crate::store) async fn image_columns(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
     let keys: Vec<ImageKeyRow> = tx
-        .rows("read the saved rows", ask_of_images(operation, ordinals))
+        .rows(
+            "read the saved rows",
+            image_columns_query(operation, ordinals),
+        )
         .await?;
     Ok(keys.into_iter().map(|row| row.key).collect())
 }
 
-/// The query behind [`of_images`], for prefetching.
-pub(in crate::store) fn ask_of_images(operation: Uuid, ordinals: &[i32]) -> Statement {
+/// The query behind [`image_columns`], for prefetching.
+pub(in crate::store) fn image_columns_query(operation: Uuid, ordinals: &[i32]) -> Statement {
     statement(IMAGE_COLUMNS).bind(operation).bind(ordinals)
 }

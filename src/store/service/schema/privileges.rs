@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use sqlx::FromRow;
 
 use super::capabilities::Capabilities;
-use crate::domain::invariant::{Invariant, Query};
-use crate::domain::saga::Definition;
-use crate::domain::saga::call::{Call, Callee};
+use crate::domain::invariant::{Invariant, InvariantQuery};
+use crate::domain::saga::SagaDefinition;
+use crate::domain::saga::call::{SagaCall, SagaCallee};
 use crate::error::Result;
-use crate::store::postgres::failure::RULE;
+use crate::store::postgres::failure::LIVENESS_FUNCTION;
 use crate::store::postgres::quoting::quoted;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
@@ -48,7 +48,7 @@ const WORK_TABLES: [&str; 4] = [
     "wh_perspective_events",
 ];
 /// The functions that decide which instances are alive (facts §1.7).
-const LIVENESS_FUNCTIONS: [&str; 2] = [RULE, "wh_live_instance_ids"];
+const LIVENESS_FUNCTIONS: [&str; 2] = [LIVENESS_FUNCTION, "wh_live_instance_ids"];
 /// Verbs that update work rows in place.
 const WORK_VERBS: [&str; 4] = ["park", "unpark", "retry", "release"];
 /// Verbs that change dead letters without moving them to a work table.
@@ -97,9 +97,9 @@ pub const RUN: &str = "runner";
 pub const RING: &str = "ring";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum RolePurpose {
     /// Reading only.
-    Looking,
+    Reading,
     /// Reading and making changes, but not approving them.
     Acting,
     /// Reading, and approving the plans of others.
@@ -110,15 +110,15 @@ pub enum Purpose {
     Running,
 }
 
-impl Purpose {
+impl RolePurpose {
     /// The purposes that the session's role was set up for, judging by one privilege that only each
     /// of them has.
-    pub fn of_role(privileges: &[Privilege]) -> Vec<Self> {
+    pub fn for_role(privileges: &[Privilege]) -> Vec<Self> {
         let held = || privileges.iter().filter(|privilege| privilege.held);
         let holds =
             |verb: &str, name: &str| held().any(|held| held.verb == verb && held.privilege == name);
 
-        let mut purposes = vec![Self::Looking];
+        let mut purposes = vec![Self::Reading];
         if holds("park", "UPDATE") {
             purposes.push(Self::Acting);
         }
@@ -379,12 +379,12 @@ pub type ConfiguredSql<'a> = (&'static str, &'a str);
 
 /// Collects the SQL of sagas and invariants.
 pub fn configured_sql<'a>(
-    sagas: &'a [Definition],
+    sagas: &'a [SagaDefinition],
     invariants: &'a [Invariant],
 ) -> Vec<ConfiguredSql<'a>> {
-    let sql_of = |call: &'a Call| match &call.what {
-        Callee::Sql(sql) => Some(sql.as_str()),
-        Callee::Command(_) => None,
+    let sql_of = |call: &'a SagaCall| match &call.callee {
+        SagaCallee::Sql(sql) => Some(sql.as_str()),
+        SagaCallee::Command(_) => None,
     };
 
     let mut found = Vec::new();
@@ -406,7 +406,7 @@ pub fn configured_sql<'a>(
     }
 
     for invariant in invariants {
-        if let Query::Configured(sql) = &invariant.query {
+        if let InvariantQuery::Configured(sql) = &invariant.query {
             found.push((READ, sql));
         }
     }
@@ -475,7 +475,7 @@ pub fn cover_our_schema(privileges: &[Privilege]) -> bool {
 }
 
 /// Builds the GRANT statements that a role needs for a purpose.
-pub fn grants(privileges: &[Privilege], role: &str, purpose: Purpose) -> String {
+pub fn grants(privileges: &[Privilege], role: &str, purpose: RolePurpose) -> String {
     let role = quoted(role);
     let needed = privileges
         .iter()

@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::capabilities::Capabilities;
 use super::shapes::fit;
-use crate::store::postgres::depth::Cut;
+use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -17,7 +17,7 @@ impl Query {
 
     /// Like [`sql_for`](Self::sql_for), if only a part of a very large table is read.
     pub fn bounded_sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
-        let cut = Cut {
+        let cut = ScanCutoff {
             column: "stream_id",
             operator: "<",
             edge: Uuid::max(),
@@ -33,8 +33,8 @@ impl Query {
             return statement(self);
         };
         statement(self)
-            .on(table)
-            .held(false)
+            .for_table(table)
+            .wait_for_locks(false)
             .columns("state_", schema.columns("wh_inbox_state"))
             .columns("", schema.columns(table))
     }

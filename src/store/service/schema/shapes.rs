@@ -5,15 +5,20 @@
 //! all of a CTE if a row-level security policy of its table calls a volatile function.
 
 use super::capabilities::Capabilities;
-use crate::store::postgres::depth::Cut;
+use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::quoting::quoted;
 
 /// The definition of a shape on this schema, or `None` if `name` is not a shape.
-fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -> Option<String> {
+fn shape(
+    name: &str,
+    statement: &str,
+    schema: &Capabilities,
+    cut: Option<ScanCutoff>,
+) -> Option<String> {
     let table = |table| with_stand_ins(table, statement, schema);
     let query = |file| format!("({})", fit(&one_line(file), schema, None));
     let part = |name| match cut {
-        Some(Cut {
+        Some(ScanCutoff {
             column,
             operator,
             edge,
@@ -174,7 +179,11 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
 }
 
 /// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions.
-pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<Cut>) -> String {
+pub(in crate::store) fn fit(
+    statement: &str,
+    schema: &Capabilities,
+    cut: Option<ScanCutoff>,
+) -> String {
     let mut fitted = String::with_capacity(statement.len());
     let mut names_relation = false;
     for piece in statement.split_inclusive([' ', '\n']) {

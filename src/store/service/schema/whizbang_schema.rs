@@ -6,7 +6,7 @@
 /// A stopping point in the file sequence, matching the schema that services had at that time
 /// (facts §0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Shape {
+pub enum SchemaShape {
     /// August 2026, as version 0.1.0 made it.
     First,
     /// August 2026.
@@ -21,7 +21,7 @@ pub enum Shape {
     Complete,
 }
 
-impl Shape {
+impl SchemaShape {
     /// What an empty database gets.
     pub const NEWEST: Self = Self::Complete;
 
@@ -47,7 +47,7 @@ impl Shape {
     }
 
     /// Returns the shape with this marker, or `None` if it is unknown.
-    pub fn marked(marker: &str) -> Option<Self> {
+    pub fn from_marker(marker: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|shape| shape.marker() == marker)
     }
 
@@ -64,13 +64,13 @@ impl Shape {
 }
 
 /// A file's name, shape and SQL.
-type SchemaFile = (&'static str, Shape, &'static str);
+type SchemaFile = (&'static str, SchemaShape, &'static str);
 
 macro_rules! files {
     ($($shape:ident: $($name:literal),+;)+) => {
         &[$($((
             $name,
-            Shape::$shape,
+            SchemaShape::$shape,
             include_str!(concat!("../../../../migrations/whizbang/", $name, ".sql")),
         ),)+)+]
     };
@@ -117,14 +117,14 @@ const FILES: &[SchemaFile] = files! {
 };
 
 /// Name and text of each file up to a shape, in the order in which they are run.
-pub fn files(shape: Shape) -> impl Iterator<Item = (&'static str, &'static str)> {
+pub fn files(shape: SchemaShape) -> impl Iterator<Item = (&'static str, &'static str)> {
     files_between(None, shape)
 }
 
 /// Like [`files`], but skips those already applied for `from`.
 pub fn files_between(
-    from: Option<Shape>,
-    to: Shape,
+    from: Option<SchemaShape>,
+    to: SchemaShape,
 ) -> impl Iterator<Item = (&'static str, &'static str)> {
     FILES
         .iter()
@@ -134,7 +134,7 @@ pub fn files_between(
 
 #[cfg(test)]
 mod tests {
-    use super::{FILES, Shape, files};
+    use super::{FILES, SchemaShape, files};
 
     #[test]
     fn every_file_of_the_folder_is_listed_in_order() {
@@ -156,19 +156,22 @@ mod tests {
     #[test]
     fn each_shape_is_a_prefix_of_the_files() {
         assert!(FILES.is_sorted_by_key(|(_, shape, _)| *shape));
-        assert_eq!(files(Shape::First).last().unwrap().0, "11_maintenance");
-        assert_eq!(files(Shape::NEWEST).count(), FILES.len());
+        assert_eq!(
+            files(SchemaShape::First).last().unwrap().0,
+            "11_maintenance"
+        );
+        assert_eq!(files(SchemaShape::NEWEST).count(), FILES.len());
     }
 
     #[test]
     fn exactly_one_file_writes_each_marker() {
-        for shape in Shape::ALL {
+        for shape in SchemaShape::ALL {
             let marker = format!("'{}'", shape.marker());
             let writes_marker = |(_, file_shape, text): &&super::SchemaFile| {
                 *file_shape == shape && text.contains(&marker)
             };
             assert_eq!(FILES.iter().filter(writes_marker).count(), 1, "{marker}");
-            assert_eq!(Shape::marked(shape.marker()), Some(shape));
+            assert_eq!(SchemaShape::from_marker(shape.marker()), Some(shape));
         }
     }
 }

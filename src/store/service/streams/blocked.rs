@@ -7,18 +7,20 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::rows::{self, surrounded};
+use super::rows::{self, rows_with_context};
 use crate::base::instant::Instant;
-use crate::domain::diagnosis::{Circumstances, HeldBack, RowFacts, Streams, Survey, blocks};
+use crate::domain::diagnosis::{
+    HeldBackMessages, LaneSurvey, RowFacts, ServiceCircumstances, SurveyedStreams, blocks,
+};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, Result};
 use crate::invocation::suggest::command;
-use crate::store::postgres::depth::Cut;
-use crate::store::postgres::prefetch::IN_TIME;
-use crate::store::postgres::read::{Decoded, ReadTx, read};
+use crate::store::postgres::depth::ScanCutoff;
+use crate::store::postgres::prefetch::OPTIONAL_QUERY_TIMEOUT;
+use crate::store::postgres::read::{DecodedRow, ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows::RowKey;
 
 queries! {
@@ -63,10 +65,10 @@ impl BlockedFilter {
 
 /// A blocked or stalled lane.
 #[derive(Clone, Debug)]
-pub struct Blocked {
+pub struct BlockedLaneHead {
     /// The blocking row, or the stalled row if nothing blocks.
-    pub head: Decoded<RowFacts>,
-    pub place: Place,
+    pub head: DecodedRow<RowFacts>,
+    pub position: LanePosition,
     /// The number of rows behind the head, if it blocks and they were counted.
     pub followers: Option<i64>,
     /// When the oldest follower was created.
@@ -75,7 +77,7 @@ pub struct Blocked {
 
 /// The sort key of a lane. The one that has waited longest comes first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct LanePosition {
     pub since: Instant,
     /// The table's name in the database.
     pub table: String,
@@ -86,11 +88,11 @@ pub struct Place {
     pub head: Uuid,
 }
 
-impl Blocked {
+impl BlockedLaneHead {
     pub fn stream_id(&self) -> Option<Uuid> {
         match self.row() {
             Some(row) => row.stream_id,
-            None => Some(self.place.stream).filter(|stream| !stream.is_nil()),
+            None => Some(self.position.stream).filter(|stream| !stream.is_nil()),
         }
     }
 
@@ -102,21 +104,21 @@ impl Blocked {
 #[derive(Clone, Debug, Default)]
 pub struct BlockedLanes {
     /// The lanes asked for, longest waiting first.
-    pub lanes: Vec<Blocked>,
+    pub lanes: Vec<BlockedLaneHead>,
     /// Lane counts by table.
-    pub surveys: BTreeMap<WorkTable, Survey>,
+    pub surveys: BTreeMap<WorkTable, LaneSurvey>,
     /// Distinct streams across all tables.
-    pub streams: Streams,
+    pub streams: SurveyedStreams,
     /// Outbox messages that should have been grouped with others and sent by now.
-    pub grouped: HeldBack,
+    pub grouped: HeldBackMessages,
     /// What was not looked for, as sentences.
     pub gaps: Vec<String>,
 }
 
 impl BlockedLanes {
     /// The totals across all tables.
-    pub fn survey(&self) -> Survey {
-        Survey {
+    pub fn survey(&self) -> LaneSurvey {
+        LaneSurvey {
             streams: self.streams,
             ..self.surveys.values().copied().sum()
         }
@@ -144,12 +146,12 @@ struct HeadRow {
 }
 
 impl HeadRow {
-    fn survey(&self, partial: bool) -> Survey {
-        Survey {
+    fn survey(&self, partial: bool) -> LaneSurvey {
+        LaneSurvey {
             lanes: self.lanes,
             blocked: self.blocked,
             stalled: self.stalled,
-            streams: Streams {
+            streams: SurveyedStreams {
                 all: self.streams,
                 stuck: self.stuck,
                 more: false,
@@ -159,8 +161,8 @@ impl HeadRow {
     }
 
     /// Returns `None` for a row that carries only the totals.
-    fn into_position(self, table: WorkTable) -> Option<Place> {
-        Some(Place {
+    fn into_position(self, table: WorkTable) -> Option<LanePosition> {
+        Some(LanePosition {
             since: self.since?,
             table: table.wh_name().to_owned(),
             stream: self.stream_id.unwrap_or_default(),
@@ -179,14 +181,14 @@ struct LargeTables {
 
 async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
     const DOING: &str = "read the schema";
-    let [large] = tx.batch(DOING, [ask_large_tables()]).await?;
+    let [large] = tx.batch(DOING, [large_tables_query()]).await?;
     read(DOING, &large)?
         .pop()
         .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
 /// The query for which tables are too large for [`blocked`] to scan by default.
-pub fn ask_large_tables() -> Statement {
+pub fn large_tables_query() -> Statement {
     statement(LARGE_TABLES)
 }
 
@@ -195,14 +197,14 @@ pub fn ask_large_tables() -> Statement {
 pub async fn blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
-    after: Option<(&Place, bool)>,
-    circumstances: &Circumstances,
+    after: Option<(&LanePosition, bool)>,
+    circumstances: &ServiceCircumstances,
     limit: i64,
 ) -> Result<BlockedLanes> {
     let large = large_tables(tx).await?;
     let has_outbox = filter.includes(WorkTable::Outbox);
     if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
-        partial_reads::narrow(tx, Part::Scheduled).await;
+        partial_reads::narrow(tx, TablePart::Scheduled).await;
     }
 
     let searches: Vec<TableSearch<'_>> = WorkTable::ALL
@@ -215,12 +217,12 @@ pub async fn blocked(
             circumstances,
             limit,
             cut: match table {
-                WorkTable::Outbox => partial_reads::cut(tx, Part::Scheduled),
+                WorkTable::Outbox => partial_reads::cut(tx, TablePart::Scheduled),
                 WorkTable::Inbox | WorkTable::Perspective => None,
             },
         })
         .collect();
-    tx.foresee(search_queries(&searches, &large, filter)).await;
+    tx.prefetch(search_queries(&searches, &large, filter)).await;
 
     let (mut found, mut positions) = run_searches(tx, &searches, &large).await?;
     positions.sort_unstable();
@@ -245,7 +247,9 @@ fn search_queries(
 
     let mut queries = Vec::new();
     queries.extend(quick.iter().map(|search| search.query(SearchMode::Indexed)));
-    queries.push(Statement::limit(filter.scan_limit.unwrap_or(IN_TIME)));
+    queries.push(Statement::set_timeout(
+        filter.scan_limit.unwrap_or(OPTIONAL_QUERY_TIMEOUT),
+    ));
     queries.extend(
         thorough
             .iter()
@@ -259,7 +263,7 @@ async fn run_searches(
     tx: &mut ReadTx<'_>,
     searches: &[TableSearch<'_>],
     large: &LargeTables,
-) -> Result<(BlockedLanes, Vec<Place>)> {
+) -> Result<(BlockedLanes, Vec<LanePosition>)> {
     let mut found = BlockedLanes::default();
     let mut positions = Vec::new();
     let mut streams = Vec::new();
@@ -277,7 +281,7 @@ async fn run_searches(
         if let Some(row) = rows.first()
             && row.grouped > 0
         {
-            found.grouped = HeldBack {
+            found.grouped = HeldBackMessages {
                 count: row.grouped,
                 first: row.first_grouped,
             };
@@ -295,7 +299,7 @@ async fn run_searches(
 
     let (all, more) = distinct_streams(&streams);
     let (stuck, more_stuck) = distinct_streams(&stuck);
-    found.streams = Streams {
+    found.streams = SurveyedStreams {
         all: all.max(stuck),
         stuck,
         more: more || more_stuck,
@@ -336,10 +340,10 @@ enum SearchMode {
 struct TableSearch<'s> {
     table: WorkTable,
     filter: &'s BlockedFilter,
-    after: Option<(&'s Place, bool)>,
-    circumstances: &'s Circumstances,
+    after: Option<(&'s LanePosition, bool)>,
+    circumstances: &'s ServiceCircumstances,
     limit: i64,
-    cut: Option<Cut>,
+    cut: Option<ScanCutoff>,
 }
 
 const SEARCHING: &str = "find the blocked streams";
@@ -444,7 +448,7 @@ impl TableSearch<'_> {
                     .and_then(|rank| i32::try_from(rank).ok());
                 find.bind(streamless_claim_limit.is_some())
                     .bind(rank)
-                    .bind(self.circumstances.claiming())
+                    .bind(self.circumstances.claimer_count())
                     .bind(!self.circumstances.split_inbox)
                     .bind(self.filter.stalled)
             }
@@ -461,32 +465,34 @@ impl TableSearch<'_> {
 /// Fetches the heads at these places with their context. Follow-up queries go in the same batch.
 async fn fetch_heads(
     tx: &mut ReadTx<'_>,
-    places: Vec<Place>,
+    places: Vec<LanePosition>,
     count_outbox: bool,
-) -> Result<Vec<Blocked>> {
+) -> Result<Vec<BlockedLaneHead>> {
     let ids: Vec<Uuid> = places.iter().map(|place| place.head).collect();
     let table = rows::only_table(places.iter().map(|place| place.table.as_str()));
     if !ids.is_empty() {
-        let mut queries = Vec::from(rows::ask_surrounded(tx, &ids, table));
+        let mut queries = Vec::from(rows::rows_with_context_queries(tx, &ids, table));
         for table in WorkTable::ALL {
             if count_outbox || table != WorkTable::Outbox {
                 queries.extend(followers_query(table, &places));
             }
         }
-        tx.foresee(queries).await;
+        tx.prefetch(queries).await;
     }
 
-    let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
-        surrounded(tx, &ids, table).await?.into_iter().collect();
-    let head = |place: Place| {
+    let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> = rows_with_context(tx, &ids, table)
+        .await?
+        .into_iter()
+        .collect();
+    let head = |place: LanePosition| {
         let key = RowKey {
             table: WorkTable::from_wh_name(&place.table)?,
             message_id: place.head,
         };
 
-        Some(Blocked {
+        Some(BlockedLaneHead {
             head: rows.remove(&key)?,
-            place,
+            position: place,
             followers: None,
             oldest_follower_at: None,
         })
@@ -505,7 +511,7 @@ struct FollowersRow {
 /// The query for the rows behind a table's heads. Returns `None` if no head there has a stream.
 fn followers_query<'p>(
     table: WorkTable,
-    places: impl IntoIterator<Item = &'p Place>,
+    places: impl IntoIterator<Item = &'p LanePosition>,
 ) -> Option<Statement> {
     let heads: Vec<Uuid> = places
         .into_iter()
@@ -528,21 +534,21 @@ fn followers_query<'p>(
 /// the user asked.
 async fn count_followers(
     tx: &mut ReadTx<'_>,
-    lanes: &mut [Blocked],
+    lanes: &mut [BlockedLaneHead],
     count_outbox: bool,
-    circumstances: &Circumstances,
+    circumstances: &ServiceCircumstances,
 ) -> Result<()> {
     const DOING: &str = "count the followers";
 
     for table in WorkTable::ALL {
-        let blocking = |lane: &Blocked| {
+        let blocking = |lane: &BlockedLaneHead| {
             lane.row()
                 .is_some_and(|row| row.table == table && blocks(row, circumstances))
         };
         if !lanes.iter().any(blocking) || (table == WorkTable::Outbox && !count_outbox) {
             continue;
         }
-        let Some(query) = followers_query(table, lanes.iter().map(|lane| &lane.place)) else {
+        let Some(query) = followers_query(table, lanes.iter().map(|lane| &lane.position)) else {
             continue;
         };
 
@@ -552,7 +558,7 @@ async fn count_followers(
             .map(|row| (row.message_id, row))
             .collect();
         for lane in lanes.iter_mut().filter(|lane| blocking(lane)) {
-            let followers_row = found.get(&lane.place.head);
+            let followers_row = found.get(&lane.position.head);
             lane.followers = Some(followers_row.map_or(0, |row| row.followers));
             lane.oldest_follower_at = followers_row.and_then(|row| row.oldest_follower_at);
         }

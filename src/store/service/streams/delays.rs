@@ -10,10 +10,10 @@ use uuid::Uuid;
 
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
-    Circumstances, HeldBack, IdleInstance, PartitionOwner, Partitions, RowFacts,
+    HeldBackMessages, IdleInstance, OwnedPartitions, PartitionOwner, RowFacts, ServiceCircumstances,
 };
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, columns, read};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement_if};
 use crate::store::service::work_rows::RowKey;
 
@@ -74,8 +74,8 @@ columns!(IdleInstance {
     phase,
     stage
 });
-columns!(HeldBack { count, first });
-columns!(Partitions {
+columns!(HeldBackMessages { count, first });
+columns!(OwnedPartitions {
     instance_id,
     count,
     first,
@@ -105,25 +105,25 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
         return Ok(false);
     }
 
-    let [unstamped] = tx.batch(DOING, [unstamped(tx)]).await?;
-    Ok(read::<HeldBack>(DOING, &unstamped)?
+    let [unstamped] = tx.batch(DOING, [unstamped_query(tx)]).await?;
+    Ok(read::<HeldBackMessages>(DOING, &unstamped)?
         .iter()
         .any(|held| held.first.is_some()))
 }
 
 /// The query for the outbox messages that wait for their events' commit sequence, as a
-/// [`HeldBack`].
-pub(super) fn unstamped(tx: &ReadTx<'_>) -> Statement {
+/// [`HeldBackMessages`].
+pub(super) fn unstamped_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_commit_sequences(tx), UNSTAMPED)
 }
 
-/// The query for who owns the partitions, as [`Partitions`].
-pub(super) fn partitions(tx: &ReadTx<'_>) -> Statement {
+/// The query for who owns the partitions, as [`OwnedPartitions`].
+pub(super) fn partitions_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_partition_owners(tx), PARTITIONS)
 }
 
 /// The queries for what keeps live instances from claiming work. See [`add_claims`].
-pub(super) fn claims(tx: &ReadTx<'_>) -> [Statement; 2] {
+pub(super) fn claim_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
     let has_map = tx.can_call(MAP_IS_VALID)
         && tx.can_check("wh_published_partition_assignment")
         && tx.can_check("wh_settings");
@@ -138,9 +138,9 @@ struct MapRow {
     valid: bool,
 }
 
-/// Adds the results of [`claims`] to the circumstances.
+/// Adds the results of [`claim_queries`] to the circumstances.
 pub(super) fn add_claims(
-    circumstances: &mut Circumstances,
+    circumstances: &mut ServiceCircumstances,
     idle: &[PgRow],
     map: &[PgRow],
 ) -> Result<()> {
@@ -150,12 +150,12 @@ pub(super) fn add_claims(
 }
 
 /// The query for how long outbox messages wait for their events' commit sequence. See [`add`].
-pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+pub(super) fn held_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_commit_sequences(tx), HELD).bind(ids)
 }
 
 /// The query for who owns the partitions of rows. See [`add`].
-pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+pub(super) fn owners_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_partition_owners(tx), PARTITION_OWNERS).bind(ids)
 }
 
@@ -172,9 +172,9 @@ struct PartitionOwnerRow {
     handover_deadline: Option<Instant>,
 }
 
-/// Adds the results of [`held`] and [`owners`] to the rows.
+/// Adds the results of [`held_query`] and [`owners_query`] to the rows.
 pub(super) fn add(
-    rows: &mut [(RowKey, Decoded<RowFacts>)],
+    rows: &mut [(RowKey, DecodedRow<RowFacts>)],
     held: &[PgRow],
     owners: &[PgRow],
 ) -> Result<()> {
@@ -193,7 +193,7 @@ pub(super) fn add(
     }
 
     for (key, row) in rows {
-        if let Decoded::Read(facts) = row {
+        if let DecodedRow::Read(facts) = row {
             facts.held_until = held.get(&key.message_id).copied();
             facts.partition = owner_by_message.get(&key.message_id).copied();
         }

@@ -11,27 +11,30 @@ pub mod resolve;
 mod rows;
 mod timeline;
 
-pub use blocked::{Blocked, BlockedFilter, BlockedLanes, Place, ask_large_tables, blocked};
+pub use blocked::{
+    BlockedFilter, BlockedLaneHead, BlockedLanes, LanePosition, blocked, large_tables_query,
+};
 pub use oldest::oldest;
-pub use resolve::{Resolved, Subject, resolve};
-pub use rows::surrounded;
-pub use timeline::{Entry, EntryContent, EntryKey, matching, timeline};
+pub use resolve::{DiagnosisSubject, ResolvedStream, resolve};
+pub use rows::rows_with_context;
+pub use timeline::{EntryContent, EntryKey, StreamTimelineEntry, matching, timeline};
 
 use std::time::Duration;
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::health::{self, Checkup, Extent, instances};
+use super::health::{self, CheckupExtent, ServiceCheckup, instances};
 use super::writes::promotion;
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
-    Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts,
+    InstanceFacts, LaneCounts, LaneFacts, PromotionSupport, RowFacts, ServiceCircumstances,
+    StreamLane,
 };
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::query::Query;
-use crate::store::postgres::read::{Decoded, ReadTx, columns, read, read_ids};
+use crate::store::postgres::read::{DecodedRow, ReadTx, columns, read, read_ids};
 use crate::store::postgres::statement::{Statement, statement, statement_if};
 
 queries! {
@@ -67,19 +70,19 @@ const ROWS_PER_KIND: i32 = 20;
 
 /// How far to search.
 #[derive(Clone, Copy, Debug)]
-pub struct Search {
+pub struct StreamScanLimit {
     /// The timeout for each unindexed search.
     pub scan_limit: Duration,
     /// Whether the user set the limit, in which case large tables are scanned too.
-    pub asked: bool,
+    pub is_explicit: bool,
 }
 
 #[derive(Clone, Debug)]
 pub struct StreamFacts {
-    pub resolved: Resolved,
-    pub circumstances: Circumstances,
+    pub resolved: ResolvedStream,
+    pub circumstances: ServiceCircumstances,
     /// The problems of this stream, and those of the whole service.
-    pub checkup: Checkup,
+    pub checkup: ServiceCheckup,
     /// The lanes that have rows.
     pub lanes: Vec<LaneFacts>,
     /// What was not searched, as sentences.
@@ -122,30 +125,34 @@ struct FirstBatch {
 
 /// Reads the facts needed to explain a stream, given its id or that of a message, event or dead
 /// letter. A search that exceeds its own timeout is reported as a gap rather than an error.
-pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
+pub async fn examine(
+    tx: &mut ReadTx<'_>,
+    id: Uuid,
+    search: StreamScanLimit,
+) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
     let mut queries = Vec::from(first_batch_queries(tx, id));
     queries.extend(instance_queries(tx));
-    queries.extend(health::ask_all(tx, Extent::Stream(id)));
-    tx.foresee(queries).await;
+    queries.extend(health::checkup_queries(tx, CheckupExtent::Stream(id)));
+    tx.prefetch(queries).await;
 
     let mut first_batch = FirstBatch::fetch(tx, id).await?;
     let [instances, idle, map] = tx.batch(READING_STREAM, instance_queries(tx)).await?;
     let resolved = if first_batch.summary.is_stream || !first_batch.lanes.is_empty() {
-        Resolved::stream(first_batch.summary.dead_letters)
+        ResolvedStream::stream(first_batch.summary.dead_letters)
     } else {
         resolve(tx, id).await?
     };
 
     let subject = resolved.subject(id);
-    let mut extent = Extent::Stream(id);
-    if let Subject::Stream(stream) = subject
+    let mut extent = CheckupExtent::Stream(id);
+    if let DiagnosisSubject::Stream(stream) = subject
         && stream != id
     {
-        extent = Extent::Stream(stream);
+        extent = CheckupExtent::Stream(stream);
         let mut queries = Vec::from(first_batch_queries(tx, stream));
-        queries.extend(health::ask_all(tx, extent));
-        tx.foresee(queries).await;
+        queries.extend(health::checkup_queries(tx, extent));
+        tx.prefetch(queries).await;
         first_batch = FirstBatch::fetch(tx, stream).await?;
     }
 
@@ -162,13 +169,13 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
     };
 
     match subject {
-        Subject::Message(message) => examine_message(tx, message, &mut examined).await?,
-        Subject::Stream(stream) => {
+        DiagnosisSubject::Message(message) => examine_message(tx, message, &mut examined).await?,
+        DiagnosisSubject::Stream(stream) => {
             // Do this before the scans, because a timeout aborts the transaction.
             let requested = if stream == id {
                 Vec::new()
             } else {
-                surrounded(tx, &[id], None).await?
+                rows_with_context(tx, &[id], None).await?
             };
             examine_stream(tx, stream, first_batch, search, &mut examined).await?;
             for row in requested.into_iter().filter_map(|(_, row)| row.read()) {
@@ -181,8 +188,8 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
 }
 
 fn instance_queries(tx: &ReadTx<'_>) -> [Statement; 3] {
-    let [idle, map] = delays::claims(tx);
-    [instances::ask(tx), idle, map]
+    let [idle, map] = delays::claim_queries(tx);
+    [instances::list_query(tx), idle, map]
 }
 
 fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
@@ -190,7 +197,7 @@ fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
     if row.row.processed_at.is_none()
         && let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane)
     {
-        facts.asked = Some(row.row.message_id);
+        facts.requested_id = Some(row.row.message_id);
         facts.rows.push(row);
     }
 }
@@ -241,23 +248,23 @@ impl FirstBatch {
 
 /// Works out what a promotion needs. If this is the only service, any existing dead letter can
 /// supply the generation.
-async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promotion> {
+async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<PromotionSupport> {
     let capabilities = tx.capabilities();
     if !capabilities.dead_letters() {
-        return Ok(Promotion::Impossible);
+        return Ok(PromotionSupport::Impossible);
     }
 
     let has_own_dead_letter = any_dead_letter && capabilities.services.len() == 1;
     if has_own_dead_letter || promotion::generation(tx).await?.is_some() {
-        Ok(Promotion::Ready)
+        Ok(PromotionSupport::Ready)
     } else {
-        Ok(Promotion::NeedsGeneration)
+        Ok(PromotionSupport::NeedsGeneration)
     }
 }
 
 /// Reads the service-wide facts: instances, rules and stream owners.
-pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
-    let queries = ask_circumstances(tx);
+pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> {
+    let queries = circumstances_queries(tx);
     let [
         instances,
         holders,
@@ -272,7 +279,7 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     let holders: Vec<Uuid> = read_ids(READING_HOLDERS, &holders)?;
     circumstances.stream_holders = holders
         .into_iter()
-        .filter(|holder| circumstances.live(*holder))
+        .filter(|holder| circumstances.is_live(*holder))
         .collect();
     circumstances.starving_rows = read_ids(READING_STARVING_ROWS, &starving_rows)?;
     circumstances.unstamped = read(delays::DOING, &unstamped)?.pop().unwrap_or_default();
@@ -283,22 +290,22 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
 
 /// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round
 /// trip.
-pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
-    let mut queries = Vec::from(ask_circumstances(tx));
-    queries.extend(health::ask_all(tx, Extent::Quick));
-    tx.foresee(queries).await;
+pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> {
+    let mut queries = Vec::from(circumstances_queries(tx));
+    queries.extend(health::checkup_queries(tx, CheckupExtent::Quick));
+    tx.prefetch(queries).await;
     circumstances(tx).await
 }
 
 /// The queries behind [`circumstances`], for batching.
-pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
-    let [idle, map] = delays::claims(tx);
+pub fn circumstances_queries(tx: &ReadTx<'_>) -> [Statement; 7] {
+    let [idle, map] = delays::claim_queries(tx);
     [
-        instances::ask(tx),
+        instances::list_query(tx),
         holders_query(tx),
         starving_rows_query(tx),
-        delays::unstamped(tx),
-        delays::partitions(tx),
+        delays::unstamped_query(tx),
+        delays::partitions_query(tx),
         idle,
         map,
     ]
@@ -320,17 +327,17 @@ fn starving_rows_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(tx.capabilities().split_inbox(), STARVING_INBOX)
 }
 
-fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
-    Circumstances {
+fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> ServiceCircumstances {
+    ServiceCircumstances {
         now: Some(tx.now()),
         instances,
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
         split_inbox: tx.capabilities().split_inbox(),
-        promotion: Promotion::default(),
+        promotion: PromotionSupport::default(),
         perspective_partitions: tx
             .capabilities()
             .column("wh_perspective_events", "partition_number"),
-        ..Circumstances::default()
+        ..ServiceCircumstances::default()
     }
 }
 
@@ -342,18 +349,18 @@ async fn examine_message(
 ) -> Result<()> {
     examined.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
     for row in readable_rows(tx, &[message], None, &mut examined.gaps).await? {
-        let counts = Counts {
+        let counts = LaneCounts {
             waiting: Some(1),
             followers: Some(0),
             freed: Some(0),
             ahead: Some(0),
-            ..Counts::default()
+            ..LaneCounts::default()
         };
         examined.lanes.push(LaneFacts {
             lane: lane_of_row(&row),
             rows: vec![row],
             counts,
-            asked: None,
+            requested_id: None,
         });
     }
     Ok(())
@@ -363,7 +370,7 @@ async fn examine_stream(
     tx: &mut ReadTx<'_>,
     stream: Uuid,
     first_batch: FirstBatch,
-    search: Search,
+    search: StreamScanLimit,
     examined: &mut StreamFacts,
 ) -> Result<()> {
     let capabilities = tx.capabilities();
@@ -377,7 +384,7 @@ async fn examine_stream(
     }
 
     let is_large_inbox = first_batch.summary.large_inbox;
-    if !capabilities.split_inbox() || (is_large_inbox && search.asked) {
+    if !capabilities.split_inbox() || (is_large_inbox && search.is_explicit) {
         let scan = by_stream(INBOX_LANE, stream).bind(full_scan);
         scans.push((WorkTable::Inbox, scan));
     } else if is_large_inbox {
@@ -390,13 +397,16 @@ async fn examine_stream(
 
     merge(&mut examined.lanes, &first_batch.lanes);
     fetch_rows(tx, &first_batch.lanes, examined).await?;
-    occurrence::of_heads(tx, &mut examined.lanes).await?;
+    occurrence::add_schedule_details(tx, &mut examined.lanes).await?;
 
     // From here on, a statement may time out and abort the transaction.
     let mut scans = scans.into_iter();
     while let Some((table, scan)) = scans.next() {
         let scanned = tx
-            .batch(READING_STREAM, [Statement::limit(search.scan_limit), scan])
+            .batch(
+                READING_STREAM,
+                [Statement::set_timeout(search.scan_limit), scan],
+            )
             .await;
         let Some([_, found]) = within_limit(scanned)? else {
             note_timeout(examined, table);
@@ -422,13 +432,13 @@ fn note_timeout(examined: &mut StreamFacts, table: WorkTable) {
 
     if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
         examined.lanes.push(LaneFacts {
-            lane: Lane {
+            lane: StreamLane {
                 table,
                 perspective: None,
             },
             rows: Vec::new(),
-            counts: Counts::default(),
-            asked: None,
+            counts: LaneCounts::default(),
+            requested_id: None,
         });
     }
 }
@@ -446,16 +456,16 @@ fn within_limit<T>(result: Result<T>) -> Result<Option<T>> {
     }
 }
 
-fn lane_of(row: &LaneRow) -> Option<Lane> {
+fn lane_of(row: &LaneRow) -> Option<StreamLane> {
     let table = WorkTable::from_wh_name(&row.source_table)?;
-    Some(Lane {
+    Some(StreamLane {
         table,
         perspective: row.perspective_name.clone(),
     })
 }
 
-fn lane_of_row(facts: &RowFacts) -> Lane {
-    Lane {
+fn lane_of_row(facts: &RowFacts) -> StreamLane {
+    StreamLane {
         table: facts.row.table,
         perspective: facts.row.perspective_name.clone(),
     }
@@ -465,7 +475,7 @@ fn lane_of_row(facts: &RowFacts) -> Lane {
 fn merge(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
     for row in lane_rows {
         let Some(lane) = lane_of(row) else { continue };
-        let counts = Counts {
+        let counts = LaneCounts {
             waiting: row.waiting,
             blockers: row.blockers,
             followers: row.followers,
@@ -479,7 +489,7 @@ fn merge(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
                 lane,
                 rows: Vec::new(),
                 counts,
-                asked: None,
+                requested_id: None,
             }),
             Some(existing) => {
                 let blockers = existing.counts.blockers.max(counts.blockers);
@@ -499,12 +509,12 @@ async fn readable_rows(
     table: Option<WorkTable>,
     gaps: &mut Vec<String>,
 ) -> Result<Vec<RowFacts>> {
-    let rows = surrounded(tx, ids, table)
+    let rows = rows_with_context(tx, ids, table)
         .await?
         .into_iter()
         .map(|(_, row)| row)
         .collect();
-    let (rows, unreadable) = Decoded::split(rows);
+    let (rows, unreadable) = DecodedRow::split(rows);
     gaps.extend(unreadable.iter().map(ToString::to_string));
     Ok(rows)
 }

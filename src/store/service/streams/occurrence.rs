@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::within_limit;
 use crate::base::instant::Instant;
-use crate::domain::diagnosis::{LaneFacts, Occurrence, RowFacts};
+use crate::domain::diagnosis::{LaneFacts, RowFacts, ScheduleOccurrence};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -25,7 +25,7 @@ fn first_occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
     outbox
         .rows
         .iter_mut()
-        .filter(|facts| facts.row.at_most_once.is_some() && facts.row.parked())
+        .filter(|facts| facts.row.at_most_once.is_some() && facts.row.is_parked())
         .min_by_key(|facts| (facts.row.created_at, facts.row.message_id))
 }
 
@@ -38,7 +38,10 @@ struct ScheduleDetailsRow {
 }
 
 /// Adds the details of its schedule to an at-most-once occurrence.
-pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Result<()> {
+pub(super) async fn add_schedule_details(
+    tx: &mut ReadTx<'_>,
+    lanes: &mut [LaneFacts],
+) -> Result<()> {
     if !(tx.capabilities().table("wh_schedules") && tx.capabilities().table("wh_schedule_runs")) {
         return Ok(());
     }
@@ -50,7 +53,7 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.message_id);
     let found: ScheduleDetailsRow = tx.row("read the schedule", find).await?;
-    facts.occurrence = Some(Occurrence {
+    facts.occurrence = Some(ScheduleOccurrence {
         schedule_key: found.schedule_key,
         next_fire_at: found.next_fire_at,
         fired_at: found.fired_at,

@@ -16,14 +16,14 @@ queries! {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, FromRow)]
-pub struct Waiting {
+pub struct OldestWaiting {
     pub since: Instant,
     pub message_id: Uuid,
 }
 
 /// Searches these tables, or all of them if `tables` is empty.
-pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<Waiting>> {
-    let mut found: Vec<Waiting> = Vec::new();
+pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<OldestWaiting>> {
+    let mut found: Vec<OldestWaiting> = Vec::new();
     for table in WorkTable::ALL {
         if !tables.is_empty() && !tables.contains(&table) {
             continue;
@@ -34,7 +34,7 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
             WorkTable::Inbox => OLDEST_INBOX,
             WorkTable::Perspective => OLDEST_PERSPECTIVE,
         };
-        let rows: Vec<Waiting> = tx
+        let rows: Vec<OldestWaiting> = tx
             .rows("find the oldest waiting message", statement(sql))
             .await?;
         found.extend(rows);

@@ -13,7 +13,7 @@ queries! {
 }
 
 #[derive(Clone, Debug, Default, FromRow)]
-pub struct Resolved {
+pub struct ResolvedStream {
     pub is_stream: bool,
     /// Where the id was found as a message or dead letter (`source_table`, or wh_event_store).
     pub source_table: Option<String>,
@@ -27,7 +27,7 @@ pub struct Resolved {
 
 /// What a diagnosis is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Subject {
+pub enum DiagnosisSubject {
     Stream(Uuid),
     /// A message without a stream.
     Message(Uuid),
@@ -44,11 +44,11 @@ struct DeadSourceRow {
 
 /// Finds the stream for the id of a stream, message, event or dead letter. This includes messages
 /// that exist only as dead letters.
-pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
+pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<ResolvedStream> {
     let doing = "find the stream";
-    let mut resolved: Resolved = tx.row(doing, statement(RESOLVE).bind(id)).await?;
+    let mut resolved: ResolvedStream = tx.row(doing, statement(RESOLVE).bind(id)).await?;
 
-    if tx.capabilities().dead_letters() && !resolved.leads_somewhere() {
+    if tx.capabilities().dead_letters() && !resolved.is_found() {
         let found: Option<DeadSourceRow> =
             tx.optional(doing, statement(BY_SOURCE).bind(id)).await?;
         if let Some(found) = found {
@@ -63,7 +63,7 @@ pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     Ok(resolved)
 }
 
-impl Resolved {
+impl ResolvedStream {
     /// The result for a stream id, with its number of unrecovered dead letters.
     pub(super) fn stream(dead_letters: i64) -> Self {
         Self {
@@ -75,20 +75,20 @@ impl Resolved {
 
     /// Whether an indexed lookup found the id. It misses streams that have only inbox rows or
     /// never-scheduled outbox rows; those appear only when their rows are searched.
-    pub fn leads_somewhere(&self) -> bool {
+    pub fn is_found(&self) -> bool {
         self.is_stream || self.source_table.is_some()
     }
 
     /// The subject of a diagnosis of `id`. An unknown id is treated as an empty stream.
-    pub fn subject(&self, id: Uuid) -> Subject {
+    pub fn subject(&self, id: Uuid) -> DiagnosisSubject {
         if self.is_stream {
-            return Subject::Stream(id);
+            return DiagnosisSubject::Stream(id);
         }
 
         match (self.stream_id, self.message_id) {
-            (Some(stream), _) => Subject::Stream(stream),
-            (None, Some(message)) => Subject::Message(message),
-            (None, None) => Subject::Stream(id),
+            (Some(stream), _) => DiagnosisSubject::Stream(stream),
+            (None, Some(message)) => DiagnosisSubject::Message(message),
+            (None, None) => DiagnosisSubject::Stream(id),
         }
     }
 }

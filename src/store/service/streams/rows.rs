@@ -7,11 +7,13 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::delays;
-use crate::domain::diagnosis::{Cursor, EventState, Owner, ParkedBy, RowFacts};
+use crate::domain::diagnosis::{
+    EventState, ParkedBy, ProjectionCursorState, RowFacts, StreamOwner,
+};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, read_ids, read_keyed};
+use crate::store::postgres::read::{DecodedRow, ReadTx, read_ids, read_keyed};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::work_rows::{RowKey, parks};
 
@@ -43,20 +45,21 @@ queries! {
 ///
 /// A row's key is returned even if the row cannot be decoded. Pass `table` if all rows are known to
 /// be in it; otherwise all three are searched.
-pub async fn surrounded(
+pub async fn rows_with_context(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,
-) -> Result<Vec<(RowKey, Decoded<RowFacts>)>> {
+) -> Result<Vec<(RowKey, DecodedRow<RowFacts>)>> {
     const DOING: &str = "read the rows";
 
     if ids.is_empty() {
         return Ok(Vec::new());
     }
 
-    let [rows, several, changed, held, owners] =
-        tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
-    let mut rows: Vec<(RowKey, Decoded<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
+    let [rows, several, changed, held, owners] = tx
+        .batch(DOING, rows_with_context_queries(tx, ids, table))
+        .await?;
+    let mut rows: Vec<(RowKey, DecodedRow<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
 
     // Looking up parks is the most expensive query, and we have changed few rows, so it is usually
     // skipped.
@@ -68,7 +71,9 @@ pub async fn surrounded(
 
     let several: Vec<Uuid> = read_ids(DOING, &several)?;
     for (_, row) in &mut rows {
-        let Decoded::Read(facts) = row else { continue };
+        let DecodedRow::Read(facts) = row else {
+            continue;
+        };
         facts.in_several_tables = several.contains(&facts.row.message_id);
 
         if facts.row.scheduled_for.is_some() {
@@ -86,8 +91,8 @@ pub async fn surrounded(
     Ok(rows)
 }
 
-/// The queries behind [`surrounded`], for batching.
-pub(super) fn ask_surrounded(
+/// The queries behind [`rows_with_context`], for batching.
+pub(super) fn rows_with_context_queries(
     tx: &ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,
@@ -102,9 +107,9 @@ pub(super) fn ask_surrounded(
     [
         statement(sql).bind(ids),
         statement(IN_SEVERAL_TABLES).bind(ids),
-        parks::ask_changed(tx, ids),
-        delays::held(tx, ids),
-        delays::owners(tx, ids),
+        parks::changed_query(tx, ids),
+        delays::held_query(tx, ids),
+        delays::owners_query(tx, ids),
     ]
 }
 
@@ -136,7 +141,7 @@ impl FromRow<'_, PgRow> for RowFacts {
         };
 
         let owner = match row.try_get::<Option<Uuid>, _>("owner_id")? {
-            Some(instance_id) => Some(Owner {
+            Some(instance_id) => Some(StreamOwner {
                 instance_id,
                 lease_expiry: row.try_get("owner_lease_expiry")?,
                 connected: row.try_get("owner_connected")?,
@@ -144,7 +149,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             None => None,
         };
 
-        let cursor = Cursor {
+        let cursor = ProjectionCursorState {
             lock_instance_id: row.try_get("lock_instance_id")?,
             lock_expiry: row.try_get("lock_expiry")?,
             lock_reason: row.try_get("lock_reason")?,

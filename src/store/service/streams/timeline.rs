@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::rows::surrounded;
+use super::rows::rows_with_context;
 use crate::base::instant::Instant;
 use crate::base::json_path::WhereClause;
 use crate::domain::dead_letter::DeadLetter;
@@ -14,13 +14,13 @@ use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
-use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::dead_letters::{self, Ids};
-use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::service::dead_letters::{self, LookupBy};
+use crate::store::service::filters::verdict_filter::AdmittedCases;
 use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::PASSING;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows::RowKey;
 
 queries! {
@@ -58,7 +58,7 @@ pub struct EntryKey {
 
 /// A work row or dead letter in a timeline.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub struct StreamTimelineEntry {
     pub key: EntryKey,
     pub message_id: Uuid,
     /// The 1-based position among the lane's waiting rows, or `None` if it is not waiting.
@@ -66,7 +66,7 @@ pub struct Entry {
     /// Blocking rows before it.
     pub before: i64,
     /// `None` if the row disappeared between two statements.
-    pub what: Option<Decoded<EntryContent>>,
+    pub content: Option<DecodedRow<EntryContent>>,
 }
 
 #[derive(Clone, Debug)]
@@ -122,7 +122,7 @@ pub async fn timeline(
     messages: Option<&[Uuid]>,
     after: Option<(&EntryKey, bool)>,
     limit: i64,
-) -> Result<Vec<Entry>> {
+) -> Result<Vec<StreamTimelineEntry>> {
     let query = |sql: Query| -> Statement {
         statement(sql)
             .bind(streams.to_vec())
@@ -137,8 +137,8 @@ pub async fn timeline(
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
 
-    let only_indexed =
-        tx.capabilities().outbox_stream_index() && partial_reads::bound(tx, Part::Outbox).is_some();
+    let only_indexed = tx.capabilities().outbox_stream_index()
+        && partial_reads::bound(tx, TablePart::Outbox).is_some();
     if only_indexed {
         partial_reads::leave_out(
             tx,
@@ -166,7 +166,10 @@ pub async fn timeline(
 }
 
 /// Fetches the rows and dead letters themselves.
-async fn fetch_entries(tx: &mut ReadTx<'_>, positions: Vec<PositionRow>) -> Result<Vec<Entry>> {
+async fn fetch_entries(
+    tx: &mut ReadTx<'_>,
+    positions: Vec<PositionRow>,
+) -> Result<Vec<StreamTimelineEntry>> {
     let mut work_ids = Vec::new();
     let mut dead_letter_ids = Vec::new();
     for position in &positions {
@@ -177,8 +180,10 @@ async fn fetch_entries(tx: &mut ReadTx<'_>, positions: Vec<PositionRow>) -> Resu
         }
     }
 
-    let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
-        surrounded(tx, &work_ids, None).await?.into_iter().collect();
+    let mut rows: BTreeMap<RowKey, DecodedRow<RowFacts>> = rows_with_context(tx, &work_ids, None)
+        .await?
+        .into_iter()
+        .collect();
     let mut letters = fetch_dead_letters(tx, dead_letter_ids).await?;
 
     let mut entries = Vec::new();
@@ -190,12 +195,12 @@ async fn fetch_entries(tx: &mut ReadTx<'_>, positions: Vec<PositionRow>) -> Resu
             let letter = letters.remove(&position.dead_letter_id);
             letter.map(|row| row.map(|letter| EntryContent::DeadLetter(Box::new(letter))))
         };
-        entries.push(Entry {
+        entries.push(StreamTimelineEntry {
             key: position.key(),
             message_id: position.message_id,
             position: position.position,
             before: position.before,
-            what: content,
+            content,
         });
     }
     Ok(entries)
@@ -204,12 +209,12 @@ async fn fetch_entries(tx: &mut ReadTx<'_>, positions: Vec<PositionRow>) -> Resu
 async fn fetch_dead_letters(
     tx: &mut ReadTx<'_>,
     ids: Vec<Uuid>,
-) -> Result<BTreeMap<Uuid, Decoded<DeadLetter>>> {
+) -> Result<BTreeMap<Uuid, DecodedRow<DeadLetter>>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let query = dead_letters::by_id(ids, Ids::DeadLetters);
+    let query = dead_letters::by_id(ids, LookupBy::DeadLetters);
     let found: Vec<(LetterKey, _)> = tx
         .keyed("read the dead letters", "dead_letter_id", query)
         .await?;
@@ -225,7 +230,7 @@ struct LetterKey {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Matches {
+pub struct MatchingMessages {
     /// Messages with their streams. The limit applies to each search separately.
     pub messages: Vec<(Uuid, Uuid)>,
     /// There are more than the limit allows.
@@ -245,7 +250,7 @@ pub async fn matching(
     clauses: &[WhereClause],
     stream: Option<Uuid>,
     limit: i64,
-) -> Result<Matches> {
+) -> Result<MatchingMessages> {
     // Fetch one extra row to learn whether there are more.
     let search = |sql| {
         statement(sql)
@@ -268,14 +273,15 @@ pub async fn matching(
             messages,
             ..DeadLetterFilter::default()
         };
-        let context = FilterContext::by(tx);
-        let search = filters::dead_letters(MATCHING_DEAD_LETTERS, &filter, &Admitted::ANY, context)
-            .bind(limit + 1);
+        let context = FilterContext::from_tx(tx);
+        let search =
+            filters::dead_letters(MATCHING_DEAD_LETTERS, &filter, &AdmittedCases::ANY, context)
+                .bind(limit + 1);
         searches.push(search);
     }
 
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-    let mut matches = Matches::default();
+    let mut matches = MatchingMessages::default();
     for search in searches {
         let rows: Vec<MatchingMessageRow> = tx.rows("search the documents", search).await?;
         matches.more |= rows.len() > limit;

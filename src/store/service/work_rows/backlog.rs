@@ -10,7 +10,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     SCHEDULED = [include_str!("backlog/scheduled.sql")];
@@ -31,7 +31,7 @@ pub enum WaitReason {
 /// Rows of one table with the same reason to wait, the same number of tries and a similar time
 /// left.
 #[derive(Clone, Debug)]
-pub struct Scheduled {
+pub struct ScheduledGroup {
     pub table: WorkTable,
     pub waits: WaitReason,
     /// Tries so far, capped at the number where the delay stops growing.
@@ -46,22 +46,22 @@ pub struct Scheduled {
 
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
 /// rule as in [`backoff::explain`].
-pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
+pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<ScheduledGroup>> {
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| {
             i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok()
         })
         .collect();
-    partial_reads::narrow(tx, Part::Scheduled).await;
+    partial_reads::narrow(tx, TablePart::Scheduled).await;
 
     let scheduled = statement(SCHEDULED)
-        .up_to(partial_reads::cut(tx, Part::Scheduled))
+        .up_to(partial_reads::cut(tx, TablePart::Scheduled))
         .bind(delays)
         .bind(ahead_bounds(tx.now()));
     tx.rows("count the scheduled rows", scheduled).await
 }
 
-impl FromRow<'_, PgRow> for Scheduled {
+impl FromRow<'_, PgRow> for ScheduledGroup {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let table: String = row.try_get("source_table")?;
         let waits: String = row.try_get("waits")?;

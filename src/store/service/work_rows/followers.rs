@@ -22,7 +22,7 @@ const MAX_ROWS: i64 = 10_000;
 ///
 /// Returns `None` if there are too many, or if the query takes over half a second. It can be slow
 /// because era C has no index on all rows of an outbox stream.
-pub async fn line(
+pub async fn queued_rows(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
     streams: &[Uuid],
@@ -53,7 +53,7 @@ columns!(QueuedRow {
     message_id,
     stream_id,
     perspective_name,
-    place,
+    position,
     waiting,
     blocks,
     until,

@@ -22,7 +22,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::lenient::LossyText;
-use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::read::{DecodedRow, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
@@ -32,8 +32,11 @@ queries! {
 /// Reads work rows by id from all three tables. An id may be in two of them (facts §6.24).
 ///
 /// Unreadable rows become placeholders, so that one bad row does not prevent changes to the others.
-pub async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(RowKey, Decoded<WorkRow>)>> {
-    tx.keyed(FIND, "message_id", ask(ids)).await
+pub async fn by_id(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<Vec<(RowKey, DecodedRow<WorkRow>)>> {
+    tx.keyed(FIND, "message_id", by_id_query(ids)).await
 }
 
 /// Identifies a work row. The id alone is not enough, because it may be in two tables
@@ -56,7 +59,7 @@ impl FromRow<'_, PgRow> for RowKey {
 pub(super) const FIND: &str = "find the work rows";
 
 /// The query behind [`by_id`], for batching.
-pub fn ask(ids: &[Uuid]) -> Statement {
+pub fn by_id_query(ids: &[Uuid]) -> Statement {
     statement(BY_ID).bind(ids)
 }
 

@@ -13,7 +13,7 @@ use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::{
     UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
 };
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 
 queries! {
     COUNT_OUTBOX = [UNPROCESSED_OUTBOX, COUNTS];
@@ -58,13 +58,13 @@ impl WorkCounts {
     }
 }
 
-pub type States = BTreeMap<WorkTable, WorkCounts>;
+pub type WorkCountsByTable = BTreeMap<WorkTable, WorkCounts>;
 
-pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
+pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
     const DOING: &str = "count the work rows";
-    let results = tx.batch(DOING, ask(tx, min_attempts)).await?;
+    let results = tx.batch(DOING, states_queries(tx, min_attempts)).await?;
 
-    let mut states = States::new();
+    let mut states = WorkCountsByTable::new();
     for (table, rows) in WorkTable::ALL.into_iter().zip(&results) {
         states.insert(table, read(DOING, rows)?.pop().unwrap_or_default());
     }
@@ -72,10 +72,10 @@ pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
 }
 
 /// The queries behind [`states`], for batching.
-pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
+pub fn states_queries(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
     WorkTable::ALL.map(|table| {
         let (query, cut) = match table {
-            WorkTable::Outbox => (COUNT_OUTBOX, partial_reads::cut(tx, Part::Outbox)),
+            WorkTable::Outbox => (COUNT_OUTBOX, partial_reads::cut(tx, TablePart::Outbox)),
             WorkTable::Inbox => (COUNT_INBOX, None),
             WorkTable::Perspective => (COUNT_PERSPECTIVE, None),
         };

@@ -21,7 +21,7 @@ queries! {
 
 /// A park that, according to the audit log, was the last change to the row's schedule.
 #[derive(Clone, Debug, FromRow)]
-pub struct Park {
+pub struct RecordedPark {
     pub message_id: Uuid,
     /// The table, by its short name.
     pub source_table: String,
@@ -35,7 +35,7 @@ pub struct Park {
     pub parked_for: Option<Instant>,
 }
 
-impl Park {
+impl RecordedPark {
     /// Whether `row` is still as this park left it.
     ///
     /// A different schedule means that someone else changed it. So does a different attempt count,
@@ -50,24 +50,24 @@ impl Park {
 
 /// Finds the parks of these messages that no later operation ended. Empty if the audit log is not
 /// readable.
-pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Park>> {
+pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<RecordedPark>> {
     if message_ids.is_empty() {
         return Ok(Vec::new());
     }
-    let [parks] = tx.batch(DOING, [ask_latest(tx, message_ids)]).await?;
+    let [parks] = tx.batch(DOING, [latest_query(tx, message_ids)]).await?;
     read(DOING, &parks)
 }
 
 const DOING: &str = "look up who parked the rows";
 
 /// The query behind [`latest`], for batching.
-pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+pub(super) fn latest_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     audit_log_query(tx, LATEST, message_ids)
 }
 
 /// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these
 /// messages.
-pub(in crate::store) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+pub(in crate::store) fn changed_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     audit_log_query(tx, CHANGED, message_ids)
 }
 

@@ -11,13 +11,13 @@ use crate::domain::sort_order::{CandidateOrder, TimeOrder};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::depth::Cut;
-use crate::store::postgres::read::{Decoded, ReadTx};
-use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::postgres::depth::ScanCutoff;
+use crate::store::postgres::read::{DecodedRow, ReadTx};
+use crate::store::service::dead_letters::ERROR_TEXT_LENGTH;
 use crate::store::service::filters;
-use crate::store::service::filters::verdict_filter::{self, Admitted};
+use crate::store::service::filters::verdict_filter::{self, AdmittedCases};
 use crate::store::service::fragments::on_work_rows;
-use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::partial_reads::{self, TablePart};
 use crate::store::service::work_rows;
 
 queries! {
@@ -31,7 +31,7 @@ const INDEXED_ABOVE: i32 = 5;
 
 /// Which candidates to list, and in what order.
 #[derive(Clone, Copy, Debug)]
-pub struct Candidates<'f> {
+pub struct PoisonSelection<'f> {
     pub filter: &'f WorkFilter,
     /// Whether to apply the signature and verdict conditions up front. That scans all rows, and
     /// pays off when few of many match. Otherwise the caller judges each page.
@@ -49,11 +49,11 @@ pub struct CandidateKey {
     pub message_id: Uuid,
 }
 
-pub type Candidate = (CandidateKey, Decoded<WorkRow>);
+pub type PoisonCandidate = (CandidateKey, DecodedRow<WorkRow>);
 
 /// The row after which a page starts.
 #[derive(Clone, Debug)]
-pub struct Start {
+pub struct PoisonPageStart {
     /// Attempts or failures of the last row shown, or `None` when sorting by time alone.
     pub tries: Option<i32>,
     pub created_at: Instant,
@@ -65,11 +65,11 @@ pub struct Start {
 /// Returns the first `limit` candidates after `after` from each table. The result is unsorted.
 pub async fn list(
     tx: &mut ReadTx<'_>,
-    candidates: Candidates<'_>,
-    after: Option<&Start>,
+    candidates: PoisonSelection<'_>,
+    after: Option<&PoisonPageStart>,
     limit: i64,
-) -> Result<Vec<Candidate>> {
-    let Candidates {
+) -> Result<Vec<PoisonCandidate>> {
+    let PoisonSelection {
         filter,
         judged,
         order,
@@ -78,7 +78,7 @@ pub async fn list(
     let admitted = if judged {
         verdict_filter::work_rows(tx, filter).await?
     } else {
-        Admitted::ANY
+        AdmittedCases::ANY
     };
 
     let by_attempts = order == CandidateOrder::Attempts;
@@ -95,7 +95,7 @@ pub async fn list(
         .bind(after.map(|after| after.message_id))
         .bind(inclusive)
         .bind(limit)
-        .bind(ERROR_TEXT);
+        .bind(ERROR_TEXT_LENGTH);
     query = if by_attempts {
         query.bind(after.and_then(|after| after.tries))
     } else {
@@ -111,17 +111,17 @@ async fn narrow_for_list(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
     order: CandidateOrder,
-) -> Option<Cut> {
+) -> Option<ScanCutoff> {
     let min_attempts = filter.messages.attempts.least;
     let indexed = min_attempts.is_some_and(|attempts| attempts > INDEXED_ABOVE);
-    if indexed && !filter.messages.is_judged() {
+    if indexed && !filter.messages.has_client_side_conditions() {
         return None;
     }
 
     let part = if indexed || filter.failed_only {
-        Part::Failed
+        TablePart::Failed
     } else {
-        Part::Outbox
+        TablePart::Outbox
     };
     let end = if order == CandidateOrder::Newest {
         TimeOrder::Newest
@@ -135,9 +135,9 @@ async fn narrow_for_list(
 async fn narrow(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
-    part: Part,
+    part: TablePart,
     end: TimeOrder,
-) -> Option<Cut> {
+) -> Option<ScanCutoff> {
     let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
     if has_outbox && filter.messages.stream_ids.is_empty() {
         partial_reads::narrow_from(tx, part, end).await;
@@ -158,7 +158,7 @@ impl FromRow<'_, PgRow> for CandidateKey {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
-pub enum CountBy {
+pub enum FailedRowCountBy {
     /// failure_reason, as its number.
     Reason,
     /// Attempts, or a projection's failures if the schema counts them.
@@ -176,7 +176,7 @@ pub enum CountBy {
 
 /// Failed rows with the same key and, if requested, the same error text.
 #[derive(Clone, Debug, FromRow)]
-pub struct Counted {
+pub struct FailedRowCount {
     pub key: Option<String>,
     pub error: Option<String>,
     pub count: i64,
@@ -191,16 +191,16 @@ pub struct Counted {
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
-    by: CountBy,
-    mut take: impl FnMut(Counted),
+    by: FailedRowCountBy,
+    mut take: impl FnMut(FailedRowCount),
 ) -> Result<()> {
-    let cut = narrow(tx, filter, Part::Failed, TimeOrder::Oldest).await;
+    let cut = narrow(tx, filter, TablePart::Failed, TimeOrder::Oldest).await;
     let admitted = verdict_filter::work_rows(tx, filter).await?;
     let count = filters::work_rows_up_to(HISTOGRAM, filter, &admitted, tx.now(), cut)
         .bind(<&'static str>::from(by))
         .bind(age_bounds(tx.now()))
-        .bind(by == CountBy::Error)
-        .bind(ERROR_TEXT);
+        .bind(by == FailedRowCountBy::Error)
+        .bind(ERROR_TEXT_LENGTH);
 
     tx.each("count the failed rows", count, &mut take).await
 }

@@ -37,7 +37,7 @@ queries! {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub enum OperatorDecision {
     /// Keep it from the service's recovery.
     Hold,
     /// Mark it as given up, so that it is never retried.
@@ -46,7 +46,7 @@ pub enum Decision {
     Recover,
 }
 
-impl Decision {
+impl OperatorDecision {
     /// The status that the service's function leaves.
     fn status(self) -> RecoveryStatus {
         match self {
@@ -67,7 +67,7 @@ impl Decision {
 
 /// Who decides, and the line that goes into the notes.
 #[derive(Clone, Copy, Debug)]
-pub struct Entry<'a> {
+pub struct OperatorNote<'a> {
     pub actor: &'a str,
     /// The text, without time and actor.
     pub text: &'a str,
@@ -86,18 +86,18 @@ pub struct LetterState {
 /// their new states.
 ///
 /// The time paired with each is when the service should recover it (`None`: now). Only
-/// [`Decision::Recover`] uses it. Fails (1) if the service's function had an unexpected effect.
+/// [`OperatorDecision::Recover`] uses it. Fails (1) if the service's function had an unexpected effect.
 pub async fn decide(
     tx: &mut AuditedTx<'_>,
-    decision: Decision,
+    decision: OperatorDecision,
     letters: &[(&DeadLetter, Option<Instant>)],
     disposition: Disposition,
-    entry: Entry<'_>,
+    entry: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let call = match decision {
-        Decision::Hold => bind_expected_state(HOLD, letters),
-        Decision::GiveUp => bind_expected_state(GIVE_UP, letters),
-        Decision::Recover => {
+        OperatorDecision::Hold => bind_expected_state(HOLD, letters),
+        OperatorDecision::GiveUp => bind_expected_state(GIVE_UP, letters),
+        OperatorDecision::Recover => {
             let due_times: Vec<Option<Instant>> =
                 letters.iter().map(|(_, due_at)| *due_at).collect();
             bind_expected_state(SCHEDULE, letters).bind(due_times)
@@ -122,7 +122,7 @@ pub async fn decide(
             "{function} left {} of {} dead letters in a status other than {status}; {}",
             called.len() - changed.len(),
             called.len(),
-            tx.lost()
+            tx.rollback_summary()
         );
 
         return Err(Error::new(ExitStatus::Failed, message).hint(format!(
@@ -151,7 +151,7 @@ fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -
 pub async fn note(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
-    entry: Entry<'_>,
+    entry: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let noted = statement(NOTED)
         .bind(ids.to_vec())
@@ -162,7 +162,7 @@ pub async fn note(
 
 /// The statuses that the service's generation sweep skips. Versions with campaigns also skip held
 /// dead letters.
-pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
+pub(in crate::store) fn statuses_skipped_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
     let mut statuses = Vec::new();
     if tx.capabilities().recovery().sweep_keeps_held {
         statuses.push(RecoveryStatus::HELD.as_i32());
@@ -180,7 +180,7 @@ pub async fn sweepable(
     let query = statement(SWEEPABLE)
         .bind(ids.to_vec())
         .bind(generation.to_owned())
-        .bind(left_by_sweep(tx));
+        .bind(statuses_skipped_by_sweep(tx));
     tx.ids("preview the sweep", query).await
 }
 
@@ -190,12 +190,12 @@ pub async fn sweep(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
     generation: &str,
-    entry: Entry<'_>,
+    entry: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let swept = statement(SWEPT)
         .bind(ids.to_vec())
         .bind(generation.to_owned())
-        .bind(left_by_sweep(tx))
+        .bind(statuses_skipped_by_sweep(tx))
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
     update_letters(tx, "sweep the dead letters", swept).await
@@ -210,11 +210,11 @@ async fn update_letters(
     let changed = images
         .update(tx, doing, "wh_dead_letters", &DECIDED)
         .await?;
-    left(tx, &changed).await
+    current_states(tx, &changed).await
 }
 
 /// Reads the columns of dead letters that operators and recovery change.
-pub(super) async fn left(
+pub(super) async fn current_states(
     tx: &mut ReadTx<'_>,
     ids: &BTreeSet<Uuid>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {

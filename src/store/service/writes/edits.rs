@@ -7,8 +7,8 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::recovery;
-use super::replay::{self, Replayed, about};
-use super::rows::{self, Columns};
+use super::replay::{self, MessageToRequeue, bind_replays};
+use super::rows::{self, InsertColumns};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
@@ -35,7 +35,7 @@ queries! {
 }
 
 #[derive(Clone, Debug)]
-pub struct Edit {
+pub struct BodyEdit {
     /// The id of the new message.
     pub message_id: Uuid,
     /// The JSON body that the edit started from.
@@ -72,8 +72,8 @@ pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<Strin
 pub async fn send(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    old: &Replayed,
-    edit: &Edit,
+    old: &MessageToRequeue,
+    edit: &BodyEdit,
     restore_priority: bool,
 ) -> Result<EditOutcome> {
     let draft = Uuid::now_v7();
@@ -87,14 +87,14 @@ pub async fn send(
             tx,
             "create the edited message",
             "wh_dead_letters",
-            &Columns::Known,
+            &InsertColumns::Known,
         )
         .await?;
     if created.is_empty() {
         return Ok(EditOutcome::Moved);
     }
 
-    let new = Replayed {
+    let new = MessageToRequeue {
         dead_letter_id: draft,
         message_id: edit.message_id,
         image: None,
@@ -104,7 +104,7 @@ pub async fn send(
     if tx.capabilities().recovery().follows_message {
         recover_unlinked(tx, table, new).await?;
     } else {
-        let inserted = replay::put_back(tx, table, &[new], restore_priority).await?;
+        let inserted = replay::requeue(tx, table, &[new], restore_priority).await?;
         if !inserted.contains(&edit.message_id) {
             return Err(Error::bug("the edited message already exists"));
         }
@@ -123,10 +123,10 @@ pub async fn send(
 /// them.
 async fn inherited_columns(
     tx: &mut ReadTx<'_>,
-    old: &Replayed,
+    old: &MessageToRequeue,
     restore_priority: bool,
 ) -> Result<Value> {
-    let query = about(statement(COLUMNS), std::slice::from_ref(old)).bind(restore_priority);
+    let query = bind_replays(statement(COLUMNS), std::slice::from_ref(old)).bind(restore_priority);
     let row: OriginalColumns = tx.row("read the original message", query).await?;
     let Json(mut columns) = row.columns;
 
@@ -138,7 +138,11 @@ async fn inherited_columns(
 
 /// Has the service recover the temporary dead letter. The service links the row to it, and that
 /// link is removed because the dead letter is about to be deleted.
-async fn recover_unlinked(tx: &mut AuditedTx<'_>, table: WorkTable, new: Replayed) -> Result<()> {
+async fn recover_unlinked(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    new: MessageToRequeue,
+) -> Result<()> {
     const LINK: &str = "recovered_from_dead_letter_id";
 
     let message_id = new.message_id;

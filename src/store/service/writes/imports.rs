@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::dispositions::{self, Entry, LetterState};
-use super::progress::Progress;
-use super::rows::{self, Columns};
+use super::dispositions::{self, LetterState, OperatorNote};
+use super::progress::CollectiveProgress;
+use super::rows::{self, InsertColumns};
 use super::{linked, result_check};
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letters::copies::{Arrival, IMPORT_LOOK};
+use crate::store::service::dead_letters::copies::{IMPORT_LOOK, ImportCandidate};
 
 queries! {
     IMPORTED = [include_str!("imports/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
@@ -27,13 +27,13 @@ queries! {
 pub async fn import(
     tx: &mut AuditedTx<'_>,
     lines: &[String],
-    arrivals: &[&Arrival],
+    arrivals: &[&ImportCandidate],
     hold: bool,
-    entry: Entry<'_>,
+    entry: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, Value>> {
     let messages: Vec<Uuid> = arrivals.iter().map(|arrival| arrival.source_id).collect();
-    let others = linked::look(tx, &messages).await?;
-    let mut before = Progress::default();
+    let others = linked::snapshot(tx, &messages).await?;
+    let mut before = CollectiveProgress::default();
     before
         .read(
             tx,
@@ -45,7 +45,7 @@ pub async fn import(
 
     // The insert marks an event as abandoned even if its dead letter is recovered, and nothing
     // would clear that mark.
-    let mut unmarked = Progress::default();
+    let mut unmarked = CollectiveProgress::default();
     let recovered_events = arrivals
         .iter()
         .filter(|arrival| arrival.recovered)
@@ -59,14 +59,14 @@ pub async fn import(
         .bind(entry.text.to_owned());
     let doing = "insert the dead letters";
     let inserted = imported
-        .insert(tx, doing, "wh_dead_letters", &Columns::Known)
+        .insert(tx, doing, "wh_dead_letters", &InsertColumns::Known)
         .await?;
     linked::restore(tx, others).await?;
     unmarked.write(tx).await?;
 
-    let states = dispositions::left(tx, &inserted).await?;
+    let states = dispositions::current_states(tx, &inserted).await?;
     let query = statement(IMPORT_LOOK).bind(lines.to_vec());
-    let stored: Vec<Arrival> = tx.rows("verify the result", query).await?;
+    let stored: Vec<ImportCandidate> = tx.rows("verify the result", query).await?;
 
     let mut records = BTreeMap::new();
     for arrival in stored {

@@ -28,7 +28,7 @@ struct LinkedLetterRow {
 
 /// Images of the dead letters that new ones for these messages would settle. Empty if the service
 /// has no such trigger.
-pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
+pub async fn snapshot(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
     if messages.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(Vec::new());
     }
@@ -40,7 +40,7 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 
-/// Restores the images from [`look`], except where somebody has made a decision since. Returns the
+/// Restores the images from [`snapshot`], except where somebody has made a decision since. Returns the
 /// changed ids.
 pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<Uuid>> {
     if images.is_empty() {

@@ -45,7 +45,7 @@ const SAVED_ROWS_FIELD: &str = "progress";
 const ALL_HANDLERS: &str = "*";
 
 /// The collective event that a work row applies.
-pub fn event_of(row: &WorkRow) -> Option<Uuid> {
+pub fn collective_event(row: &WorkRow) -> Option<Uuid> {
     if row.perspective_name.as_deref() == Some("__collective__") {
         row.event_id
     } else {
@@ -54,7 +54,7 @@ pub fn event_of(row: &WorkRow) -> Option<Uuid> {
 }
 
 /// The collective events of those dead letters that have one, by dead letter.
-pub async fn events_of_letters(
+pub async fn events_by_dead_letter(
     tx: &mut ReadTx<'_>,
     letters: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, Uuid>> {
@@ -73,9 +73,9 @@ fn has_progress_table(tx: &ReadTx<'_>) -> bool {
 
 /// All progress rows of some events, as images.
 #[derive(Debug, Default)]
-pub struct Progress(BTreeMap<Uuid, Vec<Value>>);
+pub struct CollectiveProgress(BTreeMap<Uuid, Vec<Value>>);
 
-impl Progress {
+impl CollectiveProgress {
     /// Adds the current rows of these events.
     pub async fn read(
         &mut self,

@@ -85,7 +85,7 @@ queries! {
 
 /// The rows to move from one table, as parallel lists.
 #[derive(Clone, Debug, Default)]
-pub struct Move {
+pub struct RowsToMove {
     pub ids: Vec<Uuid>,
     /// The ids that their dead letters get.
     pub dead_letter_ids: Vec<Uuid>,
@@ -161,7 +161,7 @@ struct MovedRow {
 pub async fn move_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    rows: &Move,
+    rows: &RowsToMove,
     generation: &str,
 ) -> Result<BTreeMap<Uuid, String>> {
     if try_move(tx, table, rows, generation).await?.is_ok() {
@@ -176,7 +176,7 @@ pub async fn move_rows(
         .zip(&rows.dead_letter_ids)
         .zip(&rows.failure_reasons);
     for ((&id, &dead_letter_id), &reason) in planned {
-        let row = Move {
+        let row = RowsToMove {
             ids: vec![id],
             dead_letter_ids: vec![dead_letter_id],
             failure_reasons: vec![reason],
@@ -193,7 +193,7 @@ pub async fn move_rows(
 async fn try_move(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    rows: &Move,
+    rows: &RowsToMove,
     generation: &str,
 ) -> Result<Result<(), String>> {
     let moved = tx.attempt(async |tx| {
@@ -215,7 +215,7 @@ async fn try_move(
     Ok(moved.await?.map_err(|error| error.with_causes()))
 }
 
-fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement {
+fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: &str) -> Statement {
     let capabilities = tx.capabilities();
     // The function never adds the error of an outbox row. For the other tables it began to at about
     // the time this column was added (facts §0: 118 to 121). If that guess is wrong,

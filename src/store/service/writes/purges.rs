@@ -7,8 +7,8 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::progress::Progress;
-use super::rows::{self, Columns};
+use super::progress::CollectiveProgress;
+use super::rows::{self, InsertColumns};
 use super::{linked, result_check};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
@@ -41,7 +41,7 @@ queries! {
 
 /// A dead letter as recorded by a purge.
 #[derive(Clone, Debug, FromRow)]
-pub struct Purged {
+pub struct PurgedLetter {
     pub ordinal: i32,
     pub dead_letter_id: Uuid,
     pub source_table: String,
@@ -84,7 +84,7 @@ pub async fn purged(
     tx: &mut ReadTx<'_>,
     purge: Uuid,
     ids: &[Uuid],
-) -> Result<BTreeMap<Uuid, Purged>> {
+) -> Result<BTreeMap<Uuid, PurgedLetter>> {
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
 
@@ -93,7 +93,7 @@ pub async fn purged(
         .bind(purge)
         .bind(ids.to_vec())
         .bind(service);
-    let found: Vec<Purged> = tx.rows("read the purged dead letters", query).await?;
+    let found: Vec<PurgedLetter> = tx.rows("read the purged dead letters", query).await?;
 
     Ok(found
         .into_iter()
@@ -106,14 +106,14 @@ pub async fn purged(
 pub async fn restore(
     tx: &mut AuditedTx<'_>,
     purge: Uuid,
-    purged: &[&Purged],
+    purged: &[&PurgedLetter],
 ) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
-    let others = linked::look(tx, &messages).await?;
+    let others = linked::snapshot(tx, &messages).await?;
     let progress = progress_to_restore(tx, purged).await?;
 
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
-    let columns = Columns::Recorded(columns::of_images(tx, purge, &ordinals).await?);
+    let columns = InsertColumns::Recorded(columns::image_columns(tx, purge, &ordinals).await?);
     let items = ordinals.iter().map(|&ordinal| (ordinal, json!({})));
     let restored = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", purge, items)
         .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
@@ -134,12 +134,15 @@ pub async fn restore(
 ///
 /// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up,
 /// the marks stay if the purge saved nothing better.
-async fn progress_to_restore(tx: &mut ReadTx<'_>, purged: &[&Purged]) -> Result<Progress> {
+async fn progress_to_restore(
+    tx: &mut ReadTx<'_>,
+    purged: &[&PurgedLetter],
+) -> Result<CollectiveProgress> {
     let events = purged
         .iter()
         .filter(|letter| letter.recovered || letter.progress.is_some())
         .filter_map(|letter| letter.collective_event);
-    let mut progress = Progress::default();
+    let mut progress = CollectiveProgress::default();
     progress.read(tx, events).await?;
 
     for letter in purged {

@@ -12,7 +12,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dispositions;
-use super::replay::{self, Replayed, about};
+use super::replay::{self, MessageToRequeue, bind_replays};
 use super::undo::handed_over_columns;
 use super::{result_check, rows};
 use crate::domain::partitions;
@@ -95,7 +95,7 @@ pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
         .map(|sample| (sample.hash, sample.partition_number))
         .collect();
 
-    partitions::count(&samples).ok_or_else(|| {
+    partitions::infer_count(&samples).ok_or_else(|| {
         let retry = command!("dlq retry-by-service ID");
         Error::schema("cannot determine the service's partition count from its streams").hint(
             format!(
@@ -110,7 +110,7 @@ pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
 pub async fn recover(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    replays: &[Replayed],
+    replays: &[MessageToRequeue],
     partitions: i32,
 ) -> Result<()> {
     if table == WorkTable::Outbox {
@@ -123,15 +123,15 @@ pub async fn recover(
     verify(tx, table, replays).await
 }
 
-fn dead_letter_ids(replays: &[Replayed]) -> Vec<Uuid> {
+fn dead_letter_ids(replays: &[MessageToRequeue]) -> Vec<Uuid> {
     replays.iter().map(|replay| replay.dead_letter_id).collect()
 }
 
-async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
+async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> Result<()> {
     // The message keeps its own priority. This flag only affects rows that we insert ourselves.
     let restore_priority = false;
     let doing = "complete the dead letters";
-    about(statement(COMPLETED), replays)
+    bind_replays(statement(COMPLETED), replays)
         .bind(restore_priority)
         .update(tx, doing, "wh_dead_letters", &["envelope"])
         .await?;
@@ -142,7 +142,7 @@ async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Res
 async fn call_recovery(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    replays: &[Replayed],
+    replays: &[MessageToRequeue],
     partitions: i32,
 ) -> Result<()> {
     let doing = "recover the dead letters through the service";
@@ -154,7 +154,7 @@ async fn call_recovery(
         .doing("mark the dead letters as pending");
     let recover = if table == WorkTable::Inbox {
         let restore_priority = true;
-        about(statement(STORE_INBOX), replays)
+        bind_replays(statement(STORE_INBOX), replays)
             .bind(restore_priority)
             .bind(partitions)
     } else {
@@ -178,7 +178,11 @@ async fn call_recovery(
 }
 
 /// Fails (1) unless the messages are where they were planned, and linked to their dead letters.
-async fn verify(tx: &mut AuditedTx<'_>, table: WorkTable, replays: &[Replayed]) -> Result<()> {
+async fn verify(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    replays: &[MessageToRequeue],
+) -> Result<()> {
     let letters = dead_letter_ids(replays);
     let has_positions =
         table == WorkTable::Outbox && tx.capabilities().column("wh_outbox", "emission_position");
@@ -187,12 +191,12 @@ async fn verify(tx: &mut AuditedTx<'_>, table: WorkTable, replays: &[Replayed]) 
         WorkTable::Outbox => statement(LINK_DEVIATIONS_OUTBOX).bind(letters),
         WorkTable::Inbox => {
             let restore_priority = true;
-            about(statement(LINK_DEVIATIONS_INBOX), replays).bind(restore_priority)
+            bind_replays(statement(LINK_DEVIATIONS_INBOX), replays).bind(restore_priority)
         }
         WorkTable::Perspective => statement(LINK_DEVIATIONS_PERSPECTIVE).bind(letters),
     };
 
-    let queries = [positions, replay::deviations(table, replays), links];
+    let queries = [positions, replay::deviations_query(table, replays), links];
     result_check::expect_no_deviations(tx, queries).await
 }
 
@@ -224,7 +228,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
         .update(tx, doing, "wh_dead_letters", &handed_over_columns())
         .await?;
 
-    let due = dispositions::left(tx, &updated)
+    let due = dispositions::current_states(tx, &updated)
         .await?
         .values()
         .filter(|letter| letter.state["recovery_status"] == RecoveryStatus::PENDING.as_i32())
@@ -238,7 +242,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
 }
 
 /// Moves recovered outbox rows to their planned positions in their streams.
-async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
+async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> Result<()> {
     let values = replays.iter().map(|replay| {
         let mut columns = json!({"created_at": image(replay.placed_at)});
         if let Some(position) = replay.position {
@@ -255,9 +259,12 @@ async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<(
 }
 
 /// Images of dead letters after recovery, which an undo uses to detect later changes.
-pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
+pub async fn current_images(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, serde_json::Value>> {
     let query = statement(SUPERSEDED).bind(ids.to_vec());
-    let images: Vec<replay::Image> = tx.rows("read the dead letters", query).await?;
+    let images: Vec<replay::LetterImageRow> = tx.rows("read the dead letters", query).await?;
     Ok(images
         .into_iter()
         .map(|row| (row.id, row.image.0))

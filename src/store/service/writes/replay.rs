@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::dispositions;
 use super::result_check;
-use super::rows::{self, Columns};
+use super::rows::{self, InsertColumns};
 use super::undo::{DECIDED, REPLAYED};
 use crate::base::instant::Instant;
 use crate::domain::status::RecoveryStatus;
@@ -77,7 +77,7 @@ struct RecoveryObserves {
 
 /// A message to requeue.
 #[derive(Clone, Debug)]
-pub struct Replayed {
+pub struct MessageToRequeue {
     pub dead_letter_id: Uuid,
     pub message_id: Uuid,
     /// created_at or received_at.
@@ -116,10 +116,10 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
 
 /// Inserts messages into `table` and returns their ids, skipping those that exist. Fails (1) if a
 /// row differs from the plan.
-pub async fn put_back(
+pub async fn requeue(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    replays: &[Replayed],
+    replays: &[MessageToRequeue],
     restore_priority: bool,
 ) -> Result<BTreeSet<Uuid>> {
     let query = if rows::is_split(tx.capabilities(), table.wh_name()) {
@@ -127,12 +127,17 @@ pub async fn put_back(
     } else {
         REQUEUED
     };
-    let inserted = about(statement(query), replays)
+    let inserted = bind_replays(statement(query), replays)
         .bind(restore_priority)
-        .insert(tx, "requeue the messages", table.wh_name(), &Columns::Known)
+        .insert(
+            tx,
+            "requeue the messages",
+            table.wh_name(),
+            &InsertColumns::Known,
+        )
         .await?;
 
-    let requeued: Vec<&Replayed> = replays
+    let requeued: Vec<&MessageToRequeue> = replays
         .iter()
         .filter(|replay| inserted.contains(&replay.message_id))
         .collect();
@@ -140,14 +145,14 @@ pub async fn put_back(
         return Err(Error::bug("an unexpected message was requeued"));
     }
 
-    result_check::expect_no_deviations(tx, [deviations(table, requeued)]).await?;
+    result_check::expect_no_deviations(tx, [deviations_query(table, requeued)]).await?;
     Ok(inserted)
 }
 
 /// The query for the messages that are not in `table` as planned.
-pub(super) fn deviations<'r>(
+pub(super) fn deviations_query<'r>(
     table: WorkTable,
-    replays: impl IntoIterator<Item = &'r Replayed>,
+    replays: impl IntoIterator<Item = &'r MessageToRequeue>,
 ) -> Statement {
     let sql = match table {
         WorkTable::Outbox => DEVIATIONS_OUTBOX,
@@ -168,7 +173,10 @@ pub(super) fn deviations<'r>(
 }
 
 /// Binds all but the last parameter of [`TO_REPLAY`].
-pub(in crate::store) fn about(statement: Statement, replays: &[Replayed]) -> Statement {
+pub(in crate::store) fn bind_replays(
+    statement: Statement,
+    replays: &[MessageToRequeue],
+) -> Statement {
     let letters: Vec<Uuid> = replays.iter().map(|replay| replay.dead_letter_id).collect();
     let times: Vec<Instant> = replays.iter().map(|replay| replay.placed_at).collect();
     let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) =
@@ -194,7 +202,7 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
         .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
         .await?;
 
-    let recovered = dispositions::left(tx, &settled)
+    let recovered = dispositions::current_states(tx, &settled)
         .await?
         .values()
         .filter(|letter| {
@@ -212,7 +220,7 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
 }
 
 #[derive(FromRow)]
-pub(super) struct Image {
+pub(super) struct LetterImageRow {
     pub id: Uuid,
     pub image: Json<Value>,
 }
@@ -231,7 +239,7 @@ pub async fn supersede(
     }
 
     let query = statement(SUPERSEDED).bind(given_up.to_vec());
-    let images: Vec<Image> = tx.rows("read the older dead letters", query).await?;
+    let images: Vec<LetterImageRow> = tx.rows("read the older dead letters", query).await?;
     let give_up = statement(GIVE_UP).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up)
         .await?;
@@ -255,13 +263,13 @@ pub async fn supersede(
 
 /// A message's observation count before and after a replay.
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Observed {
+pub struct ObservationChange {
     id: Uuid,
     before: i32,
     after: i32,
 }
 
-impl Observed {
+impl ObservationChange {
     pub fn recorded(self) -> Value {
         json!({"before": self.before, "after": self.after})
     }
@@ -273,7 +281,7 @@ pub async fn observe(
     tx: &mut AuditedTx<'_>,
     messages: &[Uuid],
     reset: bool,
-) -> Result<BTreeMap<Uuid, Observed>> {
+) -> Result<BTreeMap<Uuid, ObservationChange>> {
     if messages.is_empty() || !counts_observations(tx) {
         return Ok(BTreeMap::new());
     }
@@ -286,7 +294,7 @@ pub async fn observe(
 
     lock_observations(tx, messages).await?;
     let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
-    let observed: Vec<Observed> = tx.rows("read the observation counts", observe).await?;
+    let observed: Vec<ObservationChange> = tx.rows("read the observation counts", observe).await?;
 
     let counts = observed
         .iter()

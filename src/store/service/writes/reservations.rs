@@ -5,7 +5,7 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::dispositions::Entry;
+use super::dispositions::OperatorNote;
 use super::result_check::deviation;
 use super::rows;
 use super::undo::DECIDED;
@@ -24,7 +24,7 @@ queries! {
 }
 
 /// The result of reserving one batch of members.
-pub(in crate::store) struct Portion {
+pub(in crate::store) struct ReservedBatch {
     /// The last ordinal, or `None` if no members were left.
     pub last: Option<i32>,
     /// The number of dead letters reserved.
@@ -49,15 +49,15 @@ pub(in crate::store) async fn reserve(
     tx: &mut AuditedTx<'_>,
     from: i32,
     limit: i64,
-    entry: Entry<'_>,
-) -> Result<Portion> {
+    entry: OperatorNote<'_>,
+) -> Result<ReservedBatch> {
     let next = statement(TO_RESERVE)
         .bind(tx.operation_id())
         .bind(from)
         .bind(limit);
     let next: Vec<MemberToReserve> = tx.rows("claim the next dead letters", next).await?;
     let (Some(first), Some(last)) = (next.first(), next.last()) else {
-        return Ok(Portion {
+        return Ok(ReservedBatch {
             last: None,
             held: 0,
         });
@@ -96,7 +96,7 @@ pub(in crate::store) async fn reserve(
         ));
     }
 
-    Ok(Portion {
+    Ok(ReservedBatch {
         last: Some(last.ordinal),
         held: held.len(),
     })
@@ -110,7 +110,7 @@ struct SavedState {
 
 /// Releases at most `limit` reservations, among `ordinals` if given. Returns the number of members
 /// whose reservation was cleared, and the number of dead letters released.
-pub(in crate::store) async fn give_back(
+pub(in crate::store) async fn release(
     tx: &mut AuditedTx<'_>,
     ordinals: Option<&[i32]>,
     limit: i64,

@@ -62,7 +62,7 @@ pub async fn dead_letters(
 
 /// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead
 /// letters.
-pub fn ask(
+pub fn compare_query(
     tx: &ReadTx<'_>,
     table: Option<WorkTable>,
     operation: Uuid,
@@ -73,7 +73,7 @@ pub fn ask(
 }
 
 fn dead_letters_sql() -> Statement {
-    statement(DEAD_LETTERS).on("wh_dead_letters")
+    statement(DEAD_LETTERS).for_table("wh_dead_letters")
 }
 
 fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
@@ -81,7 +81,7 @@ fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
         WorkTable::Inbox if tx.capabilities().split_inbox() => INBOX_SPLIT,
         _ => ROWS,
     };
-    statement(sql).on(table.wh_name())
+    statement(sql).for_table(table.wh_name())
 }
 
 async fn compare(
@@ -122,12 +122,12 @@ pub async fn change_rows(
     change: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<BTreeSet<Uuid>>,
 ) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = items.iter().map(|item| item.message_id).collect();
-    let letters = linked::look(tx, &messages).await?;
+    let letters = linked::snapshot(tx, &messages).await?;
     let changed = change(tx).await?;
     items.retain(|item| changed.contains(&item.message_id));
     check_rows(tx, table, operation, items).await?;
 
-    if linked::look(tx, &messages).await? != letters {
+    if linked::snapshot(tx, &messages).await? != letters {
         return Err(deviation("one of the message's dead letters also changed"));
     }
     Ok(changed)

@@ -117,7 +117,7 @@ impl Statement {
             .capabilities()
             .columns(table)
             .filter(|column| columns.contains(column));
-        let update = self.on(table).columns("", present);
+        let update = self.for_table(table).columns("", present);
         tx.ids(doing, update).await
     }
 
@@ -145,7 +145,7 @@ impl Statement {
         tx: &mut AuditedTx<'_>,
         doing: &str,
         table: &str,
-        writes: &Columns,
+        writes: &InsertColumns,
     ) -> Result<BTreeSet<Uuid>> {
         let schema = tx.capabilities();
         let ending = if is_split(schema, table) {
@@ -159,7 +159,7 @@ impl Statement {
         );
 
         let insert = self
-            .on(table)
+            .for_table(table)
             .columns("state_", writes.in_table(schema, "wh_inbox_state"))
             .columns("", writes.in_table(schema, table));
         tx.ids(doing, insert).await
@@ -167,14 +167,14 @@ impl Statement {
 }
 
 /// The columns that an insert writes. All others get their defaults.
-pub(in crate::store) enum Columns {
+pub(in crate::store) enum InsertColumns {
     /// Those that this program knows.
     Known,
     /// These columns, including any that this program does not know.
     Recorded(BTreeSet<String>),
 }
 
-impl Columns {
+impl InsertColumns {
     fn in_table<'c>(
         &'c self,
         capabilities: &'c Capabilities,
@@ -208,8 +208,14 @@ pub(in crate::store) async fn lock(
         LOCK
     };
     tx.forget_prefetched();
-    tx.ids(doing, statement(sql).on(table).held(wait).bind(keys))
-        .await
+    tx.ids(
+        doing,
+        statement(sql)
+            .for_table(table)
+            .wait_for_locks(wait)
+            .bind(keys),
+    )
+    .await
 }
 
 /// Deletes rows and returns the keys that existed.
@@ -219,5 +225,6 @@ pub(in crate::store) async fn remove(
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    tx.ids(doing, statement(REMOVE).on(table).bind(keys)).await
+    tx.ids(doing, statement(REMOVE).for_table(table).bind(keys))
+        .await
 }

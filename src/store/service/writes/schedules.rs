@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::rows::{self, Columns};
+use super::rows::{self, InsertColumns};
 use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -86,7 +86,7 @@ pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Res
 }
 
 /// Inserts the missing state rows of an era D inbox (facts §1.3), and returns their ids.
-pub async fn give_state(
+pub async fn insert_missing_states(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
     scheduled_for: &[Option<Instant>],
@@ -100,7 +100,7 @@ pub async fn give_state(
         "partition_number",
         "scheduled_for",
     ];
-    let columns = Columns::Recorded(names.map(str::to_owned).into());
+    let columns = InsertColumns::Recorded(names.map(str::to_owned).into());
 
     statement(STATES)
         .bind(ids.to_vec())

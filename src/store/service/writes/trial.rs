@@ -12,7 +12,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::session::{Store, TxAccess};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
@@ -54,12 +54,12 @@ impl AuditedTx<'_> {
     /// changing the service's tables. Planning and approving don't, because the trial needs write
     /// privileges.
     pub async fn require_usable_schema(&mut self) -> Result<()> {
-        if self.trust.is_given() || self.capabilities().unknown.is_empty() {
+        if self.trust.is_granted() || self.capabilities().unknown.is_empty() {
             return Ok(());
         }
 
         let Some(problem) = run(self).await? else {
-            self.trust.give();
+            self.trust.grant();
             return Ok(());
         };
 
@@ -78,8 +78,8 @@ impl AuditedTx<'_> {
 
 impl Store {
     /// Runs the trial and rolls it back. Returns the unexpected behaviour, if any.
-    pub async fn try_out(&mut self, service: &str) -> Result<Option<String>> {
-        let mut tx = self.begin(Some(service), Access::Write).await?;
+    pub async fn run_trial(&mut self, service: &str) -> Result<Option<String>> {
+        let mut tx = self.begin(Some(service), TxAccess::Write).await?;
         let found = run(&mut tx).await;
         self.rollback().await?;
         found
@@ -244,7 +244,7 @@ async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         .flatten()
         .map(|(column, _)| column.as_str());
     let insert = statement(INSERT_NAMED)
-        .on("wh_outbox")
+        .for_table("wh_outbox")
         .columns("", columns)
         .bind(vec![message])
         .bind(vec![image.clone()]);

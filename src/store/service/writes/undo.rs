@@ -7,9 +7,9 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::progress::{self, Progress};
+use super::progress::{self, CollectiveProgress};
 use super::result_check::{self, AssignedValues};
-use super::rows::{self, Columns};
+use super::rows::{self, InsertColumns};
 use super::schedules::{self, SCHEDULE, reset};
 use super::{linked, replay};
 use crate::base::instant::Instant;
@@ -35,7 +35,7 @@ queries! {
 }
 
 /// Binds an operation and the ordinals of its items.
-pub(in crate::store) fn about(sql: Query, operation: Uuid, ordinals: &[i32]) -> Statement {
+pub(in crate::store) fn items_query(sql: Query, operation: Uuid, ordinals: &[i32]) -> Statement {
     statement(sql).bind(operation).bind(ordinals.to_vec())
 }
 
@@ -79,7 +79,7 @@ async fn touched(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<Vec<TouchedRows>> {
-    let query = about(TOUCHED, operation, ordinals);
+    let query = items_query(TOUCHED, operation, ordinals);
     tx.rows("read the operation's changes", query).await
 }
 
@@ -176,32 +176,32 @@ struct LinkedImage {
 
 /// A promoted message to requeue: the item's ordinal, the message, and its created_at or
 /// received_at.
-pub type Promoted = (i32, Uuid, Instant);
+pub type PromotedItem = (i32, Uuid, Instant);
 
 /// Reinserts promoted rows, skipping those that exist, and deletes their dead letters. Returns the
 /// inserted messages.
 ///
 /// Fails (1) if a row differs from the plan. A dead letter that cannot be deleted is a bug (70),
 /// and rolls back the whole change.
-pub async fn put_back(
+pub async fn requeue_promoted(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     operation: Uuid,
-    items: &[Promoted],
+    items: &[PromotedItem],
     reset_attempts: bool,
 ) -> Result<BTreeSet<Uuid>> {
     let ordinals: Vec<i32> = items.iter().map(|(ordinal, ..)| *ordinal).collect();
 
     // The audit log doesn't change here, so its reads can share a round trip.
     let messages = items.iter().map(|(_, message, _)| *message).collect();
-    tx.foresee(vec![
-        columns::ask_of_images(operation, &ordinals),
-        about(TOUCHED, operation, &ordinals),
+    tx.prefetch(vec![
+        columns::image_columns_query(operation, &ordinals),
+        items_query(TOUCHED, operation, &ordinals),
         settled_letters_query(operation, &ordinals, &messages),
     ])
     .await;
 
-    let columns = Columns::Recorded(columns::of_images(tx, operation, &ordinals).await?);
+    let columns = InsertColumns::Recorded(columns::image_columns(tx, operation, &ordinals).await?);
     let overrides = items
         .iter()
         .map(|&(ordinal, _, at)| (ordinal, requeued_values(table, at, reset_attempts)));
@@ -248,7 +248,7 @@ fn settled_letters_query(
     ordinals: &[i32],
     messages: &BTreeSet<Uuid>,
 ) -> Statement {
-    about(OTHERS, operation, ordinals).bind(messages.iter().copied().collect::<Vec<_>>())
+    items_query(OTHERS, operation, ordinals).bind(messages.iter().copied().collect::<Vec<_>>())
 }
 
 /// A row returns without a lease, at the position that the plan chose.
@@ -282,9 +282,9 @@ async fn remove_letters(
         .iter()
         .filter_map(|item| item.dead_letter_id)
         .collect();
-    let mut progress = Progress::default();
+    let mut progress = CollectiveProgress::default();
     if may_be_collective {
-        let events = progress::events_of_letters(tx, letters.clone()).await?;
+        let events = progress::events_by_dead_letter(tx, letters.clone()).await?;
         progress.read(tx, events.values().copied()).await?;
         for item in items {
             if let Some(event) = item.dead_letter_id.and_then(|letter| events.get(&letter)) {
@@ -303,7 +303,7 @@ async fn remove_letters(
 ///
 /// `recreate` lists the items whose dead letters must be reinserted. A dead letter that cannot be
 /// restored is a bug (70), and rolls back the whole change.
-pub async fn take_out(
+pub async fn revert_replay(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     operation: Uuid,
@@ -362,9 +362,9 @@ async fn recreate_letters(
         .filter(|item| ordinals.contains(&item.ordinal))
         .map(|item| item.message_id)
         .collect();
-    let others = linked::look(tx, &messages).await?;
+    let others = linked::snapshot(tx, &messages).await?;
 
-    let columns = Columns::Recorded(columns::of_images(tx, operation, ordinals).await?);
+    let columns = InsertColumns::Recorded(columns::image_columns(tx, operation, ordinals).await?);
     let items = without_overrides(ordinals.iter().copied());
     let letters = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", operation, items)
         .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
@@ -410,7 +410,7 @@ async fn restore_superseded(
 
     let doing = "restore the older dead letters";
     let ordinals: Vec<i32> = reverted.iter().copied().collect();
-    about(NO_LONGER_SUPERSEDED, operation, &ordinals)
+    items_query(NO_LONGER_SUPERSEDED, operation, &ordinals)
         .update(tx, doing, "wh_dead_letters", &DECIDED)
         .await?;
     Ok(())
@@ -432,7 +432,7 @@ async fn restore_observations(
 
     let doing = "undo the observations";
     let ordinals: Vec<i32> = reverted.iter().copied().collect();
-    about(UNOBSERVED, operation, &ordinals)
+    items_query(UNOBSERVED, operation, &ordinals)
         .update(
             tx,
             doing,

@@ -11,7 +11,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{read, read_ids};
-use crate::store::postgres::session::Limits;
+use crate::store::postgres::session::StoreTimeouts;
 use crate::store::postgres::statement::{statement, statement_if};
 use crate::store::service::health::instances;
 
@@ -45,7 +45,7 @@ pub const DEAD_LETTER: &str = "deadletter";
 
 /// Who is woken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Notified {
+pub enum WokenInstances {
     /// The owner of every stream.
     Owners,
     /// All live instances, with their count. Used if no live owner is known for a row.
@@ -54,7 +54,7 @@ pub enum Notified {
     Nobody,
 }
 
-impl Notified {
+impl WokenInstances {
     /// A short phrase for reports. It must also be true of a dry run, which wakes nobody.
     pub fn phrase(self) -> String {
         match self {
@@ -74,7 +74,7 @@ pub async fn work(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     streams: &[Option<Uuid>],
-) -> Result<Notified> {
+) -> Result<WokenInstances> {
     let stream_ids: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let stream_ids: Vec<Uuid> = stream_ids.into_iter().collect();
     let doing = "notify the stream owners";
@@ -83,23 +83,23 @@ pub async fn work(
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().table("wh_partition_ownership");
     let by_map = statement_if(may_have_map, BY_MAP);
-    let instances = instances::ask(tx).doing(instances::DOING);
+    let instances = instances::list_query(tx).doing(instances::DOING);
     let [instances, owners, by_map] = tx.batch(doing, [instances, owners, by_map]).await?;
 
     let live: Vec<Uuid> = instances::live_among(read(instances::DOING, &instances)?).collect();
     if live.is_empty() {
-        return Ok(Notified::Nobody);
+        return Ok(WokenInstances::Nobody);
     }
 
     let owners: Vec<Uuid> = read_ids(doing, &owners)?;
     let all_owned =
         owners.len() == stream_ids.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
-        return Ok(Notified::Owners);
+        return Ok(WokenInstances::Owners);
     }
 
     notify(tx, table.name(), &live).await?;
-    Ok(Notified::Everyone(live.len()))
+    Ok(WokenInstances::Everyone(live.len()))
 }
 
 /// Wakes every live instance and returns how many there are.
@@ -111,9 +111,9 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<u
 
 /// Sends the notifications that the service's functions queued in a committed transaction. Errors
 /// are ignored, because the change succeeded and the next call by any instance sends them.
-pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
+pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: StoreTimeouts) {
     if committed.capabilities().function("ring_doorbells") {
-        committed.settle_again(limits);
+        committed.requeue_settings(limits);
         let _ = committed
             .batch("send the queued notifications", [statement(QUEUED)])
             .await;

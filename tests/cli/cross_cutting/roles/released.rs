@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use uuid::Uuid;
-use whizbang::testing::whizbang_schema::Shape;
+use whizbang::testing::whizbang_schema::SchemaShape;
 
 use super::{OPERATOR, Role, warnings};
 use crate::migrate::grants::READS;
@@ -108,7 +108,7 @@ async fn an_operator_of_130171d_keeps_working() {
     let role = granted_by(&db, Release::FIRST, "grants-d.sql").await;
     db.execute(&format!(
         "SET search_path = {SCHEMA}; {}",
-        template::upgrade(Shape::D, Shape::Complete)
+        template::upgrade(SchemaShape::D, SchemaShape::Complete)
     ))
     .await;
     assert_reads_work(&role).await;

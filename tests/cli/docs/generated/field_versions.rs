@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use whizbang::testing::{Column, Outline, kinds};
+use whizbang::testing::{Column, ReportOutline, kinds};
 
 /// Field names by kind and version.
 type Record = BTreeMap<String, BTreeMap<u32, BTreeSet<String>>>;
 
 fn fields(prefix: &str, columns: &[Column], found: &mut BTreeSet<String>) {
-    for column in columns.iter().filter(|column| !column.drawn) {
+    for column in columns.iter().filter(|column| !column.table_only) {
         found.insert(format!("{prefix}{}", column.key));
         fields(
             &format!("{prefix}{}[].", column.key),
@@ -21,7 +21,7 @@ fn fields(prefix: &str, columns: &[Column], found: &mut BTreeSet<String>) {
     }
 }
 
-fn fields_of(kind: &Outline) -> BTreeSet<String> {
+fn fields_of(kind: &ReportOutline) -> BTreeSet<String> {
     let mut found = kind
         .summary
         .iter()

@@ -27,7 +27,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
     }
 
     let mut found = BTreeMap::new();
-    flags(&Cli::whole(), "whizbang", &mut found);
+    flags(&Cli::full_command(), "whizbang", &mut found);
     let rare: Vec<_> = found
         .iter()
         .filter(|(_, commands)| commands.len() < 10)
@@ -38,7 +38,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
 /// Without possible values, a shell would complete file names.
 #[test]
 fn a_flag_whose_values_are_known_offers_them() {
-    let root = Cli::whole();
+    let root = Cli::full_command();
     let mut commands = vec![&root];
     let mut seen = 0;
     while let Some(command) = commands.pop() {
@@ -65,7 +65,7 @@ fn a_flag_whose_values_are_known_offers_them() {
 
 #[test]
 fn every_command_has_help_of_at_most_100_columns() {
-    let root = Cli::whole();
+    let root = Cli::full_command();
     let mut paths = Vec::new();
     collect_paths(&root, &mut Vec::new(), &mut paths);
     assert!(paths.len() > 5);
@@ -89,7 +89,7 @@ fn every_command_has_help_of_at_most_100_columns() {
 
 #[test]
 fn every_flag_and_argument_says_what_it_is_for() {
-    let root = Cli::whole();
+    let root = Cli::full_command();
     let mut commands = vec![&root];
     while let Some(command) = commands.pop() {
         // A doc comment on a flags struct would replace the command's description.

@@ -10,11 +10,11 @@ use crate::support::command::Whizbang;
 
 #[test]
 fn every_command_has_its_page() {
-    let root = Cli::whole();
+    let root = Cli::full_command();
     let mut paths = Vec::new();
     collect_paths(&root, &mut Vec::new(), &mut paths);
 
-    let pages: BTreeMap<String, String> = man::pages(Cli::whole())
+    let pages: BTreeMap<String, String> = man::pages(Cli::full_command())
         .unwrap()
         .into_iter()
         .map(|page| (page.name, page.text))

@@ -72,7 +72,7 @@ fn completions_and_pages_are_printed_as_committed() {
 
     let program = Whizbang::without_database().args(["man", "--dir", "pages"]);
     program.run().expect_status(0);
-    for page in man::pages(Cli::whole()).unwrap() {
+    for page in man::pages(Cli::full_command()).unwrap() {
         assert_eq!(
             fs::read_to_string(program.home().join("pages").join(page.name)).unwrap(),
             page.text
