@@ -224,9 +224,9 @@ fn the_layers_of_the_store_use_only_those_below_them() {
 const CHANGES: [&str; 7] = [
     "service/writes/progress/write.sql",
     "service/writes/purges::ERASE",
-    "service/writes/rows/give.sql",
-    "service/writes/rows/put_in.sql",
-    "service/writes/rows/put_in_inbox.sql",
+    "service/writes/rows/insert.sql",
+    "service/writes/rows/insert_inbox.sql",
+    "service/writes/rows/update.sql",
     "service/writes/rows::REMOVE",
     "service/writes/undo/flag_rewinds.sql",
 ];
@@ -297,8 +297,8 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 const ON_THE_REAL_WORK_TABLES: [&str; 7] = [
     "operator/images/inbox.sql",
     "service/writes/result_check/inbox_split.sql",
+    "service/writes/rows/insert_inbox.sql",
     "service/writes/rows/lock_inbox.sql",
-    "service/writes/rows/put_in_inbox.sql",
     "service/writes/schedules/states.sql",
     "service/writes/trial::LOOK",
     "service/writes/trial::ROW",

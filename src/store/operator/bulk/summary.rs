@@ -51,7 +51,7 @@ queries! {
         WHERE ", include_str!("work_row_no_op.sql"), " IS NULL
         GROUP BY 1, 2, 3"));
 
-    LOOK_DEAD_LETTERS = [PASSING, MATCHING, include_str!("summary/look_dead_letters.sql")],
+    LOOK_DEAD_LETTERS = [PASSING, MATCHING, include_str!("summary/summarize_dead_letters.sql")],
         needs: ["wh_dead_letters"];
     PAGE = [include_str!("summary/page.sql")];
 }

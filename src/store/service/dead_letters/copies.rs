@@ -32,7 +32,7 @@ queries! {
 
     EXPORT = [PASSING, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
     EXPORT_CSV = [PASSING, include_str!("copies/export_csv.sql")], needs: ["wh_dead_letters"];
-    pub(in crate::store) IMPORT_LOOK = [include_str!("copies/import_look.sql")],
+    pub(in crate::store) IMPORT_LOOK = [include_str!("copies/import_check.sql")],
         needs: ["wh_dead_letters"];
 }
 

@@ -31,7 +31,7 @@ queries! {
         WHERE d.error_text IS NOT NULL"],
         needs: ["wh_dead_letters"];
 
-    FIRSTS = [PASSING, include_str!("groups/firsts.sql")], needs: ["wh_dead_letters"];
+    FIRSTS = [PASSING, include_str!("groups/first_seen.sql")], needs: ["wh_dead_letters"];
     GENERATIONS = [include_str!("groups/generations.sql")], needs: ["wh_dead_letters"];
     GROUPS = [PASSING, NEEDS_DECISION, include_str!("groups/groups.sql")],
         needs: ["wh_dead_letters"];

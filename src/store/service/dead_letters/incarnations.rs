@@ -41,7 +41,7 @@ queries! {
         ORDER BY l.position"],
         needs: ["wh_stack_links", "wh_stack_frames"];
 
-    HOMES = [include_str!("incarnations/homes.sql")];
+    HOMES = [include_str!("incarnations/other_schemas.sql")];
 
     // Switches the search_path to another schema for the rest of the transaction, or restores it.
     // $1 schema (null: take $2 as it is)  $2 search_path

@@ -41,7 +41,7 @@ queries! {
     BY_ID = [include_str!("by_id.sql")], needs: ["wh_dead_letters"];
     CANDIDATES = [ASKED, include_str!("candidates.sql")], needs: ["wh_dead_letters"];
     BACK_IN_WORK = [include_str!("back_in_work.sql")], needs: ["wh_dead_letters"];
-    REQUEUED = [include_str!("put_back.sql")],
+    REQUEUED = [include_str!("requeued.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
     // The dead letters among these that maintenance marked as recovered without running them

@@ -67,7 +67,7 @@ queries! {
         LIMIT $1"];
 
     DELETION = [include_str!("invariants/deletion.sql")];
-    BLOCKED_FOR_EVER = [include_str!("invariants/blocked_for_ever.sql")];
+    BLOCKED_FOR_EVER = [include_str!("invariants/blocked_indefinitely.sql")];
     RECOVERED_PROJECTION = [include_str!("invariants/recovered_projection.sql")],
         needs: ["wh_dead_letters"];
 

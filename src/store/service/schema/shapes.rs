@@ -49,7 +49,7 @@ fn shape(
         "dead_letters_part" => part("wh_dead_letters"),
         "perspective_rows" => table("wh_perspective_events"),
         "inbox_rows" if schema.split_inbox() => {
-            inbox(query(include_str!("shapes/inbox_parted.sql")))
+            inbox(query(include_str!("shapes/inbox_split.sql")))
         }
         "inbox_states" if schema.split_inbox() => inbox(table("wh_inbox_state")),
         "stateful_inbox" if schema.split_inbox() => {

@@ -80,7 +80,7 @@ queries! {
     CORRECTED_TEXTS = [PROMOTED, include_str!("promotion/corrected_texts.sql"), rows::UPDATE],
         needs: ["function compute_dead_letter_fingerprint"],
         tables: ["wh_dead_letters"];
-    DEVIATIONS = [PROMOTED, include_str!("promotion/came_out.sql")], needs: ["wh_dead_letters"];
+    DEVIATIONS = [PROMOTED, include_str!("promotion/check_result.sql")], needs: ["wh_dead_letters"];
 }
 
 /// The rows to move from one table, as parallel lists.

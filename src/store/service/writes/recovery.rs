@@ -53,14 +53,14 @@ queries! {
             "wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position",
             "wh_dead_letters"
         ];
-    LINK_DEVIATIONS_OUTBOX = [include_str!("recovery/came_out_linked_outbox.sql")],
+    LINK_DEVIATIONS_OUTBOX = [include_str!("recovery/check_linked_outbox.sql")],
         needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_dead_letters"];
-    LINK_DEVIATIONS_INBOX = [TO_REPLAY, include_str!("recovery/came_out_linked_inbox.sql")],
+    LINK_DEVIATIONS_INBOX = [TO_REPLAY, include_str!("recovery/check_linked_inbox.sql")],
         needs: [
             "wh_dead_letters", "function compute_partition",
             "wh_inbox_state.recovered_from_dead_letter_id"
         ];
-    LINK_DEVIATIONS_PERSPECTIVE = [include_str!("recovery/came_out_linked_perspective.sql")],
+    LINK_DEVIATIONS_PERSPECTIVE = [include_str!("recovery/check_linked_perspective.sql")],
         needs: ["wh_perspective_events.recovered_from_dead_letter_id", "wh_dead_letters"];
 
     // Images of dead letters without their envelope and metadata. Used for those that a replay

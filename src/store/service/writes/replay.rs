@@ -25,9 +25,9 @@ use crate::store::service::writes::recovery::SUPERSEDED;
 queries! {
     LOCK_STREAMS = [include_str!("replay/lock_streams.sql")];
     LOCK = [ASKED, include_str!("replay/lock.sql")], needs: ["wh_dead_letters"];
-    DEVIATIONS_OUTBOX = [include_str!("replay/came_out_outbox.sql")], needs: ["wh_dead_letters"];
-    DEVIATIONS_INBOX = [include_str!("replay/came_out_inbox.sql")], needs: ["wh_dead_letters"];
-    DEVIATIONS_PERSPECTIVE = [include_str!("replay/came_out_perspective.sql")],
+    DEVIATIONS_OUTBOX = [include_str!("replay/check_outbox.sql")], needs: ["wh_dead_letters"];
+    DEVIATIONS_INBOX = [include_str!("replay/check_inbox.sql")], needs: ["wh_dead_letters"];
+    DEVIATIONS_PERSPECTIVE = [include_str!("replay/check_perspective.sql")],
         needs: ["wh_dead_letters"];
     SETTLED = [include_str!("replay/settled.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
 

@@ -51,10 +51,10 @@ queries! {
 }
 
 /// Follows a part that defines `given`: the keys and new values of rows.
-pub(super) const UPDATE: &str = include_str!("rows/give.sql");
-pub(super) const INSERT: &str = include_str!("rows/put_in.sql");
+pub(super) const UPDATE: &str = include_str!("rows/update.sql");
+pub(super) const INSERT: &str = include_str!("rows/insert.sql");
 /// Takes the place of [`INSERT`] where [`is_split`].
-pub(super) const INSERT_SPLIT: &str = include_str!("rows/put_in_inbox.sql");
+pub(super) const INSERT_SPLIT: &str = include_str!("rows/insert_inbox.sql");
 
 const NAMED: &str = include_str!("rows/named.sql");
 const RECORDED: &str = include_str!("rows/recorded.sql");

@@ -1,4 +1,4 @@
--- Like inbox_parted.sql, but only rows that have state, so that filters can use the state indexes. stateless_inbox.sql
+-- Like inbox_split.sql, but only rows that have state, so that filters can use the state indexes. stateless_inbox.sql
 -- covers the rest.
 SELECT s.message_id, s.stream_id, s.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,
        s.status, s.attempts, s.error, s.failure_reason, s.instance_id,

@@ -1,4 +1,4 @@
--- Like put_in.sql, for both tables of a split inbox. A row without its state row is never claimed (facts §1.3).
+-- Like insert.sql, for both tables of a split inbox. A row without its state row is never claimed (facts §1.3).
 , inserted AS (
     INSERT INTO wh_inbox ({columns})
     SELECT {values}

@@ -1,4 +1,4 @@
--- Like came_out_outbox.sql, for projections. An item's position is that of its event.
+-- Like check_outbox.sql, for projections. An item's position is that of its event.
 -- $1 dead letters  $2 times and $3 positions (both unused here)
 SELECT found.id, found.wrong
 FROM (

@@ -1,4 +1,4 @@
--- Like came_out_linked_outbox.sql, for projections.
+-- Like check_linked_outbox.sql, for projections.
 -- $1 dead letters
 SELECT found.id, found.wrong
 FROM (

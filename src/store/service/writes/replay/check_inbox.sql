@@ -1,4 +1,4 @@
--- Like came_out_outbox.sql, for the inbox, whose positions the service assigns. It reads a row and its state apart,
+-- Like check_outbox.sql, for the inbox, whose positions the service assigns. It reads a row and its state apart,
 -- because it also checks that the two agree.
 -- $1 dead letters  $2 the time that each message gets  $3 no positions
 SELECT found.id, found.wrong

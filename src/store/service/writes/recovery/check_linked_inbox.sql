@@ -1,4 +1,4 @@
--- Like came_out_linked_outbox.sql, for the inbox.
+-- Like check_linked_outbox.sql, for the inbox.
 SELECT found.id, found.wrong
 FROM (
     SELECT r.dead_letter_id AS id, CASE

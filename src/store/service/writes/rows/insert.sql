@@ -1,4 +1,4 @@
--- Inserts rows from their images, skipping existing ones, and returns the new keys. Follows a file as give.sql does.
+-- Inserts rows from their images, skipping existing ones, and returns the new keys. Follows a file as update.sql does.
 INSERT INTO {table} ({columns})
 SELECT {values}
 FROM given
