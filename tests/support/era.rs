@@ -114,26 +114,34 @@ pub fn run_on(eras: &[Era], module_path: &str, test: impl AsyncFn(TestDatabase) 
 /// Era E is left out, because it is E+ without positions. See [`on_every_era_and_e!`].
 #[macro_export]
 macro_rules! on_every_era {
-    ($($tests:tt)+) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($tests)+); };
+    ($($tests:tt)+) => {
+        $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($tests)+);
+    };
 }
 
 /// Like [`on_every_era!`], plus era E. Use it for tests that depend on how a message comes back, or
 /// on its place in the stream.
 #[macro_export]
 macro_rules! on_every_era_and_e {
-    ($($tests:tt)+) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e E, era_e_plus EPlus] $($tests)+); };
+    ($($tests:tt)+) => {
+        $crate::on_eras!([era_b B, era_c C, era_d D, era_e E, era_e_plus EPlus] $($tests)+);
+    };
 }
 
 /// Like [`on_every_era!`], but without era B.
 #[macro_export]
 macro_rules! on_newer_eras {
-    ($($tests:tt)+) => { $crate::on_eras!([era_c C, era_d D, era_e_plus EPlus] $($tests)+); };
+    ($($tests:tt)+) => {
+        $crate::on_eras!([era_c C, era_d D, era_e_plus EPlus] $($tests)+);
+    };
 }
 
 /// Like [`on_every_era!`], but only for eras E and E+.
 #[macro_export]
 macro_rules! on_era_e {
-    ($($tests:tt)+) => { $crate::on_eras!([era_e E, era_e_plus EPlus] $($tests)+); };
+    ($($tests:tt)+) => {
+        $crate::on_eras!([era_e E, era_e_plus EPlus] $($tests)+);
+    };
 }
 
 /// Turns each `async fn name(db: TestDatabase)` into tests on the listed eras.

@@ -9,6 +9,7 @@ use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -48,7 +49,7 @@ fn without_os_error(stderr: &str) -> String {
 }
 
 async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::EPlus]);
     let row = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let generation = ["--generation", GENERATION];
@@ -313,7 +314,7 @@ fn assert_dry_run_predicts(
 }
 
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     let row = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let verbs: [&[&str]; 4] = [

@@ -198,7 +198,7 @@ async fn one_of_several_schemas_must_be_named(db: TestDatabase) {
 }
 
 async fn a_role_without_privileges_is_refused(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     let id = db.insert(Row::outbox()).await;
     let (role, url) = db.create_role().await;
     let before = db.checksum_wh_tables().await;

@@ -7,6 +7,7 @@ use crate::on_eras;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
@@ -84,7 +85,7 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
 }
 
 async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::EPlus]);
     // A trigger that does what no known one does.
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS

@@ -8,6 +8,7 @@ use crate::on_every_era;
 use crate::support::command::Output;
 use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
@@ -100,7 +101,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
 }
 
 async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     for words in [
         ["dlq", "list"],
         ["dlq", "due"],

@@ -58,7 +58,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
 }
 
 async fn csv_round_trips_exactly(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = export_as(&db, "csv");

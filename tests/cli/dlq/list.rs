@@ -318,7 +318,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
 }
 
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let deploy = if db.era() >= Era::D {
         "held-until-campaign"
     } else {
@@ -501,7 +501,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let good = db.insert(DeadLetter::outbox()).await;
     let odd = db.insert(DeadLetter::inbox()).await;
     db.execute(&format!(

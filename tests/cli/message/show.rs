@@ -28,7 +28,7 @@ on_every_era!(
 on_eras!([era_d D, era_e_plus EPlus] an_inbox_row_without_state_can_never_be_claimed);
 
 async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     let gone = db.insert(Row::gone_instance()).await;
     let live = db.insert(Row::live_instance()).await;
     for table in WorkTable::ALL {

@@ -41,7 +41,7 @@ fn add_detail(screens: &mut Screens, output: &Output, what: &str) {
 }
 
 async fn the_rows_of_a_message_in_all_tables_form_one_timeline(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C]);
     let id = Uuid::now_v7();
     db.insert(
         Row::outbox()
@@ -293,7 +293,7 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
 }
 
 async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let waiting = db
@@ -332,7 +332,7 @@ async fn an_event_shows_its_waiting_and_dead_lettered_projections(db: TestDataba
 }
 
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C]);
     let stream = Uuid::now_v7();
     if db.era() == Era::B {
         // The column is not null there: an event always has its body.

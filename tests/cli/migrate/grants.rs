@@ -135,7 +135,7 @@ async fn read_only_commands_need_the_read_only_grants(db: TestDatabase) {
 }
 
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom: 1").attempts(11).failures(11))
@@ -203,7 +203,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
 }
 
 async fn a_reader_can_change_nothing(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     let (_, url) = create_granted_role(&db, &["--read-only"]).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();

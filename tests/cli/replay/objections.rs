@@ -173,7 +173,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
 }
 
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::E]);
     let letter = db.insert(DeadLetter::alone()).await;
     done(&db, letter, &[]);
 

@@ -197,7 +197,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
 }
 
 async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::E]);
     let mut kept = Vec::new();
     for table in WorkTable::replayed(db.era()) {
         let stream = Uuid::now_v7();

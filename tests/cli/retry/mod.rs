@@ -192,7 +192,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
 }
 
 async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     let inbox = db
         .insert(Row::inbox().column("stream_id", json!(null)))
         .await;

@@ -244,7 +244,7 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
 /// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from
 /// D on it does not.
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     let blocks = db.era() == Era::C;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();

@@ -10,6 +10,7 @@ use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
@@ -119,7 +120,7 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
 }
 
 async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::EPlus]);
     let mut worker = Worker::start(&db).await;
     for table in message_tables(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();

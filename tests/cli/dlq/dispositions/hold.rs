@@ -49,7 +49,7 @@ async fn a_hold_outlasts_deploys(db: TestDatabase) {
 }
 
 async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D]);
     let id = db.insert(DeadLetter::outbox()).await;
 
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
@@ -138,7 +138,7 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
 }
 
 async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::D, Era::EPlus]);
     let message = Uuid::now_v7();
     let other = db
         .insert(DeadLetter::inbox().source(message).at("-2h"))

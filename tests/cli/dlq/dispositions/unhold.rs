@@ -19,7 +19,7 @@ on_every_era!(
 );
 
 async fn unhold_warns_of_a_lossy_recovery_and_offers_replay(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::EPlus]);
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
@@ -87,7 +87,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 }
 
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::EPlus]);
     let id = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
         .await

@@ -117,7 +117,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
 }
 
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::changing_in(&[Era::C, Era::D, Era::EPlus]);
     fill(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
