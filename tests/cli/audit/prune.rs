@@ -191,7 +191,10 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     screens.add_stderr(&pruned);
 
     change(&db, &["dlq", "restore", &purge]).expect_status(0);
-    change(&db, &["dlq", "show", &finished]).expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "show", &finished])
+        .run()
+        .expect_status(0);
 
     // What is left of one operation goes when its turn comes.
     let ids = [

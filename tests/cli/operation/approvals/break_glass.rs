@@ -60,18 +60,12 @@ async fn a_skipped_approval_is_recorded_permanently() {
         .db
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1")
         .await;
-    guarded.run(
-        &guarded.maria,
-        &[
-            "dlq",
-            "note",
-            &letter,
-            "--yes",
-            "--break-glass",
-            "--text",
-            "x",
-        ],
-    );
+    guarded
+        .run(
+            &guarded.maria,
+            &["dlq", "note", &letter, "--yes", "--break-glass", "x"],
+        )
+        .expect_status(0);
     assert_eq!(broken().await, 3);
 }
 
