@@ -15,8 +15,8 @@ pub struct QueuedRow {
     pub stream_id: Uuid,
     /// Rows of different perspectives do not wait for each other.
     pub perspective_name: Option<String>,
-    /// Its position in the queue. Rows that share one do not wait for each other.
-    pub position: i64,
+    /// Its place in the queue. Rows that share one do not wait for each other.
+    pub place: i64,
     /// The row is not finished.
     pub waiting: bool,
     /// The row keeps later rows from being claimed.
@@ -63,8 +63,8 @@ pub fn next_waiting(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
         return Vec::new();
     };
 
-    // Rows that share a position are claimed in the order of their ids.
-    let order = |row: &QueuedRow| (row.position, row.message_id);
+    // Rows that share a place are claimed in the order of their ids.
+    let order = |row: &QueuedRow| (row.place, row.message_id);
     let mut rows: Vec<_> = queue
         .iter()
         .filter(|row| row.shares_queue_with(own) && row.waiting && order(row) > order(own))
@@ -89,33 +89,32 @@ pub fn count_behind(queue: &[QueuedRow], id: Uuid, removed: &BTreeSet<Uuid>) -> 
     let followers: Vec<&QueuedRow> = others
         .iter()
         .copied()
-        .filter(|row| row.waiting && row.position > own.position)
+        .filter(|row| row.waiting && row.place > own.place)
         .collect();
     let earlier_blockers = others
         .iter()
-        .filter(|row| row.blocks && row.position < own.position)
+        .filter(|row| row.blocks && row.place < own.place)
         .count();
 
     // Another blocker only matters if it delays a follower, which may be the blocker itself.
-    let last_follower = followers.iter().map(|row| row.position).max();
+    let last_follower = followers.iter().map(|row| row.place).max();
     let other_blockers: Vec<&QueuedRow> = others
         .iter()
         .copied()
         .filter(|row| row.blocks)
         .filter(|row| {
-            last_follower
-                .is_some_and(|last| row.position < last || (row.waiting && row.position == last))
+            last_follower.is_some_and(|last| row.place < last || (row.waiting && row.place == last))
         })
         .collect();
 
     // Whatever is behind the first other blocker keeps waiting for that one.
     let next_blocker = other_blockers
         .iter()
-        .min_by_key(|row| (row.position, row.message_id));
+        .min_by_key(|row| (row.place, row.message_id));
     let freed = followers
         .iter()
         .filter(|row| row.due && !row.blocks)
-        .filter(|row| next_blocker.is_none_or(|blocker| row.position <= blocker.position))
+        .filter(|row| next_blocker.is_none_or(|blocker| row.place <= blocker.place))
         .count();
 
     Some(RowsBehind {
@@ -140,7 +139,7 @@ mod tests {
             message_id: Uuid::from_u128(number),
             stream_id: Uuid::nil(),
             perspective_name: None,
-            position: number as i64,
+            place: number as i64,
             waiting: true,
             blocks,
             until: blocks.then_some(Instant::Infinity),
@@ -241,7 +240,7 @@ mod tests {
     #[test]
     fn rows_at_the_same_position_or_in_other_queues_do_not_wait() {
         let twin = QueuedRow {
-            position: 1,
+            place: 1,
             ..row(2, false)
         };
         let elsewhere = QueuedRow {

@@ -53,7 +53,7 @@ columns!(QueuedRow {
     message_id,
     stream_id,
     perspective_name,
-    position,
+    place,
     waiting,
     blocks,
     until,
