@@ -1,4 +1,4 @@
-//! Verdicts: the same in every list, in what filters by them, and in what `classify` explains.
+//! Verdicts must agree between the lists, the `--verdict` filter and `classify`.
 
 use serde_json::Value;
 use uuid::Uuid;

@@ -25,7 +25,7 @@ fn complete(program: Whizbang, line: &str) -> Output {
     output
 }
 
-/// The values and their descriptions. The timeout is long enough for a busy machine.
+/// Returns the completion candidates and their descriptions. The timeout allows for a busy machine.
 fn candidates(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
     parse_candidates(&complete_patiently(db, line))
 }
@@ -140,7 +140,8 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
     for program in [
         program(),
         program().config("profile = 7"),
-        // It would find everything, but might ask for a password first.
+        // This profile works, but completion must not run `url_command`, which might prompt for a
+        // password.
         program().config(&format!(
             "default_profile = 'a'\n[profile.a]\nurl_command = \"echo '{}'\"",
             db.operator_url()
@@ -179,8 +180,8 @@ fn profiles_and_commands_need_no_database() {
 
 #[test]
 fn a_script_uses_the_name_that_whizbang_was_called_by() {
-    let folder = tempfile::tempdir().unwrap();
-    let link = folder.path().join("whizbang-ops");
+    let dir = tempfile::tempdir().unwrap();
+    let link = dir.path().join("whizbang-ops");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_whizbang"), &link).unwrap();
 
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {

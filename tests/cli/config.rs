@@ -42,12 +42,12 @@ fn show_prints_each_value_and_its_origin_but_no_password() {
 
 #[test]
 fn show_without_origin_leaves_it_out_of_the_table_only() {
-    let program = |more: &[&str]| {
+    let program = |extra_args: &[&str]| {
         let program =
             Whizbang::without_database().env("DATABASE_URL", "postgresql://u@db.example/orders");
         program
             .args(["config", "show"])
-            .args(more)
+            .args(extra_args)
             .run()
             .expect_status(0)
     };

@@ -11,7 +11,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-/// The database as Npgsql would name it, and its password.
+/// Returns an Npgsql connection string for the database, and the password separately.
 fn npgsql(db: &TestDatabase) -> (String, String) {
     let url = url::Url::parse(&db.tcp_url()).unwrap();
     let host = url.host_str().unwrap();
@@ -37,7 +37,7 @@ fn write(path: &Path, text: &str) {
     fs::write(path, text).unwrap();
 }
 
-/// A solution with one service, whose real connection string is in its user secrets.
+/// Creates a .NET solution with one service, whose real connection string is in its user secrets.
 fn create_solution(db: &TestDatabase, home: &Path) -> PathBuf {
     let project = home.join("shop/src/Orders");
     let settings = "\u{feff}{ // checked in\n \"ConnectionStrings\": { \"orders-db\": \
@@ -69,12 +69,12 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     let program = Whizbang::without_database()
         .config(before)
         .env("DOTNET_ENVIRONMENT", "Development");
-    let folder = create_solution(&db, program.home());
+    let dir = create_solution(&db, program.home());
     let home = program.home().to_owned();
     let config = config_path(&program);
     let program = program
         .args(["connect", "--name", "orders", "--yes", "-o", "json"])
-        .args([&folder]);
+        .args([&dir]);
 
     let saved = program.run().expect_status(0).json()["data"][0].clone();
     assert_eq!(saved["schema"], "orders_svc");
@@ -144,9 +144,9 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
-    let folder = create_solution(&db, program.home());
+    let dir = create_solution(&db, program.home());
     let config = config_path(&program);
-    let program = program.args(["connect"]).args([folder]);
+    let program = program.args(["connect"]).args([dir]);
 
     let mut terminal = program.spawn_on_terminal_of(24, 200);
     terminal.expect("secrets.json");
@@ -167,7 +167,7 @@ async fn on_a_terminal_the_user_chooses() {
 #[tokio::test]
 async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let connect = |more: &[&str]| {
+    let connect = |extra_args: &[&str]| {
         let program = Whizbang::without_database()
             .env("POSTGRESQLCONNSTR_orders", with_password(&db))
             .env(
@@ -177,7 +177,7 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
             .env("CHAT_DB_URI", "postgresql://127.0.0.1:1/chat");
         let home = program.home().to_owned();
         let config = config_path(&program);
-        let output = program.args(["connect"]).args([home]).args(more);
+        let output = program.args(["connect"]).args([home]).args(extra_args);
 
         (output.run(), fs::read_to_string(config).unwrap_or_default())
     };

@@ -1,4 +1,4 @@
-//! `find`: a text is found wherever it is, and what is printed next works as it is pasted.
+//! `find` locates a text in any table, and the commands that it suggests work when pasted.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -34,7 +34,7 @@ fn found(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
         .clone()
 }
 
-/// Where the text is and how often, in the order of the report.
+/// Returns the location and number of matches for each row of the report.
 fn places(rows: &[Value]) -> Vec<String> {
     let text = |value: &Value| value.as_str().unwrap_or("-").to_owned();
     rows.iter()

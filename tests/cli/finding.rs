@@ -54,7 +54,7 @@ fn list(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
         .clone()
 }
 
-/// `saga state occurrences reopened`, in the order of the sagas.
+/// Returns `saga state occurrences reopened` for each finding, sorted by saga.
 fn states(db: &TestDatabase) -> Vec<String> {
     let mut states: Vec<String> = list(db, &[])
         .iter()

@@ -1,4 +1,4 @@
-//! The program as a process: status, standard output and standard error together.
+//! End-to-end tests, which run the whizbang binary and check its exit code and output.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod audit;

@@ -612,7 +612,8 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
             "{warning}"
         );
 
-        // Held or not, the message is in the work table again.
+        // The service requeues the message from the earlier dead letter, even if the new one is
+        // held.
         let recovered = worker
             .recover_due(10)
             .await

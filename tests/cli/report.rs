@@ -94,8 +94,8 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("incident.html");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("incident.html");
     let flags = [
         "--to",
         file.to_str().unwrap(),

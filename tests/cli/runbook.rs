@@ -187,7 +187,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
         );
     }
 
-    // Each of them does write in a real run.
+    // Confirm that each of these runbooks does write in a real run.
     for runbook in runbooks.iter().rev() {
         let before: i64 = db.scalar(recorded).await;
         runbook.run(&db, &[]).expect_status(0);
@@ -292,7 +292,7 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
         1
     );
 
-    // Whether a later message of its stream has run is unknown, so that a replay leaves it alone.
+    // The replay skips this dead letter, because it is unknown whether a later message has run.
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
     runbook.run(&db, &["--dry-run"]).expect_status(12);
     let paged = runbook.run(&db, &[]).expect_status(12);
@@ -308,7 +308,8 @@ async fn the_example_replays_transient_failures_and_pages_once_for_the_rest(db: 
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
     runbook.run(&db, &[]).expect_status(12);
 
-    // Without the line that the error names, the first step is the last.
+    // Without `allow_skipped`, the runbook stops after its first step, and the error suggests that
+    // line.
     let strict = Runbook::new(&example.replace("allow_skipped = true\n", ""));
     let ended = strict.run(&db, &[]).expect_status(6).json();
     let message = ended["data"][0]["message"].as_str().unwrap();
@@ -373,7 +374,7 @@ async fn a_runbook_runs_once_at_a_time() {
         )
         .spawn();
 
-    // Only one that has the lock keeps the second from running.
+    // Wait until the first run has taken the lock, or it would not block the second.
     db.until(LOCKED).await;
     let second = slow.run(&db, &[]).expect_status(6);
     screens.add_stderr(&second);
@@ -407,7 +408,7 @@ async fn a_step_that_times_out_ends_the_runbook() {
     );
 }
 
-/// Steps that wait for a lock.
+/// Counts the steps that are waiting for a lock.
 const WAITING: &str = "SELECT count(*) FROM pg_stat_activity
                        WHERE wait_event_type = 'Lock' AND datname = current_database()";
 
@@ -490,7 +491,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
         screens.add(&refused);
     }
 
-    // The lock went with it.
+    // The lock was released when the runbook stopped.
     runbook.run(&db, &["--dry-run"]).expect_status(0);
 }
 

@@ -40,7 +40,7 @@ fn start_watch(db: &TestDatabase) -> Terminal {
         .spawn_on_terminal()
 }
 
-/// A blocked stream with its follower, and a dead letter.
+/// Inserts a blocked stream with a follower, and a dead letter.
 async fn insert_blocked_stream(db: &TestDatabase) -> Uuid {
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
@@ -174,10 +174,10 @@ fn select(terminal: &mut Terminal, text: &str) {
     });
 }
 
-fn start_watch_with_reason(db: &TestDatabase, more: &[&str]) -> Terminal {
+fn start_watch_with_reason(db: &TestDatabase, extra_args: &[&str]) -> Terminal {
     let watch = Whizbang::new(db)
         .args(["watch", "--every", "1s"])
-        .args(more);
+        .args(extra_args);
     watch
         .env("WHIZBANG_REASON", "INC-1")
         .spawn_on_terminal_of(24, 80)
@@ -292,7 +292,8 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         decide(&mut terminal, key, "y");
         terminal.expect_screen(result);
 
-        // This includes the replay, because it would skip what is left of its row.
+        // A replayed entry disappears too, because another replay would skip its remaining dead
+        // letters.
         if !result.starts_with("reconcile") {
             terminal.expect_screen("no longer listed");
         }

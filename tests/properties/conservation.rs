@@ -1,7 +1,7 @@
-//! A model-based test. Whatever operators and workers do, in any order, each message is in exactly
-//! one place: it waits in a work table, it is an unrecovered dead letter, or it is done. A message
-//! that must run only once does not run again unless somebody allows it. Each change leaves one
-//! record.
+//! A model-based test that no message is lost or duplicated. After any sequence of steps by
+//! operators and workers, each message is in exactly one place: it waits in a work table, it is an
+//! unrecovered dead letter, or it is done. An at-most-once message does not run again without an
+//! explicit override, and each change leaves one audit record.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,7 +17,8 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::support::worker::{Step as Turn, Worker};
+use crate::support::worker::{RowOutcome, Worker};
+use crate::{EXIT_CONFLICT, EXIT_KILLED, EXIT_OK, EXIT_PARTIAL};
 
 on_every_era_and_e!(
     every_message_is_in_one_place,
@@ -98,7 +99,8 @@ impl Verb {
         Self::RetryByService,
     ];
 
-    /// The command and its override flags. `--break-at-most-once` is left out on purpose.
+    /// Returns the verb's arguments and its override flags. `--break-at-most-once` is left out on
+    /// purpose.
     pub fn words(self) -> (&'static [&'static str], &'static [&'static str]) {
         match self {
             Self::Promote => (&["promote", "--generation", "g1"], &["--steal"]),
@@ -187,12 +189,12 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, STEPS)
 }
 
-/// Where every message has to be.
+/// The expected state of the messages.
 struct Model {
     messages: Vec<Uuid>,
     done: BTreeSet<Uuid>,
     /// How often the occurrence ran.
-    runs: usize,
+    occurrence_runs: usize,
 }
 
 impl Model {
@@ -222,26 +224,26 @@ impl Model {
         Self {
             messages,
             done: BTreeSet::new(),
-            runs: 0,
+            occurrence_runs: 0,
         }
     }
 
-    async fn check(&self, db: &TestDatabase, steps: &[Step], number: usize) {
+    async fn assert_invariants(&self, db: &TestDatabase, steps: &[Step], number: usize) {
         for message in &self.messages {
-            let places = places(db, *message).await;
+            let copy_count = places(db, *message).await;
             let expected = i64::from(!self.done.contains(message));
             assert_eq!(
-                places,
+                copy_count,
                 expected,
-                "message {message} is in {places} places after {:#?}",
+                "message {message} is in {copy_count} places after {:#?}",
                 &steps[..=number]
             );
         }
 
         assert!(
-            self.runs <= 1,
+            self.occurrence_runs <= 1,
             "the occurrence ran {} times after {:#?}",
-            self.runs,
+            self.occurrence_runs,
             &steps[..=number]
         );
     }
@@ -249,12 +251,12 @@ impl Model {
 
 /// Counts the work rows and unrecovered dead letters of a message.
 ///
-/// From era E on, a dead letter stays linked to its message while that waits in its queue again. If
-/// the message fails for good once more, the older dead letters stay beside the newest, and nothing
-/// recovers them. An import from a broker then stays marked as recovering, because the newer one is
-/// from the inbox.
+/// Some dead letters don't count, because they cannot run the message. From era E on, a dead letter
+/// stays linked to its requeued message. If that message is dead-lettered again, the older dead
+/// letters remain but are never recovered. A broker import then stays marked as recovering, because
+/// the newer dead letter comes from the inbox.
 pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
-    let elsewhere = if db.era() >= Era::E {
+    let is_inactive = if db.era() >= Era::E {
         "d.recovery_status = 1 AND d.dead_letter_id IN (
              SELECT recovered_from_dead_letter_id FROM wh_outbox UNION ALL
              SELECT recovered_from_dead_letter_id FROM wh_inbox_state UNION ALL
@@ -272,7 +274,8 @@ pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
          + (SELECT count(*) FROM orders_svc.wh_inbox WHERE message_id = '{message}')
          + (SELECT count(*) FROM orders_svc.wh_perspective_events WHERE event_work_id = '{message}')
          + (SELECT count(*) FROM wh_dead_letters AS d
-             WHERE source_id = '{message}' AND recovered_at IS NULL AND ({elsewhere}) IS NOT TRUE)"
+             WHERE source_id = '{message}' AND recovered_at IS NULL
+               AND ({is_inactive}) IS NOT TRUE)"
     ))
     .await
 }
@@ -299,20 +302,20 @@ async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDataba
             dry_run: false,
         };
 
-        let decided = [
+        let decision_steps = [
             worker(Fate::Failed),
             operator(Verb::Promote),
             operator(verb),
             Step::Deploy,
         ];
 
-        let again = [
+        let rerun_steps = [
             Step::Recovery,
             worker(Fate::Done),
             Step::Recovery,
             worker(Fate::Done),
         ];
-        run_steps(&db, decided.into_iter().chain(again).collect()).await;
+        run_steps(&db, decision_steps.into_iter().chain(rerun_steps).collect()).await;
     }
 }
 
@@ -329,7 +332,7 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
                 overrides,
                 dry_run,
             } => {
-                operate(db, *verb, model.messages[*message], *overrides, *dry_run).await;
+                operate_on_message(db, *verb, model.messages[*message], *overrides, *dry_run).await;
             }
             Step::Selection {
                 verb,
@@ -340,25 +343,25 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
                 operate_on_stream(db, *verb, streams[*stream], *chunk, *killed_after).await;
             }
             Step::Worker { table, fate } => {
-                let turn = match fate {
-                    Fate::Done => Turn::Done,
-                    Fate::Failed => Turn::Failed("System.TimeoutException: boom".to_owned()),
-                    Fate::Kept => Turn::Kept,
+                let outcome = match fate {
+                    Fate::Done => RowOutcome::Done,
+                    Fate::Failed => RowOutcome::Failed("System.TimeoutException: boom".to_owned()),
+                    Fate::Kept => RowOutcome::Kept,
                 };
-                let claimed = worker.round(*table, |_| turn.clone()).await;
+                let claimed = worker.round(*table, |_| outcome.clone()).await;
                 let occurrence = model.messages[OCCURRENCE];
-                model.runs += claimed.iter().filter(|id| **id == occurrence).count();
+                model.occurrence_runs += claimed.iter().filter(|id| **id == occurrence).count();
 
-                if turn == Turn::Done {
+                if outcome == RowOutcome::Done {
                     model.done.extend(claimed);
                 }
             }
             Step::Recovery => {
                 worker.recover_due(10).await;
             }
-            // From era E on the sweep forgets which messages came back and wait, and the service
-            // runs those twice.
-            Step::Deploy if waits_again(db).await => {}
+            // Skip the sweep if it would trigger a flaw of the service: from era E on, it forgets
+            // which messages are already requeued, and runs those twice.
+            Step::Deploy if has_requeued_message(db).await => {}
             Step::Deploy => {
                 let generation = format!("g2.{number}");
                 db.execute(&format!(
@@ -368,7 +371,7 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
             }
         }
 
-        model.check(db, &steps, number).await;
+        model.assert_invariants(db, &steps, number).await;
     }
 
     Whizbang::new(db)
@@ -381,52 +384,58 @@ async fn run_steps(db: &TestDatabase, steps: Vec<Step>) {
     worker.vanish().await;
 }
 
-/// Whether a message that came back waits in its queue, linked to its dead letter.
-async fn waits_again(db: &TestDatabase) -> bool {
+/// Whether any requeued message is still in its queue and linked to its dead letter.
+async fn has_requeued_message(db: &TestDatabase) -> bool {
     let linked = "SELECT EXISTS (SELECT FROM wh_dead_letters WHERE recovery_status = 1)";
     db.era() >= Era::E && db.scalar(linked).await
 }
 
 /// Runs a command and checks the rules for all commands: a real run leaves one record, and a
 /// refusal or a dry run changes nothing.
-async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, dry_run: bool) {
-    let (words, flags) = verb.words();
-    let records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");
-    let tables = db.checksum_wh_tables().await;
-    let recorded = records().await;
+async fn operate_on_message(
+    db: &TestDatabase,
+    verb: Verb,
+    message: Uuid,
+    overrides: bool,
+    dry_run: bool,
+) {
+    let (args, override_flags) = verb.words();
+    let count_audit_records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");
+    let checksums_before = db.checksum_wh_tables().await;
+    let records_before = count_audit_records().await;
     let mut program =
         Whizbang::new(db)
-            .args(words)
+            .args(args)
             .args([&message.to_string(), "--reason", "model", "--yes"]);
     if overrides {
-        program = program.args(flags);
+        program = program.args(override_flags);
     }
     if dry_run {
         program = program.args(["--dry-run"]);
     }
 
     let output = program.run();
-    let unchanged = db.checksum_wh_tables().await == tables;
+    let is_unchanged = db.checksum_wh_tables().await == checksums_before;
     let context = format!(
         "{verb:?} {message}: exit {} {}{}",
         output.status, output.stdout, output.stderr
     );
 
     match (output.status, dry_run) {
-        (0, true) => assert!(
-            unchanged && records().await == recorded,
+        (EXIT_OK, true) => assert!(
+            is_unchanged && count_audit_records().await == records_before,
             "a dry run left a trace: {context}"
         ),
-        (0 | 3, false) => assert_eq!(
-            records().await,
-            recorded + 1,
+        (EXIT_OK | EXIT_PARTIAL, false) => assert_eq!(
+            count_audit_records().await,
+            records_before + 1,
             "one record a change: {context}"
         ),
-        (6, false) => {
-            assert!(unchanged, "a refusal changed a table: {context}");
+        (EXIT_CONFLICT, false) => {
+            assert!(is_unchanged, "a refusal changed a table: {context}");
             assert_eq!(
-                records().await,
-                recorded + 1,
+                count_audit_records().await,
+                records_before + 1,
                 "one record a refusal: {context}"
             );
         }
@@ -448,7 +457,7 @@ async fn operate_on_stream(
     chunk: u32,
     killed_after: Option<u64>,
 ) {
-    let (words, flags) = verb.words();
+    let (args, override_flags) = verb.words();
     let selection = [
         "--stream",
         &stream.to_string(),
@@ -458,8 +467,11 @@ async fn operate_on_stream(
         "model",
         "--yes",
     ];
-    let program = Whizbang::new(db).args(words).args(selection).args(flags);
-    let tables = db.checksum_wh_tables().await;
+    let program = Whizbang::new(db)
+        .args(args)
+        .args(selection)
+        .args(override_flags);
+    let checksums_before = db.checksum_wh_tables().await;
     let running = program.spawn();
 
     if let Some(wait) = killed_after {
@@ -480,21 +492,24 @@ async fn operate_on_stream(
         output.status, output.stdout, output.stderr
     );
     assert!(
-        matches!(output.status, 0 | 3 | 6 | -9),
+        matches!(
+            output.status,
+            EXIT_OK | EXIT_PARTIAL | EXIT_CONFLICT | EXIT_KILLED
+        ),
         "unexpected exit: {context}"
     );
 
-    if output.status == 6 {
+    if output.status == EXIT_CONFLICT {
         assert!(
-            db.checksum_wh_tables().await == tables,
+            db.checksum_wh_tables().await == checksums_before,
             "a refusal changed a table: {context}"
         );
     }
 
-    let open = "SELECT operation_id::text FROM whizbang_operator.operations \
+    let unsettled_query = "SELECT operation_id::text FROM whizbang_operator.operations \
                 WHERE settled_at IS NULL LIMIT 1";
     if let Some(operation) = db
-        .scalar::<Option<String>>(&format!("SELECT ({open})"))
+        .scalar::<Option<String>>(&format!("SELECT ({unsettled_query})"))
         .await
     {
         assert!(
@@ -506,7 +521,7 @@ async fn operate_on_stream(
             .args(["operation", "resume", &operation, "--yes"])
             .run();
         assert_eq!(
-            db.scalar::<Option<String>>(&format!("SELECT ({open})"))
+            db.scalar::<Option<String>>(&format!("SELECT ({unsettled_query})"))
                 .await,
             None,
             "{context}"

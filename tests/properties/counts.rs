@@ -21,7 +21,7 @@ on_eras!(
 );
 
 const ROWS: usize = 40;
-/// The number is small because each count starts a process.
+/// The number of random filters to try. It is small because each count starts a process.
 const FILTERS: usize = 8;
 
 const ERRORS: [&str; 5] = [
@@ -37,8 +37,8 @@ fn draw<T>(runner: &mut TestRunner, strategy: impl Strategy<Value = T>) -> T {
     strategy.new_tree(runner).unwrap().current()
 }
 
-fn run(db: &TestDatabase, words: &[&str], filter: &[&str]) -> Value {
-    let args = [words, filter].concat();
+fn run_json(db: &TestDatabase, command: &[&str], filter: &[&str]) -> Value {
+    let args = [command, filter].concat();
     Whizbang::new(db)
         .args(args)
         .args(["-o", "json"])
@@ -48,7 +48,7 @@ fn run(db: &TestDatabase, words: &[&str], filter: &[&str]) -> Value {
 }
 
 /// The sum of a column of a report.
-fn sum(report: &Value, column: &str) -> u64 {
+fn sum_column(report: &Value, column: &str) -> u64 {
     let rows = report["data"].as_array().unwrap();
     rows.iter()
         .map(|row| {
@@ -81,7 +81,7 @@ async fn insert_dead_letter(db: &TestDatabase, runner: &mut TestRunner) {
     let (reason, recoveries) = draw(runner, (select(vec![1, 2, 5, 22, 70]), 0..4));
     let age = draw(runner, select(vec!["-1h", "-3days"]));
 
-    let letter = table
+    let dead_letter = table
         .dead_letter()
         .error(error)
         .generation(generation)
@@ -92,12 +92,12 @@ async fn insert_dead_letter(db: &TestDatabase, runner: &mut TestRunner) {
         .column("recovery_attempts", recoveries)
         .at(age)
         .column("recovered_at", (status == 3).then_some("now"));
-    db.insert(letter).await;
+    db.insert(dead_letter).await;
 }
 
-/// The overview's counts of dead letters are those of the lists that it suggests.
+/// Asserts that the overview's dead letter counts match the lists that it suggests.
 fn assert_overview_agrees(db: &TestDatabase) {
-    let overview = &run(db, &["overview"], &[])["data"][0];
+    let overview = &run_json(db, &["overview"], &[])["data"][0];
     let need = overview["needs"]
         .as_array()
         .unwrap()
@@ -108,7 +108,7 @@ fn assert_overview_agrees(db: &TestDatabase) {
         (need.unwrap(), "needs-decision"),
         (&overview["on_hold"][0], "held-by-operator"),
     ] {
-        let list = run(
+        let list = run_json(
             db,
             &["dlq", "list", "--limit", "1000"],
             &["--status", status],
@@ -167,26 +167,30 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         "--newer-than 1day",
     ];
 
-    let mut seen = 0;
+    let mut total_listed = 0;
     for _ in 0..FILTERS {
         let filter = draw_filter(&mut runner, &flags, &required);
-        let listed = run(&db, &["dlq", "list", "--limit", "1000"], &filter);
+        let listed = run_json(&db, &["dlq", "list", "--limit", "1000"], &filter);
         let listed = listed["data"].as_array().unwrap();
-        let all = listed.len() as u64;
-        let left = listed.iter().filter(|row| needs_attention(row)).count() as u64;
+        let listed_count = listed.len() as u64;
+        let attention_count = listed.iter().filter(|row| needs_attention(row)).count() as u64;
 
         for count in [
             &["dlq", "groups"][..],
             &["dlq", "histogram"],
             &["dlq", "histogram", "--by", "signature"],
         ] {
-            let report = run(&db, count, &filter);
+            let report = run_json(&db, count, &filter);
             let counted = (
-                sum(&report, "count"),
+                sum_column(&report, "count"),
                 report["summary"]["total"].as_u64(),
-                sum(&report, "needs_you"),
+                sum_column(&report, "needs_you"),
             );
-            assert_eq!(counted, (all, Some(all), left), "{count:?} {filter:?}");
+            assert_eq!(
+                counted,
+                (listed_count, Some(listed_count), attention_count),
+                "{count:?} {filter:?}"
+            );
         }
 
         let change = [
@@ -197,26 +201,26 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             "--reason",
             "r",
             "--expect",
-            &all.to_string(),
+            &listed_count.to_string(),
         ];
 
         let is_given_up = |row: &Value| {
             row["status"] == "given-up" && row["disposition"] == "mark-permanently-failed"
         };
-        let open = listed
+        let open_count = listed
             .iter()
             .filter(|row| row["status"] != "recovered" && !is_given_up(row))
             .count();
         assert_eq!(
-            run(&db, &change, &filter)["summary"]["matched"],
-            open,
+            run_json(&db, &change, &filter)["summary"]["matched"],
+            open_count,
             "{filter:?}"
         );
 
-        seen += all;
+        total_listed += listed_count;
     }
 
-    assert!(seen > 0);
+    assert!(total_listed > 0);
 }
 
 async fn work_rows_are_counted_alike(db: TestDatabase) {
@@ -256,27 +260,27 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
         "--never-attempted",
     ];
 
-    let mut seen = 0;
+    let mut total_listed = 0;
     for _ in 0..FILTERS {
         let filter = draw_filter(&mut runner, &flags, &required);
-        let listed = run(&db, &["poison", "list", "--limit", "1000"], &filter);
-        let all = listed["data"].as_array().unwrap().len() as u64;
-        let counted = run(&db, &["poison", "histogram", "--by", "signature"], &filter);
+        let listed = run_json(&db, &["poison", "list", "--limit", "1000"], &filter);
+        let listed_count = listed["data"].as_array().unwrap().len() as u64;
+        let counted = run_json(&db, &["poison", "histogram", "--by", "signature"], &filter);
         assert_eq!(
-            (sum(&counted, "count"), &counted["summary"]["total"]),
-            (all, &all.into()),
+            (sum_column(&counted, "count"), &counted["summary"]["total"]),
+            (listed_count, &listed_count.into()),
             "{filter:?}"
         );
 
         let change = ["park", "--all", "--dry-run", "--reason", "r"];
         assert_eq!(
-            run(&db, &change, &filter)["summary"]["matched"],
-            all,
+            run_json(&db, &change, &filter)["summary"]["matched"],
+            listed_count,
             "{filter:?}"
         );
 
-        seen += all;
+        total_listed += listed_count;
     }
 
-    assert!(seen > 0);
+    assert!(total_listed > 0);
 }

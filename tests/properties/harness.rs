@@ -4,7 +4,7 @@
 use crate::on_every_era;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era!(a_worker_loses_no_message);
 
@@ -21,9 +21,9 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
                 .round(table, |_| {
                     turn += 1;
                     if turn % 3 == 0 {
-                        Step::Done
+                        RowOutcome::Done
                     } else {
-                        Step::Failed("boom".to_owned())
+                        RowOutcome::Failed("boom".to_owned())
                     }
                 })
                 .await;
@@ -31,11 +31,11 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
             worker.recover_due(2).await;
         }
 
-        let done = turn / 3;
-        let waiting: i64 = db
+        let done_count = turn / 3;
+        let waiting_count: i64 = db
             .scalar(&format!("SELECT count(*) FROM {}", table.name()))
             .await;
-        let dead: i64 = db
+        let dead_letter_count: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM wh_dead_letters \
                  WHERE source_table = '{}' AND recovered_at IS NULL AND recovery_status <> 1",
@@ -43,9 +43,9 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
             ))
             .await;
         assert_eq!(
-            waiting + dead + done,
+            waiting_count + dead_letter_count + done_count,
             6,
-            "{table:?}: {waiting} {dead} {done}"
+            "{table:?}: {waiting_count} {dead_letter_count} {done_count}"
         );
     }
 }

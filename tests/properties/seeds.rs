@@ -10,16 +10,16 @@ use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
 /// The seeds to run, which are the first `count` by default.
 pub fn seeds(count: u64) -> Range<u64> {
-    let Ok(chosen) = std::env::var("WHIZBANG_MODEL_SEEDS") else {
+    let Ok(range) = std::env::var("WHIZBANG_MODEL_SEEDS") else {
         return 0..count;
     };
-    let (first, end) = chosen
+    let (first, end) = range
         .split_once("..")
         .expect("WHIZBANG_MODEL_SEEDS is a range such as 100..400");
     first.parse().unwrap()..end.parse().unwrap()
 }
 
-/// The value of a strategy for one seed.
+/// Generates a value from `strategy`. The same seed always gives the same value.
 pub fn generate<S: Strategy>(strategy: S, seed: u64) -> S::Value {
     let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
     strategy

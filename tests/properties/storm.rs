@@ -1,7 +1,7 @@
-//! Several people and programs work on the same few messages at once: two operators with random
-//! verbs, some of whose runs are killed, and a worker that claims, fails, finishes, dead-letters
-//! and recovers. Afterwards each message is in one place or was done once, and the record says what
-//! happened.
+//! A stress test in which two operators and a worker act on the same few messages at once. The
+//! operators run random verbs, and some of their runs are killed. The worker claims, fails,
+//! completes, dead-letters and recovers messages. Afterwards each message must be in one place or
+//! have been done once, and the audit log must match the reports.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,12 +20,12 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
+use crate::{EXIT_CONFLICT, EXIT_KILLED, EXIT_OK, EXIT_PARTIAL};
 
-const LENGTH: Duration = Duration::from_secs(4);
+const STORM_DURATION: Duration = Duration::from_secs(4);
 /// Minimum runs per operator, even on a busy machine.
-const RUNS: usize = 10;
-/// There are few messages, so that everybody works on the same ones. Half of them start as dead
-/// letters.
+const MIN_RUNS: usize = 10;
+/// The number of messages, half of which start as dead letters. It is small to provoke contention.
 const MESSAGES: usize = 24;
 const STREAMS: usize = 3;
 /// Verbs that move messages are repeated, so that they are picked more often.
@@ -81,14 +81,14 @@ storms!(
 
 async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     let db = Arc::new(TestDatabase::new(era).await);
-    let messages = messages(&db, table).await;
-    let end = Instant::now() + LENGTH;
+    let messages = insert_messages(&db, table).await;
+    let deadline = Instant::now() + STORM_DURATION;
     let operators = [(); 2].map(|()| {
         let db = Arc::clone(&db);
         let messages = messages.clone();
-        tokio::task::spawn_blocking(move || operate(&db, &messages, end))
+        tokio::task::spawn_blocking(move || run_operator(&db, &messages, deadline))
     });
-    let done = work(&db, table, || {
+    let done = run_worker(&db, table, || {
         operators.iter().all(|operator| operator.is_finished())
     })
     .await;
@@ -101,12 +101,12 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     wait_for_sessions_to_end(&db).await;
 
     for message in messages {
-        let places = places(&db, message).await;
+        let copy_count = places(&db, message).await;
         assert_eq!(
-            places,
+            copy_count,
             i64::from(!done.contains(&message)),
             "places of {message}:\n{}",
-            history(&db, message).await
+            fetch_history(&db, message).await
         );
     }
 
@@ -115,7 +115,7 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
 
 /// Lists the changes to a message and its dead letters. A run cannot be repeated, so the failure
 /// message must explain what happened.
-async fn history(db: &TestDatabase, message: Uuid) -> String {
+async fn fetch_history(db: &TestDatabase, message: Uuid) -> String {
     db.scalar(&format!(
         "SELECT coalesce(string_agg(at::time || ' ' || what, E'\\n' ORDER BY at), '') FROM (
              SELECT o.started_at, concat_ws(' ', o.action, i.dead_letter_id, i.message)
@@ -133,14 +133,14 @@ async fn history(db: &TestDatabase, message: Uuid) -> String {
     .await
 }
 
-async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
+async fn insert_messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
     let streams = [(); STREAMS].map(|()| Uuid::now_v7());
     let mut messages = Vec::new();
     for (number, stream) in (0..MESSAGES).zip(streams.iter().cycle()) {
         let version = i32::try_from(number / STREAMS).unwrap() + 1;
         let event = db.insert(Row::stored_event(*stream, version)).await;
-        let dead = number % 2 == 1;
-        let row = if dead {
+        let is_dead_letter = number % 2 == 1;
+        let row = if is_dead_letter {
             table.dead_letter().source(event)
         } else {
             table.row().id(event)
@@ -153,18 +153,22 @@ async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
     messages
 }
 
-/// Runs the worker until `ended`, and returns the messages that it finished. Finishing one twice
-/// fails the test.
-async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> BTreeSet<Uuid> {
+/// Runs the worker until `should_stop` returns true, and returns the messages that it completed.
+/// Completing one twice fails the test.
+async fn run_worker(
+    db: &TestDatabase,
+    table: WorkTable,
+    should_stop: impl Fn() -> bool,
+) -> BTreeSet<Uuid> {
     let mut dice = Dice::new();
     let mut worker = Worker::start(db).await;
 
     // The lease is short, so that unfinished rows can soon be claimed again.
     worker.lease = Duration::from_millis(200);
     let mut done = BTreeSet::new();
-    while !ended() {
+    while !should_stop() {
         for id in worker.claim(table).await {
-            // Long enough for an operator to interfere.
+            // Give the operators time to interfere.
             tokio::time::sleep(Duration::from_millis(dice.below(20))).await;
             if worker.past_cap(table, id).await {
                 worker
@@ -202,17 +206,20 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
 }
 
 /// The operation id and number of done items from a run that was not killed.
-type Report = (Uuid, i64);
+struct Report {
+    operation: Uuid,
+    done_count: i64,
+}
 
-/// Runs random commands until `end`, and at least until `RUNS` of them have printed a report.
-fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
+/// Runs random commands until `deadline`, and until at least `MIN_RUNS` have printed a report.
+fn run_operator(db: &TestDatabase, messages: &[Uuid], deadline: Instant) -> Vec<Report> {
     let mut dice = Dice::new();
     let mut reports = Vec::new();
-    while Instant::now() < end || reports.len() < RUNS {
-        let (words, flags) = dice.pick(&VERBS).words();
+    while Instant::now() < deadline || reports.len() < MIN_RUNS {
+        let (args, override_flags) = dice.pick(&VERBS).words();
         let ids = [(); 3].map(|()| dice.pick(messages).to_string());
         let mut program = Whizbang::new(db)
-            .args(words)
+            .args(args)
             .args(&ids[dice.below(3) as usize..])
             .args([
                 "--reason",
@@ -224,21 +231,24 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
                 "500ms",
             ]);
         if dice.below(4) > 0 {
-            program = program.args(flags);
+            program = program.args(override_flags);
         }
 
         let running = program.spawn();
-        let killed = dice.below(3) == 0;
-        if killed {
+        let should_kill = dice.below(3) == 0;
+        if should_kill {
             std::thread::sleep(Duration::from_millis(dice.below(120)));
             running.signal(Signal::SIGKILL);
         }
 
         let output = running.wait();
-        if killed && output.status == -9 {
+        if should_kill && output.status == EXIT_KILLED {
             continue;
         }
-        assert!(matches!(output.status, 0 | 3 | 6), "{words:?}: {output:#?}");
+        assert!(
+            matches!(output.status, EXIT_OK | EXIT_PARTIAL | EXIT_CONFLICT),
+            "{args:?}: {output:#?}"
+        );
 
         if !output.stdout.is_empty() {
             let summary = output.json()["summary"].clone();
@@ -246,7 +256,10 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
             // An item that was handed to the service is pending in the report, and done in the
             // audit log.
             let count = |name: &str| summary[name].as_i64().unwrap();
-            reports.push((operation, count("done") + count("pending")));
+            reports.push(Report {
+                operation,
+                done_count: count("done") + count("pending"),
+            });
         }
     }
 
@@ -268,17 +281,21 @@ async fn assert_audit_log_matches(db: &TestDatabase, reports: &[Report]) {
         .run()
         .expect_status(0);
 
-    for (operation, done) in reports {
+    for Report {
+        operation,
+        done_count,
+    } in reports
+    {
         let recorded: Option<i64> = db
             .scalar(&format!(
                 "SELECT (SELECT done FROM whizbang_operator.operations
                  WHERE operation_id = '{operation}' AND settled_at IS NOT NULL)"
             ))
             .await;
-        assert_eq!(recorded, Some(*done), "{operation}");
+        assert_eq!(recorded, Some(*done_count), "{operation}");
     }
 
-    for (claim, wrong) in [
+    for (violation, count_query) in [
         (
             "an operation that is still open",
             "SELECT count(*) FROM whizbang_operator.operations \
@@ -315,10 +332,11 @@ async fn assert_audit_log_matches(db: &TestDatabase, reports: &[Report]) {
                                   AND d.last_recovery_at IS NOT NULL)",
         ),
     ] {
-        assert_eq!(db.scalar::<i64>(wrong).await, 0, "{claim}");
+        assert_eq!(db.scalar::<i64>(count_query).await, 0, "{violation}");
     }
 }
 
+/// A source of unseeded random numbers.
 struct Dice(TestRunner);
 
 impl Dice {
@@ -330,7 +348,7 @@ impl Dice {
         (0..bound).new_tree(&mut self.0).unwrap().current()
     }
 
-    fn pick<T: Copy>(&mut self, among: &[T]) -> T {
-        among[self.below(among.len() as u64) as usize]
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len() as u64) as usize]
     }
 }

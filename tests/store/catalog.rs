@@ -19,9 +19,9 @@ on_every_era!(
     a_fixture_has_the_functions_of_its_era,
 );
 
-pub fn files(folder: &Path, kind: &str) -> Vec<PathBuf> {
+pub fn files(dir: &Path, kind: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(folder).unwrap() {
+    for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             found.extend(files(&path, kind));
@@ -43,10 +43,10 @@ struct Column {
 
 /// What the real schema had. Era E has no catalog of its own, and gets that of E+.
 fn catalog(era: Era) -> Value {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/catalogs");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/catalogs");
     let letter = if era == Era::EPlus { "e" } else { era.letter() };
     let prefix = format!("era-{letter}-");
-    let file = fs::read_dir(folder)
+    let file = fs::read_dir(dir)
         .unwrap()
         .map(|entry| entry.unwrap().path())
         .find(|path| {

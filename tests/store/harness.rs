@@ -14,7 +14,7 @@ use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
     every_kind_of_row_can_be_inserted,
@@ -110,7 +110,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         let good = db.insert(table.row()).await;
         let bad = db.insert(table.row()).await;
         if table == WorkTable::Perspective {
-            // From era E on an item comes back only while its event is stored.
+            // From era E on, a projection row is recovered only if its event is stored.
             let event = "SELECT event_id FROM wh_perspective_events ORDER BY event_id DESC LIMIT 1";
             db.insert(Row::stored_event(Uuid::now_v7(), 1).id(db.scalar(event).await))
                 .await;
@@ -119,9 +119,9 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         let ran = worker
             .round(table, |id| {
                 if id == good {
-                    Step::Done
+                    RowOutcome::Done
                 } else {
-                    Step::Failed("boom".to_owned())
+                    RowOutcome::Failed("boom".to_owned())
                 }
             })
             .await;
@@ -134,7 +134,8 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
         assert!(!worker.complete(table, bad).await);
 
-        // From era E on an outbox message comes back with its schedule; by then it has passed.
+        // From era E on, a recovered outbox message keeps its schedule. Simulate that this time has
+        // passed.
         db.execute("UPDATE wh_outbox SET scheduled_for = now()")
             .await;
         worker
@@ -149,7 +150,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
 
         let exhausted = db.insert(table.row().attempts(11).failures(11)).await;
         assert_eq!(
-            worker.round(table, |_| Step::Done).await,
+            worker.round(table, |_| RowOutcome::Done).await,
             Vec::<Uuid>::new()
         );
 
@@ -167,7 +168,10 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
 async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;
-    assert_eq!(worker.round(WorkTable::Outbox, |_| Step::Kept).await, [id]);
+    assert_eq!(
+        worker.round(WorkTable::Outbox, |_| RowOutcome::Kept).await,
+        [id]
+    );
 
     let gone = worker.vanish().await;
     let held: bool = db

@@ -1,4 +1,4 @@
-//! Checks that the queries used on call get the best plan from each era's own indexes.
+//! Checks that the queries needed during an incident use the best index that each era has.
 
 use chrono::{DateTime, Utc};
 use sqlx::postgres::{PgArguments, PgRow};
@@ -34,7 +34,7 @@ macro_rules! arguments {
     }};
 }
 
-/// Many outbox and inbox rows, of which one in a hundred failed often.
+/// Inserts many outbox and inbox rows, of which one in a hundred has failed often.
 async fn fill(db: &TestDatabase) {
     let state = if db.era() >= Era::D {
         "INSERT INTO wh_inbox_state (message_id, received_at, status, attempts)
@@ -82,7 +82,8 @@ async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String
         .join("\n")
 }
 
-/// The parameters of the first page of blocked streams, where only what indexes find is looked for.
+/// The arguments for the first page of blocked streams, limited to the causes that an index can
+/// find.
 fn first_page() -> PgArguments {
     arguments![
         51_i64,
@@ -141,7 +142,7 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
         "idx_inbox_stuck_sentinel"
     };
 
-    // By attempts; oldest; newest.
+    // Try each sort order: by attempts, oldest first, and newest first.
     for newest in [None, Some(false), Some(true)] {
         let list = query(if newest.is_none() {
             "poison::LIST"
@@ -185,7 +186,8 @@ async fn the_first_page_of_poison_candidates_uses_the_index_on_attempts(db: Test
     }
 
     if db.era() >= Era::D {
-        // Rows that lack their state were never tried: nobody looks for them.
+        // Rows without a state row have no attempts, so a minimum of attempts skips the search for
+        // them.
         for min_attempts in [None, Some(10)] {
             let plan = plan(
                 &db,

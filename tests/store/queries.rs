@@ -56,7 +56,7 @@ fn single_statements(text: &str) -> Vec<String> {
     statements.map(str::to_owned).collect()
 }
 
-/// What a database has: `table`, `table.column`, `function name`, `public.table`,
+/// Lists the objects in a database, as `table`, `table.column`, `function name`, `public.table` or
 /// `whizbang_operator`.
 async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
     let names: Vec<String> = db
@@ -77,7 +77,7 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
     names.into_iter().collect()
 }
 
-/// What whizbang finds in a database.
+/// Returns the capabilities that whizbang detects in a database.
 pub async fn probed(db: &TestDatabase) -> Capabilities {
     store(&db.url())
         .read(async |tx| Ok(tx.capabilities().clone()))

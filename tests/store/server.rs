@@ -70,7 +70,7 @@ fn starts_again_after_a_crash() {
             .unwrap(),
     );
 
-    // One of its processes notices the crash late, and uses its memory until then.
+    // Pause the checkpointer, so that it notices the crash late and keeps the shared memory in use.
     kill(checkpointer, Signal::SIGSTOP).unwrap();
     kill(
         Pid::from_raw(i32::try_from(crashed.pid()).unwrap()),

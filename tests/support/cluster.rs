@@ -1,8 +1,8 @@
-//! One server for all test binaries and processes of a run, found through a file lock.
+//! The PostgreSQL server that all test processes share. A file lock decides which one starts it.
 //!
-//! `TEST_DATABASE_URL` (a superuser's) selects an external server instead. Our own is keyed by the
-//! sources of its templates, so that a changed migration gets a new server. It stops after ten
-//! minutes without use.
+//! Setting `TEST_DATABASE_URL` to a superuser's URL selects an external server instead. The local
+//! server is keyed by the sources of its templates, so that a changed migration gets a new server.
+//! It stops after ten minutes without use.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -36,27 +36,28 @@ enum ServerKind {
 }
 
 impl Cluster {
-    /// The server that all tests share, started by the first caller of all processes.
+    /// Returns the shared server, and starts it unless another test process already has.
     pub fn shared() -> Arc<Self> {
         static CLUSTER: OnceLock<Arc<Cluster>> = OnceLock::new();
         Arc::clone(CLUSTER.get_or_init(|| Arc::new(Self::open())))
     }
 
-    /// A server for one test that stops and starts it. Ends with the last reference.
+    /// Starts a dedicated server for a test that needs to stop it. The server shuts down when the
+    /// last reference is dropped.
     pub fn private() -> Arc<Self> {
         need_programs();
-        let folder = tempfile::tempdir_in(base_folder()).unwrap();
-        let mut spec = spec(folder.path());
+        let dir = tempfile::tempdir_in(base_dir()).unwrap();
+        let mut spec = server_spec(dir.path());
         let server = LocalServer::start(&spec).unwrap();
 
-        // The same port after a restart.
+        // Pin the port, so that a restart keeps the address.
         spec.listen = ListenMode::SocketAndTcp(server.port());
-        let lock = folder.path().join("lock");
-        let heartbeat = folder.path().join("heartbeat");
+        let lock = dir.path().join("lock");
+        let heartbeat = dir.path().join("heartbeat");
         let server_kind = ServerKind::Private(PrivateServer {
             server: Mutex::new(server),
             spec,
-            _folder: folder,
+            _dir: dir,
         });
 
         Arc::new(Self {
@@ -71,10 +72,10 @@ impl Cluster {
     fn open() -> Self {
         let key = source_key();
         let uid = nix::unistd::geteuid();
-        let folder = base_folder().join(format!("whizbang-tests-{uid}-{key}"));
-        let lock = folder.with_extension("lock");
+        let dir = base_dir().join(format!("whizbang-tests-{uid}-{key}"));
+        let lock = dir.with_extension("lock");
         if let Ok(url) = std::env::var("TEST_DATABASE_URL") {
-            let heartbeat = folder.with_extension("heartbeat");
+            let heartbeat = dir.with_extension("heartbeat");
             let server_kind = ServerKind::External(Url::parse(&url).unwrap());
             return Self {
                 key,
@@ -86,17 +87,17 @@ impl Cluster {
         }
 
         need_programs();
-        let _lock = locked(&lock);
-        let heartbeat = folder.join("heartbeat");
-        if folder.is_dir() {
+        let _lock = lock_file(&lock);
+        let heartbeat = dir.join("heartbeat");
+        if dir.is_dir() {
             // Touch the heartbeat before looking for a running server, so that the watchdog does
             // not stop it.
             File::create(&heartbeat).unwrap();
         }
 
-        let server = LocalServer::attach(&folder)
+        let server = LocalServer::attach(&dir)
             .unwrap()
-            .unwrap_or_else(|| start(&folder, &heartbeat));
+            .unwrap_or_else(|| start_with_watchdog(&dir, &heartbeat));
         Self {
             key,
             lock,
@@ -106,28 +107,29 @@ impl Cluster {
         }
     }
 
-    /// Digest of everything that a template is made of.
+    /// Returns a digest of all inputs of the template databases.
     pub fn key(&self) -> &str {
         &self.key
     }
 
-    /// The name of an era's template, once this process has checked that it is up to date.
+    /// Returns the cell that caches the name of an era's template. It is set once this process has
+    /// checked that the template is up to date.
     pub fn template(&self, era: Era) -> &OnceLock<String> {
         &self.templates[era as usize]
     }
 
-    /// Waits until no other test process holds the lock.
+    /// Takes the lock that all test processes share. Dropping the file releases it.
     pub fn lock(&self) -> File {
-        locked(&self.lock)
+        lock_file(&self.lock)
     }
 
-    /// Says that the server is in use.
+    /// Updates the heartbeat file, so that the watchdog keeps the server running.
     pub fn touch(&self) {
         // Best effort: at worst, the watchdog stops the server during a test of over ten minutes.
         let _ = File::create(&self.heartbeat);
     }
 
-    /// The URL of a database. Our own server is reached over its Unix socket.
+    /// Returns the URL of a database. A local server is reached over its Unix socket.
     pub fn url(&self, database: &str) -> String {
         self.with_server(|server| server.url(database))
             .unwrap_or_else(|url| with_database(url, database))
@@ -143,7 +145,7 @@ impl Cluster {
             .unwrap_or_else(|_| PathBuf::from("psql"))
     }
 
-    /// Socket folder and port of our own server, or `None` for an external one.
+    /// Returns the socket directory and port of a local server, or `None` for an external one.
     pub fn address(&self) -> Option<(PathBuf, u16)> {
         self.with_server(|server| (server.socket_dir().to_path_buf(), server.port()))
             .ok()
@@ -179,7 +181,7 @@ impl Cluster {
         private
     }
 
-    /// Reads from our own server. For an external one, returns its URL as the error.
+    /// Calls `read` with the local server. If the server is external, returns its URL as the error.
     fn with_server<T>(&self, read: impl FnOnce(&LocalServer) -> T) -> Result<T, &Url> {
         match &self.server_kind {
             ServerKind::External(url) => Err(url),
@@ -189,8 +191,8 @@ impl Cluster {
     }
 }
 
-/// Ensures that PostgreSQL is installed. Almost every test needs it, so the first to miss it prints
-/// the fix and ends the run.
+/// Exits the test binary with installation advice if PostgreSQL is missing. Almost every test needs
+/// it, so failing each one would only repeat the message.
 #[expect(
     clippy::exit,
     reason = "a panic would end one test, and the next would say the same"
@@ -207,10 +209,10 @@ pub fn need_programs() {
     });
 }
 
-/// Returns what `find` finds, installing `packages` first if needed and allowed. Only one process
-/// installs at a time.
+/// Locates a program with `find`, first installing `packages` if that is needed and allowed. Only
+/// one process installs at a time.
 pub fn installed<T>(packages: &[Package], find: impl Fn() -> Result<Option<T>>) -> Result<T> {
-    let _lock = locked(&base_folder().join("whizbang-tests-packages.lock"));
+    let _lock = lock_file(&base_dir().join("whizbang-tests-packages.lock"));
     packages::ensure(packages, find, may_install)
 }
 
@@ -229,12 +231,12 @@ fn may_install(installation: &Installation) -> Result<bool> {
 struct PrivateServer {
     server: Mutex<LocalServer>,
     spec: ServerSpec,
-    _folder: TempDir,
+    _dir: TempDir,
 }
 
 impl Drop for PrivateServer {
     fn drop(&mut self) {
-        // Stop the server before its folder is removed, even if a failed test poisoned the lock.
+        // Stop the server before its directory is removed, even if a failed test poisoned the lock.
         let server = self
             .server
             .get_mut()
@@ -243,16 +245,16 @@ impl Drop for PrivateServer {
     }
 }
 
-/// Prefers memory if Linux has plenty, because copying a database is much faster there. `TMPDIR`
-/// overrides this.
+/// Returns the directory for server files. This is /dev/shm if it has enough space and `TMPDIR` is
+/// not set, because copying a database is much faster in memory.
 #[cfg(target_os = "linux")]
-fn base_folder() -> PathBuf {
-    const PLENTY: u64 = 4 << 30;
+fn base_dir() -> PathBuf {
+    const MIN_FREE_BYTES: u64 = 4 << 30;
 
     let memory = Path::new("/dev/shm");
     let free = nix::sys::statvfs::statvfs(memory)
-        .map_or(0, |found| found.blocks_available() * found.fragment_size());
-    if std::env::var_os("TMPDIR").is_none() && free > PLENTY {
+        .map_or(0, |stats| stats.blocks_available() * stats.fragment_size());
+    if std::env::var_os("TMPDIR").is_none() && free > MIN_FREE_BYTES {
         memory.to_path_buf()
     } else {
         std::env::temp_dir()
@@ -260,11 +262,11 @@ fn base_folder() -> PathBuf {
 }
 
 #[cfg(not(target_os = "linux"))]
-fn base_folder() -> PathBuf {
+fn base_dir() -> PathBuf {
     std::env::temp_dir()
 }
 
-fn spec(folder: &Path) -> ServerSpec {
+fn server_spec(dir: &Path) -> ServerSpec {
     let settings = [
         ("max_connections", "200"),
         ("shared_buffers", "128MB"),
@@ -272,7 +274,7 @@ fn spec(folder: &Path) -> ServerSpec {
     ];
 
     ServerSpec {
-        folder: folder.to_path_buf(),
+        folder: dir.to_path_buf(),
         listen: ListenMode::SocketAndTcp(0),
         settings: settings
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
@@ -285,8 +287,8 @@ fn spec(folder: &Path) -> ServerSpec {
     clippy::zombie_processes,
     reason = "the watchdog outlives this process, which is what it is for"
 )]
-fn start(folder: &Path, heartbeat: &Path) -> LocalServer {
-    let server = LocalServer::start(&spec(folder)).unwrap_or_else(|error| {
+fn start_with_watchdog(dir: &Path, heartbeat: &Path) -> LocalServer {
+    let server = LocalServer::start(&server_spec(dir)).unwrap_or_else(|error| {
         panic!(
             "{error}: {:?} {:?}",
             std::error::Error::source(&error),
@@ -297,7 +299,7 @@ fn start(folder: &Path, heartbeat: &Path) -> LocalServer {
     File::create(heartbeat).unwrap();
     Command::new("sh")
         .args(["-c", include_str!("watchdog.sh"), "whizbang-watchdog"])
-        .arg(folder)
+        .arg(dir)
         .arg(server.pid().to_string())
         .current_dir("/")
         .stdin(Stdio::null())
@@ -310,7 +312,7 @@ fn start(folder: &Path, heartbeat: &Path) -> LocalServer {
     server
 }
 
-fn locked(path: &Path) -> File {
+fn lock_file(path: &Path) -> File {
     let file = File::options()
         .create(true)
         .truncate(false)

@@ -17,22 +17,23 @@ use super::limit;
 use super::operator::Grants;
 use super::terminal::Terminal;
 
-/// Longer than any command takes on a busy machine; a hung one fails its test and no other.
-const LIMIT: Duration = Duration::from_secs(90);
+/// How long a command may run, even on a busy machine. A command that hangs fails only its own
+/// test.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// A command line to run, any number of times, with a home folder of its own.
+/// A builder for a whizbang command. It has its own home directory and can be run repeatedly.
 pub struct Whizbang {
     args: Vec<OsString>,
     env: Vec<(OsString, OsString)>,
     stdin: Option<Vec<u8>>,
-    through: Vec<OsString>,
+    wrapper: Vec<OsString>,
     home: TempDir,
     config: String,
-    database: Option<Database>,
+    database: Option<DatabaseAccess>,
 }
 
-/// What a command needs to know of its [`TestDatabase`].
-struct Database {
+/// The parts of a [`TestDatabase`] that a command needs in order to run.
+struct DatabaseAccess {
     owner_url: String,
     grants: Arc<Grants>,
     as_owner: bool,
@@ -43,7 +44,7 @@ impl Whizbang {
     /// the configuration.
     pub fn new(db: &TestDatabase) -> Self {
         let mut program = Self::without_database().env("WHIZBANG_DATABASE_URL", db.operator_url());
-        program.database = Some(Database {
+        program.database = Some(DatabaseAccess {
             owner_url: db.url(),
             grants: Arc::clone(db.grants()),
             as_owner: false,
@@ -67,13 +68,13 @@ impl Whizbang {
             args: Vec::new(),
             env: Vec::new(),
             stdin: None,
-            through: Vec::new(),
+            wrapper: Vec::new(),
             home,
             config: String::new(),
             database: None,
         };
 
-        for (name, folder) in [
+        for (name, dir) in [
             ("HOME", ""),
             ("XDG_CONFIG_HOME", "config"),
             ("XDG_STATE_HOME", "state"),
@@ -81,8 +82,8 @@ impl Whizbang {
             ("XDG_CACHE_HOME", "cache"),
             ("XDG_RUNTIME_DIR", "runtime"),
         ] {
-            let folder = program.home.path().join(folder);
-            program = program.env(name, folder);
+            let dir = program.home.path().join(dir);
+            program = program.env(name, dir);
         }
 
         program
@@ -98,14 +99,14 @@ impl Whizbang {
         self
     }
 
-    /// Sets a variable; the last value counts.
+    /// Sets an environment variable. If it is set twice, the last value wins.
     pub fn env(mut self, name: impl Into<OsString>, value: impl Into<OsString>) -> Self {
         self.env.push((name.into(), value.into()));
         self
     }
 
     pub fn without_env(mut self, name: &str) -> Self {
-        self.env.retain(|(known, _)| known != name);
+        self.env.retain(|(key, _)| key != name);
         self
     }
 
@@ -116,11 +117,11 @@ impl Whizbang {
 
     /// Starts whizbang through a wrapper such as `nohup`.
     pub fn through<const N: usize>(mut self, words: [&str; N]) -> Self {
-        self.through = words.map(OsString::from).into();
+        self.wrapper = words.map(OsString::from).into();
         self
     }
 
-    /// Text for standard input, which is empty otherwise.
+    /// Sets the standard input, which is empty by default.
     pub fn stdin(mut self, text: impl Into<Vec<u8>>) -> Self {
         self.stdin = Some(text.into());
         self
@@ -129,9 +130,9 @@ impl Whizbang {
     /// Writes config.toml.
     pub fn config(mut self, toml: &str) -> Self {
         toml.clone_into(&mut self.config);
-        let folder = self.home.path().join("config/whizbang");
-        std::fs::create_dir_all(&folder).unwrap();
-        std::fs::write(folder.join("config.toml"), toml).unwrap();
+        let dir = self.home.path().join("config/whizbang");
+        std::fs::create_dir_all(&dir).unwrap();
+        std::fs::write(dir.join("config.toml"), toml).unwrap();
         self
     }
 
@@ -143,8 +144,8 @@ impl Whizbang {
         self.spawn().wait()
     }
 
-    /// Runs it to its end with standard output at `path`, such as /dev/full, instead of in the
-    /// result.
+    /// Runs the command to completion and writes its standard output to `path`, such as /dev/full,
+    /// instead of capturing it.
     pub fn run_into(&self, path: &Path) -> Output {
         self.spawn_into(
             std::fs::OpenOptions::new()
@@ -156,18 +157,19 @@ impl Whizbang {
         .wait()
     }
 
-    /// Starts it; output is collected meanwhile, so that it is never held up by a full pipe.
+    /// Starts the command. Its output is read in the background, so that a full pipe never blocks
+    /// it.
     pub fn spawn(&self) -> Running {
         self.spawn_into(Stdio::piped())
     }
 
     fn spawn_into(&self, stdout: Stdio) -> Running {
         let words = [
-            self.through.as_slice(),
+            self.wrapper.as_slice(),
             &[env!("CARGO_BIN_EXE_whizbang").into()],
         ]
         .concat();
-        let mut command = self.command(Path::new(&words[0]), &words[1..]);
+        let mut command = self.build_command(Path::new(&words[0]), &words[1..]);
         command
             .stdin(Stdio::piped())
             .stdout(stdout)
@@ -179,8 +181,8 @@ impl Whizbang {
 
         // A program that does not read its input closes the pipe early.
         thread::spawn(move || drop(stdin.write_all(&text)));
-        let stdout = child.stdout.take().map(collect);
-        let stderr = child.stderr.take().map(collect);
+        let stdout = child.stdout.take().map(spawn_reader);
+        let stderr = child.stderr.take().map(spawn_reader);
         Running {
             child,
             args: self.quoted_args(),
@@ -189,26 +191,26 @@ impl Whizbang {
         }
     }
 
-    /// Starts it with standard input, output and error on a terminal of 100 columns.
+    /// Starts the command on a terminal of 40 rows and 100 columns.
     pub fn spawn_on_terminal(&self) -> Terminal {
         self.spawn_on_terminal_of(40, 100)
     }
 
     pub fn spawn_on_terminal_of(&self, rows: u16, columns: u16) -> Terminal {
         let program = PathBuf::from(env!("CARGO_BIN_EXE_whizbang"));
-        // The terminal becomes the controlling one, as a password prompt opens /dev/tty.
+        // Make it the controlling terminal, because the password prompt opens /dev/tty.
         let setsid = Path::new("/usr/bin/setsid");
         let mut command = if setsid.is_file() {
-            self.command(setsid, &["--ctty".into(), program.into_os_string()])
+            self.build_command(setsid, &["--ctty".into(), program.into_os_string()])
         } else {
-            self.command(&program, &[])
+            self.build_command(&program, &[])
         };
         command.env("TERM", "xterm-256color");
 
         Terminal::spawn(command, self.quoted_args(), (rows, columns))
     }
 
-    fn command(&self, program: &Path, before: &[OsString]) -> Command {
+    fn build_command(&self, program: &Path, leading_args: &[OsString]) -> Command {
         match &self.database {
             // The owner's command may change the schema.
             Some(database) if database.as_owner => database.grants.expire(),
@@ -218,7 +220,7 @@ impl Whizbang {
 
         let mut command = Command::new(program);
         command
-            .args(before)
+            .args(leading_args)
             .args(&self.args)
             .env_clear()
             .current_dir(self.home.path());
@@ -226,7 +228,7 @@ impl Whizbang {
         command
     }
 
-    /// The arguments as a person would type them.
+    /// Formats the arguments as they would be typed in a shell.
     fn quoted_args(&self) -> String {
         let quoted = |word: &OsString| match word.to_string_lossy() {
             word if word.is_empty() || word.contains(' ') => format!("'{word}'"),
@@ -236,6 +238,7 @@ impl Whizbang {
     }
 }
 
+/// The exit status and captured output of a finished command.
 #[derive(Clone, Debug)]
 pub struct Output {
     pub args: String,
@@ -245,7 +248,7 @@ pub struct Output {
     pub stderr: String,
 }
 
-/// Different commands can have the same output.
+/// Ignores `args`, so that the outputs of different commands can be compared.
 impl PartialEq for Output {
     fn eq(&self, other: &Self) -> bool {
         (self.status, &self.stdout, &self.stderr) == (other.status, &other.stdout, &other.stderr)
@@ -253,12 +256,12 @@ impl PartialEq for Output {
 }
 
 impl Output {
-    /// Standard output as one JSON value.
+    /// Parses standard output as one JSON value.
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error} in {self:#?}"))
     }
 
-    /// The words of the printed undo command, without the reason.
+    /// Returns the arguments of the undo command that was printed, without `--reason`.
     #[track_caller]
     pub fn undo_command(&self) -> Vec<&str> {
         let line = self
@@ -285,7 +288,7 @@ impl Output {
     }
 }
 
-/// A started program. Killed when dropped.
+/// A running whizbang process, which is killed on drop.
 pub struct Running {
     child: Child,
     args: String,
@@ -308,18 +311,21 @@ impl Running {
     }
 
     pub fn wait(mut self) -> Output {
-        let end = Instant::now() + LIMIT;
+        let deadline = Instant::now() + COMMAND_TIMEOUT;
         while self.is_running() {
-            if Instant::now() > end {
+            if Instant::now() > deadline {
                 let _ = self.child.kill();
-                let (stdout, stderr) = self.collected();
-                panic!("still running after {LIMIT:?}\n--- stdout\n{stdout}\n--- stderr\n{stderr}");
+                let (stdout, stderr) = self.join_output_readers();
+                panic!(
+                    "still running after {COMMAND_TIMEOUT:?}\n--- stdout\n{stdout}\n\
+                     --- stderr\n{stderr}"
+                );
             }
             thread::sleep(Duration::from_millis(2));
         }
 
         let status = exit_code(self.child.wait().unwrap());
-        let (stdout, stderr) = self.collected();
+        let (stdout, stderr) = self.join_output_readers();
         Output {
             args: std::mem::take(&mut self.args),
             status,
@@ -328,7 +334,7 @@ impl Running {
         }
     }
 
-    fn collected(&mut self) -> (String, String) {
+    fn join_output_readers(&mut self) -> (String, String) {
         let text = |stream: &mut Option<JoinHandle<Vec<u8>>>| {
             let bytes = stream
                 .take()
@@ -343,12 +349,13 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // It has ended already in the usual case.
+        // Usually the process has already exited, so errors are ignored.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
+/// Returns the exit code, or the negated signal number if the process was killed.
 pub(super) fn exit_code(status: ExitStatus) -> i32 {
     use std::os::unix::process::ExitStatusExt;
     status
@@ -356,7 +363,7 @@ pub(super) fn exit_code(status: ExitStatus) -> i32 {
         .unwrap_or_else(|| -status.signal().unwrap_or_default())
 }
 
-fn collect(mut stream: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
+fn spawn_reader(mut stream: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
     thread::spawn(move || {
         let mut bytes = Vec::new();
         let _ = stream.read_to_end(&mut bytes);

@@ -29,8 +29,8 @@ impl WorkTable {
     /// All three, in lock order.
     pub const ALL: [Self; 3] = [Self::Outbox, Self::Inbox, Self::Perspective];
 
-    /// The tables whose dead letters this program requeues itself. From era E on, the service does
-    /// that for the inbox.
+    /// Returns the tables whose dead letters whizbang requeues itself. From era E on, only the
+    /// service requeues inbox messages.
     pub fn replayed(era: Era) -> impl Iterator<Item = Self> {
         Self::ALL
             .into_iter()
@@ -46,7 +46,7 @@ impl WorkTable {
         }
     }
 
-    /// The column of the message id.
+    /// The name of the key column.
     pub fn key(self) -> &'static str {
         if self == Self::Perspective {
             "event_work_id"
@@ -55,7 +55,7 @@ impl WorkTable {
         }
     }
 
-    /// A row that waits and never failed.
+    /// A pending row that has never failed.
     pub fn row(self) -> Row {
         match self {
             Self::Outbox => Row::outbox(),
@@ -125,8 +125,7 @@ impl Row {
         self.set("chain_emitted_at", Value::Null)
     }
 
-    /// A projection row that waits; its event is not in the event store (see
-    /// [`Row::stored_event`]).
+    /// A pending projection row. Its event must be inserted separately with [`Row::stored_event`].
     pub fn perspective_event() -> Self {
         let columns = json!({
             "stream_id": Uuid::now_v7(),
@@ -156,7 +155,8 @@ impl Row {
         Self::of(&["wh_event_store", "wh_event_body"], "event_id", columns)
     }
 
-    /// An event in another stream, which shows how the service stores events of the default type.
+    /// A stored event of the default type in an unrelated stream. Whizbang infers from such events
+    /// how the service stores that type.
     pub fn earlier_event_of_the_type() -> Self {
         Self::stored_event(Uuid::now_v7(), 1)
     }
@@ -166,7 +166,7 @@ impl Row {
         Self::instance("0s")
     }
 
-    /// A service instance that was last heard of an hour ago.
+    /// A service instance whose last heartbeat was an hour ago.
     pub fn gone_instance() -> Self {
         Self::instance("-1h")
     }
@@ -257,8 +257,8 @@ impl DeadLetter {
         Self::outbox().stream(Uuid::nil())
     }
 
-    /// An outbox dead letter as era E saves it. In that era, [`DeadLetter::outbox`] stands for one
-    /// from before the upgrade.
+    /// An outbox dead letter with the full envelope that era E saves. In that era,
+    /// [`DeadLetter::outbox`] represents a dead letter from before the upgrade.
     pub fn outbox_of_e() -> Row {
         let envelope = json!({
             "event_data": body(),
@@ -291,7 +291,7 @@ impl DeadLetter {
             .perspective(PERSPECTIVE)
     }
 
-    /// Imported from the broker (era C on); the body may be any JSON.
+    /// A dead letter imported from the broker (from era C on). Its body may be any JSON.
     pub fn broker() -> Row {
         Self::of("broker", json!({"event_data": body(), "metadata": {}}))
             .message_type(MESSAGE_TYPE)
@@ -321,12 +321,12 @@ fn body() -> Value {
     json!({"id": "0193822c-8c00-7d9e-b2ce-f82e38f81d1b", "p": payload(), "h": [hop]})
 }
 
-/// Tenant and user.
+/// The default scope, which holds the tenant and the user.
 fn scope() -> Value {
     json!({"t": "acme", "u": "u-7001"})
 }
 
-/// The only part of a message that the event store keeps.
+/// The default payload. The event store keeps only this part of a message.
 fn payload() -> Value {
     json!({"orderId": "4711", "total": 12.50})
 }

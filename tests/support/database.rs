@@ -1,4 +1,4 @@
-//! A database of its own for each test, copied from the template of an era and dropped at the end.
+//! Gives each test its own database, which is copied from an era's template and dropped afterwards.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -23,7 +23,7 @@ use super::template;
 /// The schema of the service that is administered in tests.
 pub const SCHEMA: &str = "orders_svc";
 
-/// Undoes what a session has set.
+/// Resets the role and settings of a cached connection before it is reused.
 const RESET_SESSION: &str = "RESET ROLE; RESET ALL; SET search_path = orders_svc, public";
 
 /// A fresh database. Its methods reconnect, so a test may restart the server or cut connections.
@@ -34,28 +34,28 @@ pub struct TestDatabase {
     roles: Mutex<Vec<String>>,
     grants: Arc<Grants>,
     /// A cached connection and its runtime. Connecting costs more than most queries.
-    idle: Mutex<Option<(runtime::Id, PgConnection)>>,
+    idle_connection: Mutex<Option<(runtime::Id, PgConnection)>>,
 }
 
 impl TestDatabase {
-    /// A copy of the template of `era`.
+    /// Creates a copy of the template of `era`.
     pub async fn new(era: Era) -> Self {
-        Self::on(Cluster::shared(), era).await
+        Self::on_cluster(Cluster::shared(), era).await
     }
 
-    /// As [`TestDatabase::new`], on a server that no other test uses: `db.cluster().stop()`.
+    /// Like [`TestDatabase::new`], but on a dedicated server that the test may stop.
     pub async fn on_private_server(era: Era) -> Self {
-        Self::on(Cluster::private(), era).await
+        Self::on_cluster(Cluster::private(), era).await
     }
 
-    async fn on(cluster: Arc<Cluster>, era: Era) -> Self {
+    async fn on_cluster(cluster: Arc<Cluster>, era: Era) -> Self {
         let mut maintenance = connect_for_maintenance(&cluster).await;
         let template = template::ensure(&cluster, &mut maintenance, era).await;
         Self::create(cluster, maintenance, era, &template).await
     }
 
-    /// A database as a release left it: a service in the schema `orders`, and the record of changes
-    /// to it.
+    /// Restores the database that a release left behind: a service in the schema `orders`, and its
+    /// audit log.
     pub async fn released(release: Release) -> Self {
         let cluster = Cluster::shared();
         let mut maintenance = connect_for_maintenance(&cluster).await;
@@ -70,7 +70,7 @@ impl TestDatabase {
         db
     }
 
-    /// A database with nothing in it, for what creates schemas itself.
+    /// Creates an empty database, for commands that create their own schemas.
     pub async fn empty() -> Self {
         let cluster = Cluster::shared();
         let maintenance = connect_for_maintenance(&cluster).await;
@@ -87,8 +87,8 @@ impl TestDatabase {
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
 
-        // Without syncing, copying files is faster than logging pages. Before version 15 it is the
-        // only strategy.
+        // With fsync off, copying files is faster than WAL-logging pages. Before PostgreSQL 15 it
+        // is the only strategy.
         let has_strategies = maintenance
             .server_version_num()
             .is_some_and(|version| version >= 150_000);
@@ -111,7 +111,7 @@ impl TestDatabase {
             cluster,
             grants,
             roles: Mutex::default(),
-            idle: Mutex::default(),
+            idle_connection: Mutex::default(),
         }
     }
 
@@ -133,14 +133,15 @@ impl TestDatabase {
 
     /// The operator's URL, which [`Whizbang::new`](super::command::Whizbang::new) uses.
     pub fn operator_url(&self) -> String {
-        as_role(&self.url(), OPERATOR)
+        url_with_role(&self.url(), OPERATOR)
     }
 
     pub fn operator_tcp_url(&self) -> String {
-        as_role(&self.tcp_url(), OPERATOR)
+        url_with_role(&self.tcp_url(), OPERATOR)
     }
 
-    /// The owner's URL, over the Unix socket of our own server. The owner is a superuser.
+    /// The owner's URL, which uses the Unix socket if the server is local. The owner is a
+    /// superuser.
     pub fn url(&self) -> String {
         self.cluster.url(&self.name)
     }
@@ -156,7 +157,7 @@ impl TestDatabase {
         self.execute(&format!("CREATE ROLE {role} LOGIN PASSWORD '{role}'"))
             .await;
         self.roles.lock().unwrap().push(role.clone());
-        let url = as_role(&self.url(), &role);
+        let url = url_with_role(&self.url(), &role);
         (role, url)
     }
 
@@ -165,7 +166,7 @@ impl TestDatabase {
         operator::psql(&self.cluster, &self.name, script)
     }
 
-    /// A connection of its own, with the service's schema in its search_path.
+    /// Opens a new connection with the service's schema in its search_path.
     pub async fn connect(&self) -> PgConnection {
         let mut connection = connect(&self.url()).await;
         connection
@@ -177,10 +178,10 @@ impl TestDatabase {
         connection
     }
 
-    /// Takes the cached connection or opens one. Return it with [`TestDatabase::put_back`].
-    async fn take(&self) -> PgConnection {
-        let idle = self.idle.lock().unwrap().take();
-        if let Some((runtime, mut connection)) = idle
+    /// Takes the cached connection or opens one. See [`TestDatabase::return_connection`].
+    async fn take_connection(&self) -> PgConnection {
+        let idle_connection = self.idle_connection.lock().unwrap().take();
+        if let Some((runtime, mut connection)) = idle_connection
             && runtime == Handle::current().id()
             && connection
                 .execute(sqlx::raw_sql(RESET_SESSION))
@@ -194,17 +195,17 @@ impl TestDatabase {
 
     /// Closes the idle connection, which makes the server flush that session's statistics.
     pub fn hang_up(&self) {
-        self.idle.lock().unwrap().take();
+        self.idle_connection.lock().unwrap().take();
     }
 
-    fn put_back(&self, connection: PgConnection) {
-        *self.idle.lock().unwrap() = Some((Handle::current().id(), connection));
+    fn return_connection(&self, connection: PgConnection) {
+        *self.idle_connection.lock().unwrap() = Some((Handle::current().id(), connection));
     }
 
     /// Runs statements as the owner. If they create or rename objects, the operator gets the
     /// printed grants again.
     pub async fn execute(&self, sql: &str) {
-        let adds_objects = [
+        let ddl_keywords = [
             "CREATE TABLE",
             "CREATE VIEW",
             "CREATE SCHEMA",
@@ -212,52 +213,53 @@ impl TestDatabase {
             "SEQUENCE",
             "RENAME TO",
         ];
-        if adds_objects.iter().any(|words| sql.contains(words)) {
+        if ddl_keywords.iter().any(|keyword| sql.contains(keyword)) {
             self.grants.expire();
         }
 
-        let mut connection = self.take().await;
+        let mut connection = self.take_connection().await;
         connection
             .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(sql)))
             .await
             .unwrap_or_else(|error| panic!("{sql}: {error}"));
-        self.put_back(connection);
+        self.return_connection(connection);
     }
 
     pub async fn scalar<T>(&self, sql: &str) -> T
     where
         T: for<'row> sqlx::Decode<'row, Postgres> + sqlx::Type<Postgres> + Send + Unpin,
     {
-        let mut connection = self.take().await;
+        let mut connection = self.take_connection().await;
         let value = sqlx::query_scalar(sqlx::AssertSqlSafe(sql))
             .persistent(false)
             .fetch_one(&mut connection)
             .await
             .unwrap_or_else(|error| panic!("{sql}: {error}"));
-        self.put_back(connection);
+        self.return_connection(connection);
         value
     }
 
     /// Waits until a query returns true.
     pub async fn until(&self, sql: &str) {
-        let end = Instant::now() + Duration::from_secs(20);
+        let deadline = Instant::now() + Duration::from_secs(20);
         while !self.scalar::<bool>(sql).await {
-            assert!(Instant::now() < end, "{sql}");
+            assert!(Instant::now() < deadline, "{sql}");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 
     /// Inserts a row and returns its key.
     pub async fn insert(&self, row: Row) -> Uuid {
-        let mut connection = self.take().await;
+        let mut connection = self.take_connection().await;
         let key = row.insert(&mut connection).await;
-        self.put_back(connection);
+        self.return_connection(connection);
         key
     }
 
-    /// A digest of the rows of each wh_* table, in whatever schema. Equal digests: nothing changed.
+    /// Computes a digest of each wh_* table in any schema, so that a test can assert that nothing
+    /// changed.
     pub async fn checksum_wh_tables(&self) -> BTreeMap<String, String> {
-        let mut connection = self.take().await;
+        let mut connection = self.take_connection().await;
         let tables: Vec<String> = sqlx::query_scalar(
             r"SELECT format('%I.%I', n.nspname, c.relname)
                 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -281,7 +283,7 @@ impl TestDatabase {
             digests.insert(table, digest);
         }
 
-        self.put_back(connection);
+        self.return_connection(connection);
         digests
     }
 }
@@ -325,7 +327,7 @@ impl Drop for TestDatabase {
 }
 
 /// Changes the role in a URL. Every role's password is its name.
-fn as_role(url: &str, role: &str) -> String {
+fn url_with_role(url: &str, role: &str) -> String {
     if url.contains("user=postgres") {
         return url.replace("user=postgres", &format!("user={role}"));
     }

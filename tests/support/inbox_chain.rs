@@ -12,9 +12,11 @@ use super::era::Era;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Link {
     Stored,
-    /// An earlier event of its stream is not stored, and the worker doesn't hold that one.
+    /// The event waits for an earlier unstored event of its stream, which this worker has not
+    /// claimed.
     Waits,
-    /// Its stream doesn't accept it. It has a dead letter, and its row stays as a processed one.
+    /// The stream rejected the event. It was dead-lettered, and its inbox row is marked as
+    /// processed.
     Refused,
 }
 
@@ -29,26 +31,26 @@ struct UnstoredEvent {
 
 /// Passes the unstored events among `claimed` through the chain, and returns them in that order.
 pub async fn run(connection: &mut PgConnection, era: Era, claimed: &[Uuid]) -> Vec<(Uuid, Link)> {
-    let mut links = Vec::new();
-    let mut held_back = Vec::new();
-    for event in unstored_events(connection, era).await {
+    let mut outcomes = Vec::new();
+    let mut blocked_streams = Vec::new();
+    for event in fetch_unstored_events(connection, era).await {
         if !claimed.contains(&event.message_id) {
-            held_back.push(event.stream_id);
+            blocked_streams.push(event.stream_id);
             continue;
         }
 
-        let link = if era >= Era::E && held_back.contains(&event.stream_id) {
-            wait(connection, &event).await
-        } else if let Some(reason) = refusal(connection, era, &event).await {
+        let outcome = if era >= Era::E && blocked_streams.contains(&event.stream_id) {
+            mark_waiting(connection, &event).await
+        } else if let Some(reason) = fetch_refusal_reason(connection, era, &event).await {
             refuse(connection, &event, reason).await
         } else {
             store(connection, era, &event).await
         };
 
-        links.push((event.message_id, link));
+        outcomes.push((event.message_id, outcome));
     }
 
-    links
+    outcomes
 }
 
 fn state_table(era: Era) -> &'static str {
@@ -59,8 +61,8 @@ fn state_table(era: Era) -> &'static str {
     }
 }
 
-/// All unstored events, in the order in which they get their versions.
-async fn unstored_events(connection: &mut PgConnection, era: Era) -> Vec<UnstoredEvent> {
+/// Fetches all unstored events, in the order in which they get their versions.
+async fn fetch_unstored_events(connection: &mut PgConnection, era: Era) -> Vec<UnstoredEvent> {
     let arrival = if era >= Era::E { "i.received_at," } else { "" };
     let sql = format!(
         "SELECT i.message_id, i.stream_id, i.flags, i.source_service_id AS origin,
@@ -78,8 +80,8 @@ async fn unstored_events(connection: &mut PgConnection, era: Era) -> Vec<Unstore
         .unwrap()
 }
 
-/// The event keeps its lease and gets its attempt back.
-async fn wait(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
+/// Marks an event as waiting for its stream's head. It keeps its lease and gets its attempt back.
+async fn mark_waiting(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
     let sql = "UPDATE wh_inbox_state
                  SET failure_reason = 30, error = 'waiting for the stream head',
                  attempts = attempts - 1
@@ -92,9 +94,13 @@ async fn wait(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
     Link::Waits
 }
 
-/// The failure reason with which the stream refuses the event: 25 if it is sealed, and 22 if it
-/// would mix ephemeral and permanent events.
-async fn refusal(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> Option<i32> {
+/// Returns the failure reason if the stream refuses the event: 25 if the stream is sealed, and 22
+/// if it would mix ephemeral and permanent events.
+async fn fetch_refusal_reason(
+    connection: &mut PgConnection,
+    era: Era,
+    event: &UnstoredEvent,
+) -> Option<i32> {
     if era < Era::EPlus {
         return None;
     }

@@ -1,41 +1,41 @@
-//! Names a hanging test and exits the test binary, so that a run always ends.
+//! Aborts the test binary if a test hangs, and prints that test's name.
 //!
-//! `cargo test` has no timeout. Most waits have their own and fail only their test; this catches
-//! the rest.
+//! `cargo test` has no timeout. Most waits have their own timeout and fail only their test; this
+//! module catches the rest.
 
 use std::io::Write;
 use std::sync::{Mutex, Once, PoisonError};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
-/// Much longer than any test takes on a busy machine. The shared server ends after the same time
-/// without use.
-const LIMIT: Duration = Duration::from_secs(600);
+/// How long a test may run. This is far more than any test takes on a busy machine, and equals the
+/// shared server's idle timeout.
+const TEST_TIMEOUT: Duration = Duration::from_secs(600);
 
-static RUNNING: Mutex<Vec<Test>> = Mutex::new(Vec::new());
+static RUNNING: Mutex<Vec<RunningTest>> = Mutex::new(Vec::new());
 
 thread_local! {
-    static WATCHED: Watched = Watched::begin();
+    static GUARD: TestGuard = TestGuard::register();
 }
 
 /// A running test. The harness gives each test its own thread, named after the test.
-struct Test {
+struct RunningTest {
     thread: ThreadId,
     name: String,
-    started: Instant,
+    started_at: Instant,
 }
 
-/// Lives as long as the thread of a test.
-struct Watched(ThreadId);
+/// A thread-local guard that unregisters a test when its thread ends.
+struct TestGuard(ThreadId);
 
-impl Watched {
-    fn begin() -> Self {
+impl TestGuard {
+    fn register() -> Self {
         let thread = thread::current();
         if let Some(name) = thread.name() {
-            let test = Test {
+            let test = RunningTest {
                 thread: thread.id(),
                 name: name.to_owned(),
-                started: Instant::now(),
+                started_at: Instant::now(),
             };
 
             RUNNING
@@ -47,7 +47,7 @@ impl Watched {
     }
 }
 
-impl Drop for Watched {
+impl Drop for TestGuard {
     fn drop(&mut self) {
         RUNNING
             .lock()
@@ -56,33 +56,35 @@ impl Drop for Watched {
     }
 }
 
-/// Sets the limit for the calling test. The servers and programs of `support` do this for every
-/// test that uses them.
+/// Starts the timeout for the calling test. Creating a `TestDatabase` or a `Whizbang` calls this
+/// automatically.
 pub fn set() {
-    static WATCH: Once = Once::new();
-    WATCH.call_once(|| drop(thread::spawn(watch)));
-    WATCHED.with(|_| ());
+    static START_WATCHDOG: Once = Once::new();
+    START_WATCHDOG.call_once(|| drop(thread::spawn(run_watchdog)));
+
+    // The first access initializes the guard, which registers the test.
+    GUARD.with(|_| ());
 }
 
-fn watch() {
+fn run_watchdog() {
     loop {
         thread::sleep(Duration::from_secs(10));
         let running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(name) = overdue(&running, Instant::now()) {
+        if let Some(name) = find_overdue_test(&running, Instant::now()) {
             // Bypass the harness, which would hold the output until the test ends.
             let _ = writeln!(
                 std::io::stderr(),
-                "\ntest {name} still runs after {LIMIT:?}: it hangs"
+                "\ntest {name} still runs after {TEST_TIMEOUT:?}: it hangs"
             );
             std::process::abort();
         }
     }
 }
 
-fn overdue(running: &[Test], now: Instant) -> Option<&str> {
+fn find_overdue_test(running: &[RunningTest], now: Instant) -> Option<&str> {
     running
         .iter()
-        .find(|test| now.duration_since(test.started) > LIMIT)
+        .find(|test| now.duration_since(test.started_at) > TEST_TIMEOUT)
         .map(|test| test.name.as_str())
 }
 
@@ -90,15 +92,15 @@ fn overdue(running: &[Test], now: Instant) -> Option<&str> {
 fn a_test_that_hangs_is_named() {
     set();
     let running = RUNNING.lock().unwrap();
-    let this = running
+    let current_test = running
         .iter()
         .find(|test| test.thread == thread::current().id())
         .unwrap();
     assert!(
-        this.name.ends_with("a_test_that_hangs_is_named"),
+        current_test.name.ends_with("a_test_that_hangs_is_named"),
         "{}",
-        this.name
+        current_test.name
     );
-    assert_eq!(overdue(&running, this.started), None);
-    assert!(overdue(&running, Instant::now() + LIMIT).is_some());
+    assert_eq!(find_overdue_test(&running, current_test.started_at), None);
+    assert!(find_overdue_test(&running, Instant::now() + TEST_TIMEOUT).is_some());
 }

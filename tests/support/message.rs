@@ -1,4 +1,4 @@
-//! A message as its sender made it, and the ways in which it reaches a service.
+//! Builds test messages and delivers them to a service's outbox, inbox or dead letters.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -9,7 +9,7 @@ use super::row::Row;
 
 /// The service that received messages come from.
 pub const ORIGIN: Uuid = Uuid::from_u128(0x5e71ce);
-const EPHEMERAL: i32 = 8;
+const EPHEMERAL_FLAG: i32 = 8;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageKind {
@@ -19,7 +19,7 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
-    /// The simulated service tells the kinds by the endings of these names.
+    /// Returns the .NET type name. The simulated service infers the kind from the name's suffix.
     pub fn type_name(self) -> &'static str {
         match self {
             Self::Event => "Shop.Stock.StockReserved, Shop.Stock",
@@ -29,7 +29,7 @@ impl MessageKind {
     }
 }
 
-/// What a message must still have when it arrives.
+/// The attributes of a message that must survive a replay.
 #[derive(Clone, Debug, PartialEq, Eq, sqlx::FromRow)]
 pub struct Identity {
     pub message_type: String,
@@ -53,14 +53,14 @@ pub struct Message {
     pub id: Uuid,
     pub kind: MessageKind,
     pub stream: Uuid,
-    /// Its place in the stream, from 1.
+    /// The message's position in its stream, starting at 1.
     pub number: i32,
     /// Whether the envelope has the sender's commit sequence.
     pub is_sequenced: bool,
 }
 
 impl Message {
-    /// Messages that are made one after another get ascending ids.
+    /// Creates a message. Its id is greater than those of all messages created before.
     pub fn new(kind: MessageKind, stream: Uuid, number: i32) -> Self {
         Self {
             id: Uuid::now_v7(),
@@ -71,7 +71,7 @@ impl Message {
         }
     }
 
-    /// The first events of a new stream.
+    /// Creates the first `N` events of a new stream.
     pub fn events<const N: usize>() -> [Self; N] {
         let stream = Uuid::now_v7();
         let mut numbers = 1..;
@@ -89,14 +89,14 @@ impl Message {
             tenant: Some("acme".to_owned()),
             is_event: self.is_event(),
             flags: if self.kind == MessageKind::EphemeralEvent {
-                EPHEMERAL
+                EPHEMERAL_FLAG
             } else {
                 0
             },
         }
     }
 
-    /// The identity of its row in `table`, if it has one.
+    /// Fetches the identity of the message's row in `table`, or `None` if there is no such row.
     pub async fn identity_in(&self, db: &TestDatabase, table: &str) -> Option<Identity> {
         let sql = format!(
             "SELECT message_type::text, stream_id, scope ->> 't' AS tenant, is_event, flags \
@@ -106,7 +106,7 @@ impl Message {
         query.fetch_optional(&mut db.connect().await).await.unwrap()
     }
 
-    /// See facts §3.6.
+    /// Builds the envelope that wraps the payload (facts §3.6).
     fn envelope(&self) -> Value {
         let hop = json!({"md": {"AggregateId": self.stream}, "sc": {"v": {"Sc": {"t": "acme"}}}});
         let mut envelope =
@@ -117,8 +117,8 @@ impl Message {
         envelope
     }
 
-    /// Fills in a work row or a stored event.
-    fn fill(&self, row: Row) -> Row {
+    /// Copies the message's id and identity into a work row or a stored event.
+    fn apply_to(&self, row: Row) -> Row {
         let Identity {
             message_type,
             is_event,
@@ -136,33 +136,34 @@ impl Message {
     }
 
     pub fn stored_event(&self) -> Row {
-        self.fill(Row::stored_event(self.stream, self.number))
+        self.apply_to(Row::stored_event(self.stream, self.number))
     }
 
-    /// Puts it into the outbox, and into the event store if it is an event.
+    /// Inserts the message into the outbox, and also into the event store if it is an event.
     pub async fn send(&self, db: &TestDatabase) {
         if self.is_event() {
             db.insert(self.stored_event()).await;
         }
-        db.insert(self.fill(Row::outbox()).body(self.envelope()).at("0s"))
+        db.insert(self.apply_to(Row::outbox()).body(self.envelope()).at("0s"))
             .await;
     }
 
-    /// Its row as it arrives in the inbox, where an event is not stored until it is claimed.
+    /// Builds the inbox row of the newly received message. An event is not stored until it is
+    /// claimed.
     pub fn inbox_row(&self) -> Row {
         let sequence = if self.is_sequenced { self.number } else { 0 };
-        self.fill(Row::inbox())
+        self.apply_to(Row::inbox())
             .body(self.envelope())
             .unstored()
             .set("source_commit_sequence", json!(sequence))
     }
 
-    /// Imports it from a broker's dead-letter queue, and returns the id of the dead letter.
-    pub async fn import(&self, db: &TestDatabase, how: BrokerImport) -> Uuid {
+    /// Imports the message as if from a broker's dead-letter queue. Returns the dead letter's id.
+    pub async fn import(&self, db: &TestDatabase, options: BrokerImport) -> Uuid {
         assert!(db.era() >= Era::C, "era B imports nothing");
 
         let name = self.kind.type_name();
-        let message_type = if how.has_envelope_type {
+        let message_type = if options.has_envelope_type {
             format!("Whizbang.Core.Observability.MessageEnvelope`1[[{name}]], Whizbang.Core")
         } else {
             name.to_owned()
@@ -175,7 +176,7 @@ impl Message {
         )
         .bind(dead_letter)
         .bind(self.id)
-        .bind(how.has_session.then_some(self.stream))
+        .bind(options.has_session.then_some(self.stream))
         .bind(message_type)
         .bind(self.envelope().to_string())
         .execute(&mut db.connect().await)

@@ -1,6 +1,6 @@
-//! What the test binaries share: a private server, a database per test and era, whizbang as a
-//! process, rows, a simulated worker, a pooler, a proxy, a terminal, and a limit for tests that
-//! hang.
+//! Helpers that all test binaries share: a PostgreSQL server, a database for each test and era, a
+//! runner for the whizbang binary, row builders, a simulated worker, a pooler, a proxy, a terminal,
+//! and a timeout for tests that hang.
 
 pub mod cluster;
 pub mod command;

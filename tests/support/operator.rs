@@ -39,11 +39,11 @@ impl Grants {
             .clear();
     }
 
-    /// Applies the grants that are printed with this configuration, unless the role has them
-    /// already.
+    /// Applies the grants that `migrate grants` prints for `config`, unless they are already
+    /// applied.
     pub fn ensure(&self, config: &str) {
-        let has_sql = config.contains("[saga") || config.contains("[invariant");
-        let config = if has_sql { config } else { "" };
+        let affects_grants = config.contains("[saga") || config.contains("[invariant");
+        let config = if affects_grants { config } else { "" };
         let mut applied = self.applied.lock().unwrap_or_else(PoisonError::into_inner);
         if applied.insert(config.to_owned()) {
             let printed = print(&self.cluster, &self.database, config);

@@ -1,4 +1,4 @@
-//! PgBouncer in transaction mode in front of the server.
+//! Runs PgBouncer in transaction mode in front of the test server.
 //!
 //! `cargo test` must pass with PostgreSQL alone, so tests that use this belong to the full suite.
 
@@ -19,7 +19,7 @@ use super::database::TestDatabase;
 /// A running pooler. Stopped when dropped.
 pub struct Pooler {
     child: Child,
-    folder: TempDir,
+    dir: TempDir,
     url: String,
 }
 
@@ -28,9 +28,9 @@ impl Pooler {
     /// so a client's next transaction may get another client's session. The other settings are the
     /// defaults, so a client that sends unknown startup parameters is refused.
     pub fn new(db: &TestDatabase) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let account = ServerAccount::for_server().unwrap();
-        account.own_folder(folder.path()).unwrap();
+        account.own_folder(dir.path()).unwrap();
 
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .unwrap()
@@ -42,7 +42,7 @@ impl Pooler {
         let server_port = server.port().unwrap_or(5432);
         let user = server.username();
         let password = server.password().unwrap_or_default();
-        let path = folder.path().display();
+        let path = dir.path().display();
         let settings = format!(
             "[databases]\n\
              * = host={host} port={server_port} user={user} password={password}\n\
@@ -57,11 +57,11 @@ impl Pooler {
              logfile = {path}/pooler.log\n\
              pidfile = {path}/pooler.pid\n"
         );
-        let file = folder.path().join("pgbouncer.ini");
+        let file = dir.path().join("pgbouncer.ini");
         std::fs::write(&file, settings).unwrap();
         account.own(&file).unwrap();
 
-        let program = installed(&[Package::Pooler], || Ok(program()))
+        let program = installed(&[Package::Pooler], || Ok(find_pgbouncer()))
             .unwrap_or_else(|error| panic!("{error}; {}", error.hints().join("; ")));
         let mut command = Command::new(program);
         command
@@ -72,18 +72,18 @@ impl Pooler {
             .stderr(Stdio::null());
 
         account.apply(&mut command);
-        let child = command.current_dir(folder.path()).spawn().unwrap();
+        let child = command.current_dir(dir.path()).spawn().unwrap();
         let url = format!(
             "postgresql://{user}@127.0.0.1:{port}/{}?sslmode=disable",
             db.name()
         );
-        let mut pooler = Self { child, folder, url };
-        let end = Instant::now() + Duration::from_secs(20);
+        let mut pooler = Self { child, dir, url };
+        let deadline = Instant::now() + Duration::from_secs(20);
 
         while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            let ended = pooler.child.try_wait().unwrap();
+            let exit_status = pooler.child.try_wait().unwrap();
             assert!(
-                ended.is_none() && Instant::now() < end,
+                exit_status.is_none() && Instant::now() < deadline,
                 "pgbouncer does not start: {}",
                 pooler.log()
             );
@@ -98,7 +98,7 @@ impl Pooler {
     }
 
     pub fn log(&self) -> String {
-        std::fs::read_to_string(self.folder.path().join("pooler.log")).unwrap_or_default()
+        std::fs::read_to_string(self.dir.path().join("pooler.log")).unwrap_or_default()
     }
 }
 
@@ -110,14 +110,14 @@ impl Drop for Pooler {
     }
 }
 
-fn program() -> Option<PathBuf> {
-    if let Some(chosen) = std::env::var_os("WHIZBANG_PGBOUNCER") {
-        return Some(chosen.into());
+fn find_pgbouncer() -> Option<PathBuf> {
+    if let Some(configured) = std::env::var_os("WHIZBANG_PGBOUNCER") {
+        return Some(configured.into());
     }
 
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
         .chain([PathBuf::from("/usr/sbin")])
-        .map(|folder| folder.join("pgbouncer"))
+        .map(|dir| dir.join("pgbouncer"))
         .find(|file| file.is_file())
 }

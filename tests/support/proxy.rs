@@ -11,7 +11,7 @@ use url::Url;
 
 use super::database::TestDatabase;
 
-/// The proxy; its threads end with the process.
+/// A running proxy. Its threads live until the process exits.
 pub struct Proxy {
     state: Arc<Mutex<State>>,
     url: String,
@@ -21,19 +21,19 @@ pub struct Proxy {
 struct State {
     round_trips: usize,
     connections: usize,
-    open: Vec<TcpStream>,
-    frozen: bool,
-    cut: bool,
+    open_streams: Vec<TcpStream>,
+    is_frozen: bool,
+    is_cut: bool,
     cut_after: Option<usize>,
     freeze_after: Option<usize>,
-    lose_commit: bool,
-    ready_late: bool,
+    drop_commit_response: bool,
+    delay_ready_for_query: bool,
 }
 
 impl State {
     fn cut(&mut self) {
-        self.cut = true;
-        for stream in self.open.drain(..) {
+        self.is_cut = true;
+        for stream in self.open_streams.drain(..) {
             // It may be closed already.
             let _ = stream.shutdown(Shutdown::Both);
         }
@@ -75,7 +75,7 @@ impl Proxy {
         &self.url
     }
 
-    /// How often the server answered a client after authentication, summed over all connections.
+    /// Returns the number of round trips after authentication, summed over all connections.
     pub fn round_trips(&self) -> usize {
         self.state().round_trips
     }
@@ -84,17 +84,17 @@ impl Proxy {
         self.state().connections
     }
 
-    /// Forwards nothing more until [`Proxy::thaw`]; connections stay open.
+    /// Stops forwarding until [`Proxy::thaw`] is called. Connections stay open.
     pub fn freeze(&self) {
-        self.state().frozen = true;
+        self.state().is_frozen = true;
     }
 
     /// Resumes forwarding, starting with the bytes that were held back.
     pub fn thaw(&self) {
-        self.state().frozen = false;
+        self.state().is_frozen = false;
     }
 
-    /// Freezes when the client speaks again after this many round trips.
+    /// Freezes the proxy at the first request after this many round trips.
     pub fn freeze_after(&self, round_trips: usize) {
         self.state().freeze_after = Some(round_trips);
     }
@@ -104,7 +104,7 @@ impl Proxy {
         self.state().cut();
     }
 
-    /// Cuts when the client speaks again after this many round trips.
+    /// Closes all connections at the first request after this many round trips.
     pub fn cut_after(&self, round_trips: usize) {
         self.state().cut_after = Some(round_trips);
     }
@@ -112,12 +112,12 @@ impl Proxy {
     /// Forwards the next COMMIT, and then closes that connection instead of forwarding the answer.
     /// New connections still work.
     pub fn lose_the_answer_to_commit(&self) {
-        self.state().lose_commit = true;
+        self.state().drop_commit_response = true;
     }
 
     /// Holds back each ReadyForQuery for a moment, as a busy server does.
     pub fn be_ready_late(&self) {
-        self.state().ready_late = true;
+        self.state().delay_ready_for_query = true;
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -125,27 +125,27 @@ impl Proxy {
     }
 }
 
-/// Length of a ReadyForQuery.
-const READY: usize = 6;
+/// The length of a ReadyForQuery message in bytes.
+const READY_FOR_QUERY_LEN: usize = 6;
 
 /// The state of one connection, shared by both directions.
 #[derive(Default)]
 struct ConnectionState {
     startup: Startup,
-    client_spoke: bool,
-    answer_is_lost: bool,
+    awaits_response: bool,
+    drops_response: bool,
 }
 
-/// Finds the first ReadyForQuery in the server's bytes: the end of authentication.
+/// Detects the end of authentication, which is the server's first ReadyForQuery message.
 #[derive(Default)]
 struct Startup {
     pending: Vec<u8>,
-    over: bool,
+    is_complete: bool,
 }
 
 impl Startup {
     fn read_from_server(&mut self, bytes: &[u8]) {
-        if self.over {
+        if self.is_complete {
             return;
         }
 
@@ -158,7 +158,7 @@ impl Startup {
 
             self.pending.drain(..length);
             if kind == b'Z' {
-                self.over = true;
+                self.is_complete = true;
                 return;
             }
         }
@@ -167,7 +167,7 @@ impl Startup {
 
 fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     let mut locked = state.lock().unwrap();
-    if locked.cut {
+    if locked.is_cut {
         return;
     }
     let Ok(server) = TcpStream::connect(target) else {
@@ -178,31 +178,31 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     server.set_nodelay(true).unwrap();
     locked.connections += 1;
     locked
-        .open
+        .open_streams
         .extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
     drop(locked);
 
     let connection = Arc::new(Mutex::new(ConnectionState::default()));
-    let client_too = client.try_clone().unwrap();
-    let server_too = server.try_clone().unwrap();
-    let state_too = Arc::clone(state);
-    let connection_too = Arc::clone(&connection);
+    let client_writer = client.try_clone().unwrap();
+    let server_reader = server.try_clone().unwrap();
+    let request_state = Arc::clone(state);
+    let request_connection = Arc::clone(&connection);
     thread::spawn(move || {
-        forward(client, server, &state_too, |state, bytes| {
-            let mut connection = connection_too.lock().unwrap();
-            if state.lose_commit && bytes.windows(7).any(|window| window == b"COMMIT\0") {
-                state.lose_commit = false;
-                connection.answer_is_lost = true;
+        forward(client, server, &request_state, |state, bytes| {
+            let mut connection = request_connection.lock().unwrap();
+            if state.drop_commit_response && bytes.windows(7).any(|window| window == b"COMMIT\0") {
+                state.drop_commit_response = false;
+                connection.drops_response = true;
             }
 
-            connection.client_spoke = connection.startup.over;
-            if connection.startup.over {
+            connection.awaits_response = connection.startup.is_complete;
+            if connection.startup.is_complete {
                 let round_trips = state.round_trips;
                 if state.cut_after.is_some_and(|limit| round_trips >= limit) {
                     state.cut();
                 }
                 if state.freeze_after.is_some_and(|limit| round_trips >= limit) {
-                    state.frozen = true;
+                    state.is_frozen = true;
                 }
             }
 
@@ -212,13 +212,13 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
 
     let state = Arc::clone(state);
     thread::spawn(move || {
-        forward(server_too, client_too, &state, |state, bytes| {
+        forward(server_reader, client_writer, &state, |state, bytes| {
             let mut connection = connection.lock().unwrap();
             connection.startup.read_from_server(bytes);
-            if std::mem::take(&mut connection.client_spoke) {
+            if std::mem::take(&mut connection.awaits_response) {
                 state.round_trips += 1;
             }
-            !connection.answer_is_lost
+            !connection.drops_response
         });
     });
 }
@@ -232,18 +232,18 @@ fn forward(
 ) {
     let mut buffer = [0; 65_536];
     while let Ok(length @ 1..) = from.read(&mut buffer) {
-        while state.lock().unwrap().frozen {
+        while state.lock().unwrap().is_frozen {
             thread::sleep(Duration::from_millis(2));
         }
 
         let should_forward = inspect(&mut state.lock().unwrap(), &buffer[..length]);
         let mut answer = &buffer[..length];
         let mut ready = &[][..];
-        if state.lock().unwrap().ready_late
-            && answer.len() > READY
-            && answer[length - READY] == b'Z'
+        if state.lock().unwrap().delay_ready_for_query
+            && answer.len() > READY_FOR_QUERY_LEN
+            && answer[length - READY_FOR_QUERY_LEN] == b'Z'
         {
-            (answer, ready) = answer.split_at(length - READY);
+            (answer, ready) = answer.split_at(length - READY_FOR_QUERY_LEN);
         }
 
         if !should_forward || to.write_all(answer).is_err() {
@@ -273,8 +273,8 @@ fn authentication_ends_with_the_first_ready_for_query() {
     .concat();
     let (first, last) = bytes.split_at(bytes.len() - 4);
     startup.read_from_server(first);
-    assert!(!startup.over);
+    assert!(!startup.is_complete);
 
     startup.read_from_server(last);
-    assert!(startup.over);
+    assert!(startup.is_complete);
 }

@@ -30,9 +30,10 @@ impl Release {
         std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
     }
 
-    /// The grants in `file`, for `role` and the schema of the test databases.
+    /// Reads the grants in `file`, and rewrites them for `role` and the schema of the test
+    /// databases.
     ///
-    /// They were printed for the demo. Those on its application's tables are left out.
+    /// The grants were printed for the demo, so those on the demo's application tables are dropped.
     pub fn grants(self, file: &str, role: &str) -> String {
         let is_on_application_table = |line: &&str| {
             let table = line.split_once("ON TABLE orders.").map(|(_, table)| table);

@@ -1,4 +1,4 @@
-//! A row to insert, independent of the era: columns that a table of the era lacks are left out.
+//! A row builder that works in every era by omitting the columns that the era's table lacks.
 
 use chrono::{DateTime, SecondsFormat, Utc};
 use serde_json::{Map, Value, json};
@@ -7,22 +7,22 @@ use uuid::Uuid;
 
 use super::database::SCHEMA;
 
-/// Failed bit of a work row's status, along with Stored (facts §2).
+/// The work row status with the Stored and Failed bits set (facts §2).
 const STORED_AND_FAILED: i32 = 32_769;
 
-/// One row, or the rows of tables that belong together.
+/// A row to insert. It may span several tables, such as wh_inbox and wh_inbox_state.
 #[derive(Clone, Debug)]
 pub struct Row {
     tables: Vec<&'static str>,
     key: &'static str,
     columns: Map<String, Value>,
     /// Columns that the test set by name, which must exist.
-    required: Vec<String>,
+    required_columns: Vec<String>,
 }
 
 impl Row {
-    /// A row for `tables`. The first table must exist, but an era may lack the others. `key` gets a
-    /// new time-ordered id unless `columns` has one.
+    /// Creates a row for `tables`. The first table must exist, but an era may lack the others. The
+    /// `key` column gets a new time-ordered id unless `columns` sets it.
     pub fn of(tables: &[&'static str], key: &'static str, columns: Value) -> Self {
         let Value::Object(columns) = columns else {
             panic!("columns are an object")
@@ -32,7 +32,7 @@ impl Row {
             tables: tables.to_vec(),
             key,
             columns,
-            required: Vec::new(),
+            required_columns: Vec::new(),
         };
 
         if row.columns.contains_key(key) {
@@ -47,9 +47,9 @@ impl Row {
         self
     }
 
-    /// Any column by name. It must exist in this era.
+    /// Sets a column by name. Inserting the row panics if the era lacks that column.
     pub fn column(mut self, name: &str, value: impl Into<Value>) -> Self {
-        self.required.push(name.to_owned());
+        self.required_columns.push(name.to_owned());
         self.set(name, value.into())
     }
 
@@ -146,12 +146,13 @@ impl Row {
 
     /// Sets event_data. A dead letter has it inside its envelope.
     pub fn body(self, body: Value) -> Self {
-        self.envelope("event_data", &body).set("event_data", body)
+        self.set_envelope_field("event_data", &body)
+            .set("event_data", body)
     }
 
     /// Sets metadata. A dead letter also has it inside its envelope.
     pub fn metadata(self, metadata: Value) -> Self {
-        self.envelope("metadata", &metadata)
+        self.set_envelope_field("metadata", &metadata)
             .set("metadata", metadata)
     }
 
@@ -161,12 +162,12 @@ impl Row {
     }
 
     pub fn perspective(self, name: &str) -> Self {
-        self.envelope("perspective_name", &json!(name))
+        self.set_envelope_field("perspective_name", &json!(name))
             .set("perspective_name", json!(name))
     }
 
     pub fn event(self, event: Uuid) -> Self {
-        self.envelope("event_id", &json!(event))
+        self.set_envelope_field("event_id", &json!(event))
             .set("event_id", json!(event))
     }
 
@@ -184,7 +185,8 @@ impl Row {
         self
     }
 
-    fn envelope(mut self, key: &str, value: &Value) -> Self {
+    /// Sets a field of a dead letter's envelope. Does nothing for other rows.
+    fn set_envelope_field(mut self, key: &str, value: &Value) -> Self {
         if let Some(Value::Object(envelope)) = self.columns.get_mut("envelope") {
             envelope.insert(key.to_owned(), value.clone());
         }
@@ -193,14 +195,14 @@ impl Row {
 
     /// Inserts the row into the service's tables and returns its key.
     pub async fn insert(self, connection: &mut PgConnection) -> Uuid {
-        let mut unknown = self.required.clone();
+        let mut missing_columns = self.required_columns.clone();
         for (position, table) in self.tables.iter().enumerate() {
-            let Some((schema, columns)) = columns_of(connection, table).await else {
+            let Some((schema, columns)) = fetch_columns(connection, table).await else {
                 assert_ne!(position, 0, "this era has no table {table}");
                 continue;
             };
 
-            unknown.retain(|name| !columns.contains(name));
+            missing_columns.retain(|name| !columns.contains(name));
             let names: Vec<_> = columns
                 .iter()
                 .filter(|name| self.columns.contains_key(*name))
@@ -223,8 +225,8 @@ impl Row {
         }
 
         assert!(
-            unknown.is_empty(),
-            "{:?} have no columns {unknown:?} in this era",
+            missing_columns.is_empty(),
+            "{:?} have no columns {missing_columns:?} in this era",
             self.tables
         );
 
@@ -232,7 +234,11 @@ impl Row {
     }
 }
 
-async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(String, Vec<String>)> {
+/// Fetches the schema and the column names of `table`, or `None` if it doesn't exist.
+async fn fetch_columns(
+    connection: &mut PgConnection,
+    table: &str,
+) -> Option<(String, Vec<String>)> {
     sqlx::query_as(
         "SELECT n.nspname::text, array_agg(a.attname::text ORDER BY a.attnum)
           FROM pg_attribute AS a JOIN pg_class AS c ON c.oid = a.attrelid JOIN pg_namespace AS n
@@ -251,15 +257,19 @@ async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(Strin
 /// Turns `5m` into five minutes from now, and `-5m` into five minutes ago. Other text, such as
 /// `infinity` or an RFC 3339 time, is returned unchanged.
 pub fn time(when: &str) -> String {
-    let (past, length) = match when.strip_prefix('-') {
-        Some(length) => (true, length),
+    let (is_past, duration) = match when.strip_prefix('-') {
+        Some(duration) => (true, duration),
         None => (false, when),
     };
-    let Ok(length) = humantime::parse_duration(length) else {
+    let Ok(duration) = humantime::parse_duration(duration) else {
         return when.to_owned();
     };
 
     let now: DateTime<Utc> = Utc::now();
-    let moment = if past { now - length } else { now + length };
+    let moment = if is_past {
+        now - duration
+    } else {
+        now + duration
+    };
     moment.to_rfc3339_opts(SecondsFormat::Micros, true)
 }

@@ -1,4 +1,4 @@
-//! A second service in the database of a test.
+//! Adds a second service to a test database.
 
 use super::database::{SCHEMA, TestDatabase};
 

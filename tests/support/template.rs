@@ -1,5 +1,5 @@
-//! Template databases, one for each era and one for each release. They are built once under the
-//! lock, then only copied.
+//! Builds a template database for each era and each release. A template is built once, under the
+//! cluster's lock, and tests get copies of it.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -36,7 +36,7 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 
     let schema = ensure_built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
-        fill(&mut connection, era).await;
+        create_era_schema(&mut connection, era).await;
         connection.close().await.unwrap();
     })
     .await;
@@ -46,7 +46,7 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
         return name.clone();
     }
 
-    let name = with_grants(cluster, maintenance, &schema).await;
+    let name = ensure_copy_with_grants(cluster, maintenance, &schema).await;
     cluster.template(era).get_or_init(|| name).clone()
 }
 
@@ -54,20 +54,24 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 ///
 /// The server outlives a rebuild of whizbang. So each test process prints the grants, and their
 /// digest is part of the name.
-async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: &str) -> String {
-    let building = format!("{schema}_granting");
-    run(
+async fn ensure_copy_with_grants(
+    cluster: &Cluster,
+    maintenance: &mut PgConnection,
+    schema: &str,
+) -> String {
+    let temp_name = format!("{schema}_granting");
+    execute(
         maintenance,
-        &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)"),
+        &format!("DROP DATABASE IF EXISTS {temp_name} WITH (FORCE)"),
     )
     .await;
-    run(
+    execute(
         maintenance,
-        &format!("CREATE DATABASE {building} TEMPLATE {schema}"),
+        &format!("CREATE DATABASE {temp_name} TEMPLATE {schema}"),
     )
     .await;
 
-    let grants = operator::print(cluster, &building, "")
+    let grants = operator::print(cluster, &temp_name, "")
         .expect_status(0)
         .stdout;
     let digest: String = Sha256::digest(&grants)
@@ -77,33 +81,33 @@ async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: 
         .collect();
     let name = format!("{schema}_{digest}");
 
-    if exists(maintenance, &name).await {
-        run(
+    if database_exists(maintenance, &name).await {
+        execute(
             maintenance,
-            &format!("DROP DATABASE {building} WITH (FORCE)"),
+            &format!("DROP DATABASE {temp_name} WITH (FORCE)"),
         )
         .await;
     } else {
-        operator::psql(cluster, &building, &grants).expect_status(0);
-        finish(maintenance, &building, &name).await;
+        operator::psql(cluster, &temp_name, &grants).expect_status(0);
+        publish(maintenance, &temp_name, &name).await;
     }
 
     name
 }
 
-/// Creates the operator's role, unless the server has it.
+/// Creates the operator's role if it doesn't exist.
 pub async fn create_operator(cluster: &Cluster, maintenance: &mut PgConnection) {
-    let missing = format!("SELECT to_regrole('{OPERATOR}') IS NULL");
-    if sqlx::query_scalar(sqlx::AssertSqlSafe(missing.as_str()))
+    let is_missing_sql = format!("SELECT to_regrole('{OPERATOR}') IS NULL");
+    if sqlx::query_scalar(sqlx::AssertSqlSafe(is_missing_sql.as_str()))
         .fetch_one(&mut *maintenance)
         .await
         .unwrap()
     {
         let _lock = cluster.lock();
         let create = format!("CREATE ROLE {OPERATOR} LOGIN PASSWORD '{OPERATOR}'");
-        run(
+        execute(
             maintenance,
-            &format!("DO $$ BEGIN IF ({missing}) THEN {create}; END IF; END $$"),
+            &format!("DO $$ BEGIN IF ({is_missing_sql}) THEN {create}; END IF; END $$"),
         )
         .await;
     }
@@ -124,53 +128,55 @@ pub async fn released(
 async fn ensure_built(
     cluster: &Cluster,
     maintenance: &mut PgConnection,
-    what: &str,
+    suffix: &str,
     fill: impl AsyncFnOnce(&str),
 ) -> String {
-    let name = format!("whizbang_{}_{what}", cluster.key());
-    if exists(maintenance, &name).await {
+    let name = format!("whizbang_{}_{suffix}", cluster.key());
+    if database_exists(maintenance, &name).await {
         return name;
     }
 
     let _lock = cluster.lock();
-    if exists(maintenance, &name).await {
+    if database_exists(maintenance, &name).await {
         return name;
     }
 
     // Build under a temporary name, and rename when complete.
-    let building = format!("{name}_building");
-    run(
+    let temp_name = format!("{name}_building");
+    execute(
         maintenance,
-        &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)"),
+        &format!("DROP DATABASE IF EXISTS {temp_name} WITH (FORCE)"),
     )
     .await;
-    run(
+    execute(
         maintenance,
-        &format!("CREATE DATABASE {building} TEMPLATE template0"),
+        &format!("CREATE DATABASE {temp_name} TEMPLATE template0"),
     )
     .await;
-    fill(&cluster.url(&building)).await;
-    operator::psql(cluster, &building, REVOKE_EXECUTE).expect_status(0);
-    finish(maintenance, &building, &name).await;
+    fill(&cluster.url(&temp_name)).await;
+    operator::psql(cluster, &temp_name, REVOKE_EXECUTE).expect_status(0);
+    publish(maintenance, &temp_name, &name).await;
     name
 }
 
-async fn finish(maintenance: &mut PgConnection, building: &str, name: &str) {
-    run(
+/// Publishes a finished template under `name`. Connections are disabled, because they would prevent
+/// copying it.
+async fn publish(maintenance: &mut PgConnection, temp_name: &str, name: &str) {
+    execute(
         maintenance,
-        &format!("ALTER DATABASE {building} WITH ALLOW_CONNECTIONS false"),
+        &format!("ALTER DATABASE {temp_name} WITH ALLOW_CONNECTIONS false"),
     )
     .await;
 
-    run(
+    execute(
         maintenance,
-        &format!("ALTER DATABASE {building} RENAME TO {name}"),
+        &format!("ALTER DATABASE {temp_name} RENAME TO {name}"),
     )
     .await;
 }
 
-async fn fill(connection: &mut PgConnection, era: Era) {
-    run(
+async fn create_era_schema(connection: &mut PgConnection, era: Era) {
+    execute(
         connection,
         &format!("CREATE SCHEMA {SCHEMA}; SET search_path = {SCHEMA}"),
     )
@@ -179,20 +185,21 @@ async fn fill(connection: &mut PgConnection, era: Era) {
         .await
         .unwrap();
 
-    let change = folder("tests/fixtures").join(format!("era_{}.sql", era.letter()));
-    if change.exists() {
-        run(connection, &format!("SET search_path = {SCHEMA}, public")).await;
-        run_file(connection, &change).await;
+    let era_fixture = repo_path("tests/fixtures").join(format!("era_{}.sql", era.letter()));
+    if era_fixture.exists() {
+        execute(connection, &format!("SET search_path = {SCHEMA}, public")).await;
+        execute_file(connection, &era_fixture).await;
     }
 
     migrate::apply(connection).await.unwrap();
 
     // The default message type is an event that another service's projection follows.
-    let follow = "INSERT INTO wh_message_associations (message_type, association_type, target_name,
+    let insert_association =
+        "INSERT INTO wh_message_associations (message_type, association_type, target_name,
                     service_name)
                   VALUES ('Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts',
                     'perspective', 'Catalogue', 'catalogue')";
-    run(connection, follow).await;
+    execute(connection, insert_association).await;
 }
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.
@@ -209,9 +216,9 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
         .read_to_string(&mut script)
         .unwrap();
 
-    // Older releases of psql do not know the first two commands, which only guard against what a
-    // dump may smuggle in. How values are compressed is the server's business, and some servers are
-    // built without lz4.
+    // Older versions of psql don't know `\restrict` and `\unrestrict`, which only guard against
+    // untrusted dumps. Compression doesn't affect the tests, and some servers are built without
+    // lz4.
     let unportable = ["\\restrict ", "\\unrestrict ", "SET COMPRESSION lz4"];
     let lines = script
         .split_inclusive('\n')
@@ -244,16 +251,16 @@ pub fn sources() -> Vec<PathBuf> {
         "tests/fixtures",
     ]
     .into_iter()
-    .flat_map(|name| sql_files(&folder(name)))
+    .flat_map(|name| sql_files(&repo_path(name)))
     .collect()
 }
 
-fn folder(name: &str) -> PathBuf {
+fn repo_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
 }
 
-fn sql_files(folder: &Path) -> Vec<PathBuf> {
-    let Ok(entries) = fs::read_dir(folder) else {
+fn sql_files(dir: &Path) -> Vec<PathBuf> {
+    let Ok(entries) = fs::read_dir(dir) else {
         return Vec::new();
     };
 
@@ -265,7 +272,7 @@ fn sql_files(folder: &Path) -> Vec<PathBuf> {
     files
 }
 
-async fn run_file(connection: &mut PgConnection, file: &Path) {
+async fn execute_file(connection: &mut PgConnection, file: &Path) {
     let text =
         fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
     if let Err(error) = connection
@@ -276,7 +283,7 @@ async fn run_file(connection: &mut PgConnection, file: &Path) {
     }
 }
 
-async fn run(connection: &mut PgConnection, sql: &str) {
+async fn execute(connection: &mut PgConnection, sql: &str) {
     connection
         .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(sql)))
         .await
@@ -289,7 +296,7 @@ async fn connect(url: &str) -> PgConnection {
         .unwrap()
 }
 
-async fn exists(connection: &mut PgConnection, name: &str) -> bool {
+async fn database_exists(connection: &mut PgConnection, name: &str) -> bool {
     sqlx::query_scalar("SELECT EXISTS (SELECT FROM pg_database WHERE datname = $1)")
         .bind(name)
         .fetch_one(connection)

@@ -1,4 +1,4 @@
-//! A pseudo-terminal. It keeps both the bytes as they were written, and the screen that they draw.
+//! Runs a program on a pseudo-terminal, and records both its raw output and the rendered screen.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -14,7 +14,7 @@ use nix::unistd::{Pid, ttyname};
 
 use super::command::{Output, exit_code};
 
-const LIMIT: Duration = Duration::from_secs(30);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The escape sequences around a synchronized update.
 const BEGIN_FRAME: &[u8] = b"\x1b[?2026h";
@@ -26,8 +26,9 @@ pub struct Terminal {
     args: String,
     keyboard: File,
     screen: Arc<(Mutex<Screen>, Condvar)>,
-    seen: usize,
-    name: PathBuf,
+    /// The offset in the output at which the last `expect` match ended.
+    matched_until: usize,
+    tty_path: PathBuf,
 }
 
 struct Screen {
@@ -35,7 +36,7 @@ struct Screen {
     /// How many of the bytes the emulator has processed.
     drawn: usize,
     emulator: vt100::Parser,
-    ended: bool,
+    is_closed: bool,
 }
 
 impl Screen {
@@ -44,11 +45,12 @@ impl Screen {
             bytes: Vec::new(),
             drawn: 0,
             emulator: vt100::Parser::new(rows, columns, 0),
-            ended: false,
+            is_closed: false,
         }
     }
 
-    /// Holds back an unfinished frame, as a real terminal does, so that no test sees half of one.
+    /// Feeds output to the emulator. An unfinished frame is held back, as on a real terminal, so
+    /// that no test sees half of one.
     fn receive(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
 
@@ -77,7 +79,7 @@ impl Terminal {
             ws_ypixel: 0,
         };
         let pair = openpty(Some(&size), None).unwrap();
-        let name = ttyname(&pair.slave).unwrap();
+        let tty_path = ttyname(&pair.slave).unwrap();
         command
             .stdin(pair.slave.try_clone().unwrap())
             .stdout(pair.slave.try_clone().unwrap())
@@ -97,7 +99,7 @@ impl Terminal {
                 let length = output.read(&mut buffer).unwrap_or(0);
                 let mut screen = shared.0.lock().unwrap();
                 screen.receive(&buffer[..length]);
-                screen.ended = length == 0;
+                screen.is_closed = length == 0;
                 shared.1.notify_all();
 
                 if length == 0 {
@@ -111,8 +113,8 @@ impl Terminal {
             args,
             keyboard,
             screen,
-            seen: 0,
-            name,
+            matched_until: 0,
+            tty_path,
         }
     }
 
@@ -138,7 +140,7 @@ impl Terminal {
         let columns = columns.to_string();
         let mut stty = Command::new("stty");
         stty.arg("-F")
-            .arg(&self.name)
+            .arg(&self.tty_path)
             .args(["rows", &rows, "cols", &columns]);
         assert!(stty.status().unwrap().success());
     }
@@ -146,28 +148,28 @@ impl Terminal {
     /// Waits until `text` appears after the previous match. Fails the test after 30 seconds.
     #[track_caller]
     pub fn expect(&mut self, text: &str) {
-        let end = Instant::now() + LIMIT;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         let (screen, changed) = &*self.screen;
         let mut screen = screen.lock().unwrap();
         loop {
-            let found = screen.bytes[self.seen..]
+            let found = screen.bytes[self.matched_until..]
                 .windows(text.len())
                 .position(|part| part == text.as_bytes());
 
             if let Some(position) = found {
-                self.seen += position + text.len();
+                self.matched_until += position + text.len();
                 return;
             }
 
-            let left = end.saturating_duration_since(Instant::now());
-            if screen.ended || left.is_zero() {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            if screen.is_closed || remaining.is_zero() {
                 panic!(
                     "{text:?} was not written; the terminal shows:\n{}",
                     String::from_utf8_lossy(&screen.bytes)
                 );
             }
 
-            screen = changed.wait_timeout(screen, left).unwrap().0;
+            screen = changed.wait_timeout(screen, remaining).unwrap().0;
         }
     }
 
@@ -180,22 +182,23 @@ impl Terminal {
     /// Waits until the screen meets a condition, and returns its text. Fails the test after 30
     /// seconds.
     #[track_caller]
-    pub fn wait_for(&self, what: &str, condition: impl Fn(&str) -> bool) -> String {
+    pub fn wait_for(&self, description: &str, condition: impl Fn(&str) -> bool) -> String {
         let (screen, changed) = &*self.screen;
-        let waits =
-            |screen: &mut Screen| !screen.ended && !condition(&screen.emulator.screen().contents());
+        let should_wait = |screen: &mut Screen| {
+            !screen.is_closed && !condition(&screen.emulator.screen().contents())
+        };
         let (screen, _) = changed
-            .wait_timeout_while(screen.lock().unwrap(), LIMIT, waits)
+            .wait_timeout_while(screen.lock().unwrap(), WAIT_TIMEOUT, should_wait)
             .unwrap();
         let text = screen.emulator.screen().contents();
         assert!(
             condition(&text),
-            "{what:?} did not appear; the screen shows:\n{text}"
+            "{description:?} did not appear; the screen shows:\n{text}"
         );
         text
     }
 
-    /// The lines of the screen, with escape sequences only for colours and styles.
+    /// Renders the screen as text, with escape sequences only for colours and styles.
     pub fn picture(&self) -> String {
         let screen = self.screen.0.lock().unwrap();
         let screen = screen.emulator.screen();
@@ -242,23 +245,23 @@ impl Terminal {
         self.send(&format!("{line}\r"));
     }
 
-    /// Waits for whizbang's end. `stdout` is the whole transcript, with `\r\n` as `\n`; `stderr` is
-    /// empty.
+    /// Waits for the program to exit. In the result, `stdout` is the whole transcript with `\r\n`
+    /// replaced by `\n`, and `stderr` is empty.
     #[track_caller]
     pub fn finish(mut self) -> Output {
-        let end = Instant::now() + LIMIT;
+        let deadline = Instant::now() + WAIT_TIMEOUT;
         let (screen, changed) = &*self.screen;
         let mut screen = screen.lock().unwrap();
-        while !screen.ended {
-            let left = end.saturating_duration_since(Instant::now());
-            if left.is_zero() {
+        while !screen.is_closed {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            if remaining.is_zero() {
                 panic!(
                     "still running; the terminal shows:\n{}",
                     String::from_utf8_lossy(&screen.bytes)
                 );
             }
 
-            screen = changed.wait_timeout(screen, left).unwrap().0;
+            screen = changed.wait_timeout(screen, remaining).unwrap().0;
         }
 
         let stdout = String::from_utf8_lossy(&screen.bytes).replace("\r\n", "\n");
@@ -274,7 +277,7 @@ impl Terminal {
 
 impl Drop for Terminal {
     fn drop(&mut self) {
-        // It has ended already in the usual case.
+        // Usually the process has already exited, so errors are ignored.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

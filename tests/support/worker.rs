@@ -14,14 +14,17 @@ use super::era::Era;
 use super::inbox_chain::{self, Link};
 use super::row::{Row, time};
 
-/// What becomes of a claimed row.
+/// The failure reason that the worker reports.
+const TRANSPORT_EXCEPTION: i32 = 2;
+
+/// The outcome that a test chooses for a claimed row.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step {
-    /// It was handled; the row is gone.
+pub enum RowOutcome {
+    /// The message is handled and its row is removed.
     Done,
-    /// It failed with this text and is retried later.
+    /// The handler fails with this error, and the row is retried later.
     Failed(String),
-    /// The worker dies while holding it.
+    /// The row stays leased, as if the worker had crashed.
     Kept,
 }
 
@@ -54,7 +57,7 @@ impl Worker {
         ))
     }
 
-    async fn beat(&mut self, when: &str) {
+    async fn set_heartbeat(&mut self, when: &str) {
         let instance = self.instance();
         sqlx::query(
             "UPDATE wh_service_instances SET last_heartbeat_at = $2::timestamptz \
@@ -69,50 +72,59 @@ impl Worker {
 
     /// Sends a heartbeat and claims rows, in the order that the claim function returns them.
     pub async fn claim(&mut self, table: WorkTable) -> Vec<Uuid> {
-        self.beat("0s").await;
-        self.0.claim(known(table)).await.unwrap()
+        self.set_heartbeat("0s").await;
+        self.0.claim(to_crate_table(table)).await.unwrap()
     }
 
     /// Claims inbox rows and stores the events among them, as the library's claim does.
     ///
-    /// Returns the rows that may run now, and what became of each event that was not stored before.
+    /// Returns the rows that may run now, and the chain's outcome for each previously unstored
+    /// event.
     pub async fn claim_received(&mut self, era: Era) -> (Vec<Uuid>, Vec<(Uuid, Link)>) {
         let mut claimed = self.claim(WorkTable::Inbox).await;
-        let links = inbox_chain::run(self.connection(), era, &claimed).await;
+        let outcomes = inbox_chain::run(self.connection(), era, &claimed).await;
         claimed.retain(|id| {
-            links
+            outcomes
                 .iter()
-                .all(|(event, link)| event != id || *link == Link::Stored)
+                .all(|(event, outcome)| event != id || *outcome == Link::Stored)
         });
-        (claimed, links)
+        (claimed, outcomes)
     }
 
     /// Reports a failure, which sets the Failed bit, stores the error and schedules a retry.
     pub async fn fail(&mut self, table: WorkTable, id: Uuid, error: &str) {
-        self.0.fail(known(table), id, 2, error).await.unwrap();
+        self.0
+            .fail(to_crate_table(table), id, TRANSPORT_EXCEPTION, error)
+            .await
+            .unwrap();
     }
 
     /// Completes a row. Returns false if this worker no longer holds it.
     pub async fn complete(&mut self, table: WorkTable, id: Uuid) -> bool {
-        self.0.complete(known(table), &[id]).await.unwrap() == [id]
+        self.0.complete(to_crate_table(table), &[id]).await.unwrap() == [id]
     }
 
-    /// Dead-letters a row, as at the cap. Returns `None` if the row is gone.
+    /// Dead-letters a row as if it had run out of attempts. Returns the dead letter's id, or `None`
+    /// if the row is gone.
     pub async fn dead_letter(
         &mut self,
         table: WorkTable,
         id: Uuid,
         error: Option<&str>,
     ) -> Option<Uuid> {
-        self.0.dead_letter(known(table), id, error).await.unwrap()
+        self.0
+            .dead_letter(to_crate_table(table), id, error)
+            .await
+            .unwrap()
     }
 
-    /// Claims rows of a table. Those past the cap become dead letters without running, and `step`
-    /// decides about each of the others. Returns the rows that ran, in order.
+    /// Claims and processes one batch of rows. Rows that have run out of attempts are dead-lettered
+    /// without running, and `step` chooses the outcome of the others. Returns the rows that ran, in
+    /// order.
     pub async fn round(
         &mut self,
         table: WorkTable,
-        mut step: impl FnMut(Uuid) -> Step,
+        mut step: impl FnMut(Uuid) -> RowOutcome,
     ) -> Vec<Uuid> {
         let mut ran = Vec::new();
         for id in self.claim(table).await {
@@ -128,9 +140,9 @@ impl Worker {
 
             ran.push(id);
             match step(id) {
-                Step::Done => drop(self.complete(table, id).await),
-                Step::Failed(error) => self.fail(table, id, &error).await,
-                Step::Kept => {}
+                RowOutcome::Done => drop(self.complete(table, id).await),
+                RowOutcome::Failed(error) => self.fail(table, id, &error).await,
+                RowOutcome::Kept => {}
             }
         }
         ran
@@ -138,10 +150,11 @@ impl Worker {
 
     /// Whether the service would dead-letter the row without running it.
     pub async fn past_cap(&mut self, table: WorkTable, id: Uuid) -> bool {
-        self.0.past_cap(known(table), &[id]).await.unwrap() == [id]
+        self.0.past_cap(to_crate_table(table), &[id]).await.unwrap() == [id]
     }
 
-    /// Runs the service's recovery. Returns each due dead letter and whether its message came back.
+    /// Runs the service's recovery. Returns each due dead letter and whether its message was
+    /// requeued.
     pub async fn recover_due(&mut self, limit: i32) -> Vec<(Uuid, bool)> {
         self.0.recover_due(limit).await.unwrap()
     }
@@ -149,14 +162,14 @@ impl Worker {
     /// Simulates a crash: the leases stay, the heartbeat becomes an hour old, and the connection is
     /// closed.
     pub async fn vanish(mut self) -> Uuid {
-        self.beat("-1h").await;
+        self.set_heartbeat("-1h").await;
         let instance = self.instance();
         self.0.into_connection().close().await.unwrap();
         instance
     }
 }
 
-fn known(table: WorkTable) -> tables::WorkTable {
+fn to_crate_table(table: WorkTable) -> tables::WorkTable {
     match table {
         WorkTable::Outbox => tables::WorkTable::Outbox,
         WorkTable::Inbox => tables::WorkTable::Inbox,

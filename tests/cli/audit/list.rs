@@ -77,7 +77,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     audit(&db, &["list", "--after", oldest]).expect_status(2);
     audit(&db, &["list", "--sort", "oldest", "--after", cursor]).expect_status(2);
 
-    // Ages go by the clock of the server.
+    // Ages are computed from the server's clock, not the client's.
     for clock in ["2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"] {
         let lines = |args: &[&str]| {
             let output = Whizbang::new(&db)
@@ -128,7 +128,7 @@ async fn a_list_shows_what_was_undone(db: TestDatabase) {
         ]
     );
 
-    // Only output for people suggests a next step.
+    // Only human-readable output suggests a next step.
     let table = audit(&db, &["list"]).expect_status(0);
     screens.add(&table);
     assert!(

@@ -1,4 +1,4 @@
-//! The audit record: who did what, and whether the record is intact.
+//! `audit`: who did what, and whether the audit log is intact.
 
 mod export;
 mod list;
@@ -19,7 +19,7 @@ fn audit(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 /// Changes a dead letter and returns the operation id.
-fn change(db: &TestDatabase, verb: &str, id: Uuid, more: &[&str]) -> String {
+fn change(db: &TestDatabase, verb: &str, id: Uuid, extra_args: &[&str]) -> String {
     let output = Whizbang::new(db)
         .args([
             "dlq",
@@ -31,7 +31,7 @@ fn change(db: &TestDatabase, verb: &str, id: Uuid, more: &[&str]) -> String {
             "-o",
             "json",
         ])
-        .args(more)
+        .args(extra_args)
         .run();
 
     output.json()["summary"]["operation_id"]

@@ -1,4 +1,4 @@
-//! Who may read and write the audit record, and what it needs.
+//! The privileges for reading and writing the audit log.
 
 use uuid::Uuid;
 

@@ -97,7 +97,7 @@ async fn images(db: &TestDatabase) -> i64 {
     .await
 }
 
-/// A message that was parked long ago, and is gone since.
+/// Parks a message and deletes its row. Returns the operation id.
 async fn parked_and_gone(db: &TestDatabase) -> String {
     let id = db.insert(Row::outbox()).await;
     let parked = operation(&change(db, &["park", &id.to_string()]).expect_status(0));
@@ -131,7 +131,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
 
     verify(&db, 0);
 
-    // Nothing is left to be pruned, so nothing is recorded of it either.
+    // A prune that matches nothing adds no audit record.
     let records: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit")
         .await;
@@ -154,7 +154,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
         "the operation, and what pruned it"
     );
 
-    // A prune that is old itself stays whole: it proves the others.
+    // An old prune operation is never pruned itself, because verification relies on its record.
     backdate_operations(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
     verify(&db, 0);
@@ -196,7 +196,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    // What is left of one operation goes when its turn comes.
+    // An operation can be pruned in parts, as each of its messages disappears.
     let ids = [
         db.insert(Row::outbox()).await.to_string(),
         db.insert(Row::outbox()).await.to_string(),
@@ -212,7 +212,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     let before = images(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
 
-    // That one image, and the image that the operation of the prune is about.
+    // The prune removed one image, and added one for its own item.
     assert_eq!(images(&db).await, before - 1 + 1);
 
     verify(&db, 0);
@@ -272,14 +272,14 @@ async fn the_configuration_says_how_long_images_stay() {
     parked_and_gone(&db).await;
     backdate_operations(&db).await;
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("config.toml");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("config.toml");
     for (items, matched) in [("1y", 0), ("180d", 1)] {
         std::fs::write(&file, format!("[retention]\nitems = \"{items}\"\n")).unwrap();
-        let words = ["audit", "prune", "--reason", "r", "--yes", "-o", "json"];
+        let args = ["audit", "prune", "--reason", "r", "--yes", "-o", "json"];
         let pruned = Whizbang::new(&db)
             .env("WHIZBANG_CONFIG", file.to_str().unwrap())
-            .args(words)
+            .args(args)
             .run();
         assert_eq!(
             pruned.expect_status(0).json()["summary"]["matched"],
@@ -288,10 +288,10 @@ async fn the_configuration_says_how_long_images_stay() {
         );
     }
 
-    let words = ["audit", "prune", "--reason", "r", "--yes"];
+    let args = ["audit", "prune", "--reason", "r", "--yes"];
     Whizbang::new(&db)
         .config("[retention]\nitems = 5")
-        .args(words)
+        .args(args)
         .run()
         .expect_status(78);
 }
@@ -388,7 +388,7 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
 async fn a_prune_hides_no_change() {
     let replica = "SET session_replication_role = replica;";
 
-    // Tampered with before the prune: left alone and reported.
+    // An operation that was tampered with before the prune is reported and not pruned.
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     backdate_operations(&db).await;
@@ -402,7 +402,7 @@ async fn a_prune_hides_no_change() {
     assert_eq!(refused.json()["data"][0]["code"], "changed");
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
 
-    // Changed afterwards, or the images themselves taken.
+    // Tampering after the prune is detected too.
     for tampering in [
         "UPDATE whizbang_operator.items SET message = 'x' \
          WHERE before IS NULL AND message_id IS NOT NULL",
@@ -424,7 +424,7 @@ async fn a_prune_hides_no_change() {
         assert_eq!(broken["data"][0]["code"], "items", "{tampering}");
     }
 
-    // A claim without a proof in the chain.
+    // A row in `pruned` that no prune in the hash chain backs is detected.
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     let other = parked_and_gone(&db).await;

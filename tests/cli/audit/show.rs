@@ -105,7 +105,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
         assert_eq!(names, expected, "{table:?}");
         assert!(shown.contains(&"attempts: 11 → 0".to_owned()), "{shown:?}");
 
-        // Lowered, so that the reason is the row's own, which stays as it is.
+        // With few attempts the row keeps its own failure reason, so no column changes.
         let id = db.insert(row().attempts(1).failures(1)).await;
         assert_eq!(
             changes(&db, &["promote", "--generation", "g"], id),

@@ -18,7 +18,7 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     change(&db, "hold", id, &[]);
 
-    // Neither the time zone of the session nor that of the reader is part of a record.
+    // The hash of a record depends on neither the writer's nor the reader's time zone.
     db.execute(&format!(
         "ALTER DATABASE {} SET timezone = 'Asia/Kolkata'",
         db.name()

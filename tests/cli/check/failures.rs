@@ -66,7 +66,7 @@ async fn a_check_whose_query_fails_is_unknown_and_the_others_still_run(db: TestD
     make_healthy(&db).await;
     let dead_letters_table = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
 
-    // The statement fails, and the transaction with it.
+    // Make the check's query fail, which also aborts the transaction.
     db.execute(&format!(
         "ALTER TABLE {dead_letters_table} RENAME COLUMN recovered_at TO was_recovered_at"
     ))
@@ -182,7 +182,7 @@ async fn a_statement_that_takes_too_long_is_unknown() {
     assert!(answer.details("instances").contains(" OK: "), "{answer:#?}");
 }
 
-/// Three trips: to begin, and into the first check.
+/// The server hangs either immediately or after two round trips.
 #[tokio::test]
 async fn check_answers_in_time_when_the_server_hangs() {
     let db = TestDatabase::new(Era::C).await;

@@ -24,8 +24,8 @@ async fn insert_incident(db: &TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::gone_instance()).await;
 
-    // Undecided: one is pending and one held by the service; an operator holds one, two are
-    // finished.
+    // Two dead letters are undecided: a pending one and one that the service holds. An operator
+    // holds a third, and the other two are finished.
     for letter in [
         DeadLetter::outbox().at("-2h"),
         DeadLetter::inbox().status(2).at("-1m"),
@@ -352,8 +352,8 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     }
 }
 
-/// Round trips are slow far from the database. A check declares its queries in `ahead` separately
-/// from running them, and any mismatch costs an extra trip.
+/// A check declares its queries for prefetching separately from running them. Any mismatch costs an
+/// extra round trip, which is slow far from the database.
 async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
     make_healthy(&db).await;
     let trips = |check: &str| {
@@ -364,7 +364,7 @@ async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
     };
 
     let checks = json_report(&db, &[]);
-    // Unless one was interrupted, the check of operations only runs on request.
+    // The report omits `interrupted-operations` unless there are any, so that name is added below.
     let names = checks["data"]
         .as_array()
         .unwrap()

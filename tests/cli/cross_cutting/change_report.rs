@@ -27,8 +27,8 @@ async fn waiting_row(db: &TestDatabase) -> String {
         .to_string()
 }
 
-fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
-    Whizbang::new(db).args(words).args(["--reason", "r"])
+fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    Whizbang::new(db).args(args).args(["--reason", "r"])
 }
 
 async fn operations(db: &TestDatabase) -> Vec<Uuid> {
@@ -135,12 +135,12 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     let parked = db.insert(Row::outbox().parked()).await.to_string();
     let waiting = waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
-    let run = |more: &[&str]| -> Output {
+    let run = |extra_args: &[&str]| -> Output {
         change(
             &db,
             &["park", &parked, &unknown, "zzz", &waiting, "-o", "ids"],
         )
-        .args(more)
+        .args(extra_args)
         .run()
     };
 
@@ -158,7 +158,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
         "all are parked or no rows by now"
     );
 
-    // The ids of a promote lead on to its dead letters.
+    // The ids that `promote` prints can be used to look up the new dead letters.
     let promote = change(
         &db,
         &[
@@ -239,7 +239,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
     );
 }
 
-/// Why the server refuses a change, and how whizbang reports it.
+/// A way to make the server refuse a change, and the error that whizbang should report.
 struct Refusal {
     status: i32,
     cause: &'static str,

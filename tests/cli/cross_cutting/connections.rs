@@ -12,7 +12,8 @@ use whizbang::testing::server::{ListenMode, LocalServer, OwnedServer, ServerSpec
 use crate::support::command::{Output, Whizbang};
 use crate::support::screens::Screens;
 
-/// A certificate as OpenSSL made it for years, without extensions, and its key.
+/// An X.509 version 1 certificate (no extensions), as older OpenSSL creates by default, and its
+/// key.
 const VERSION_1: &str = include_str!("../../fixtures/certificates/version_1.pem");
 
 struct PrivateServer {
@@ -70,7 +71,7 @@ impl PrivateServer {
         self.reload();
     }
 
-    /// `doctor` against `name`, which is given this server's address.
+    /// Runs `doctor` against the host `name`, which is redirected to this server's address.
     fn doctor(&self, name: &str, parameters: &str) -> Output {
         let password = self.server.password().unwrap();
         let port = self.server.port();

@@ -11,8 +11,12 @@ async fn csv_escapes_formulas_unless_it_has_to_be_exact() {
     let formula = "=HYPERLINK(A1)";
     db.insert(DeadLetter::outbox().error(formula)).await;
 
-    let list = |more: &[&str]| {
-        let args = [&["dlq", "list", "-o", "csv", "--columns", "error"], more].concat();
+    let list = |extra_args: &[&str]| {
+        let args = [
+            &["dlq", "list", "-o", "csv", "--columns", "error"],
+            extra_args,
+        ]
+        .concat();
         Whizbang::new(&db).args(args).run().expect_status(0).stdout
     };
 

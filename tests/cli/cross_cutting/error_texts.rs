@@ -21,11 +21,11 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
     }
 
     let config = "[[classify]]\nname = 'code'\nverdict = 'probe'\nerror_contains = ['code 73']\n";
-    let groups = |more: &[&str]| {
+    let groups = |extra_args: &[&str]| {
         let program = Whizbang::new(&db)
             .config(config)
             .args(["dlq", "groups", "-o", "json"]);
-        program.args(more).run().expect_status(0).json()["data"].clone()
+        program.args(extra_args).run().expect_status(0).json()["data"].clone()
     };
     assert_eq!(groups(&[])[0]["count"], 4);
 

@@ -27,9 +27,9 @@ on_every_era!(
     an_unknown_schema_is_reported,
     a_change_whose_commit_is_lost_asks_the_server_for_its_outcome,
 );
-// It needs PgBouncer.
+// Marked as slow because it needs PgBouncer.
 on_every_era!(slow: a_pooler_in_transaction_mode_serves_reads_and_changes);
-// It takes long: two eras are enough.
+// This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
 
 fn connecting_to(url: &str) -> Whizbang {
@@ -80,7 +80,7 @@ fn add_server_error(screens: &mut Screens, output: &Output, status: i32, text: &
     screens.add_part(output, "hints", hints.join("\n"));
 }
 
-/// Holds a lock in a transaction that never ends by itself.
+/// Takes a lock in a transaction that stays open until the returned connection is dropped.
 pub async fn hold(db: &TestDatabase, sql: &str) -> PgConnection {
     let mut holder = db.connect().await;
     holder.execute("BEGIN").await.unwrap();
@@ -417,7 +417,7 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
         );
 
         if parked {
-            // The answer to COMMIT was lost: it must not say that nothing was done.
+            // The response to COMMIT was lost, so whizbang must not claim that nothing changed.
             assert!(
                 output.stderr.contains("whizbang audit show"),
                 "{}",
@@ -460,8 +460,8 @@ async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase)
         db.insert(Row::inbox()).await,
     ];
 
-    // Others keep the pooler's two sessions busy in turn, so that a transaction seldom meets the
-    // session of the last.
+    // Keep the pooler's two sessions busy, so that consecutive transactions rarely get the same
+    // one.
     let programs: Vec<_> = (0..4)
         .map(|_| connecting_to(pooler.url()).args(["dlq", "list", "-o", "json"]))
         .collect();

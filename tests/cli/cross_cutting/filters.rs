@@ -67,7 +67,8 @@ fn histogram_total(db: &TestDatabase, noun: &str, filter: &[&str]) -> u64 {
         .sum()
 }
 
-/// Failed rows of the three tables that differ in everything that a filter may ask for.
+/// Inserts failed rows into all three work tables, varying every attribute that a filter can
+/// select.
 async fn fill_work_rows(db: &TestDatabase) -> Uuid {
     let stream = Uuid::now_v7();
     for table in WorkTable::ALL {
@@ -173,7 +174,7 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     }
 }
 
-/// What `poison list` finds, with any number of attempts unless the filter restricts it.
+/// Runs `poison list`. Rows with any number of attempts match unless the filter restricts that.
 fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
     let mut filter = filter.to_vec();
     if !filter.iter().any(|word| word.contains("attempt")) {
@@ -182,7 +183,7 @@ fn list_poison(db: &TestDatabase, filter: &[&str]) -> Vec<Value> {
     list_rows(db, ["poison", "list"], &filter)
 }
 
-/// Nothing claims such a row, and `retry` repairs it.
+/// An inbox row without a state row is never claimed, and `retry` repairs it.
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let lost = || {
@@ -321,7 +322,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     }
 }
 
-/// The text of an error that came up shortly before is not sent again.
+/// The query omits the text of a recently seen error, which must not affect the counts.
 async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase) {
     for nth in [0, 0, 1, 0, 2, 3, 4, 5, 0, 6, 0, 6, 1, 1] {
         let error = ["Io", "Timeout", "Socket", "Json", "Sql", "Http", "Format"][nth];
@@ -366,9 +367,9 @@ async fn count_selected_rows(db: &TestDatabase, condition: &str) -> i64 {
     .await
 }
 
-/// Plans a change, and has someone else apply it. The options of the plan still count.
-fn plan_and_apply(db: &TestDatabase, words: &[&str]) -> Output {
-    let plan = change(db, &[words, &["--plan-only"]].concat())
+/// Plans a change and applies it as another actor. The plan's options must still apply.
+fn plan_and_apply(db: &TestDatabase, args: &[&str]) -> Output {
+    let plan = change(db, &[args, &["--plan-only"]].concat())
         .run()
         .expect_status(0)
         .json();

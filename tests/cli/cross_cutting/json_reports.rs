@@ -1,5 +1,4 @@
-//! Every report, whatever the command: one object in JSON, with the fields that are documented and
-//! no others.
+//! Every command's JSON report is a single object with exactly the documented fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -16,16 +15,16 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::{on_eras, saga};
 
-// It takes long: two eras are enough.
+// This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] json_of_every_command_is_one_object_of_documented_fields);
 
-/// Commands that print a text as it is, or take a server of their own.
+/// Commands that this test skips, mostly because they print plain text or need their own server.
 const NO_REPORT: [&str; 14] = [
     "connect",
     "runner",
     "completions",
     "dlq export",
-    // The schemas of the tests lack the service's function; its own test makes one.
+    // The test schemas lack the service function for this command. Its own test creates one.
     "dlq release-cohort",
     "help",
     "man",
@@ -38,11 +37,16 @@ const NO_REPORT: [&str; 14] = [
     "demo work",
 ];
 
-/// Arguments with which each command has something to say. STREAM waits behind ROW, an outbox row;
-/// LEASED is an inbox row, PARKED one that is parked; DEAD, HELD and EDITED are dead letters, OTHER
-/// one with another body; OPERATION is a change that was made; FINDING is about LEASED; FILE an
-/// export, BOOK a runbook; FIRST, SECOND and THIRD are planned; AWAITS needs approval; PURGED is a
-/// purge; SETTLED is done, and nothing of it is left; SAGA is stuck.
+/// Arguments that give each command a non-empty report. The placeholders are:
+///
+/// - ROW: an outbox row, which blocks the stream STREAM.
+/// - LEASED: a leased inbox row, and FINDING: a finding about it.
+/// - PARKED: a parked row.
+/// - DEAD, HELD, EDITED: dead letters. OTHER: a dead letter with a different body.
+/// - OPERATION: a finished change. PURGED: a purge.
+/// - SETTLED: a finished operation whose rows are gone.
+/// - FIRST, SECOND, THIRD: planned operations. AWAITS: an operation that needs approval.
+/// - FILE: an export. BOOK: a runbook. SAGA: a stuck saga.
 const ARGUMENTS: &[(&str, &str)] = &[
     ("overview", ""),
     ("report", "--amount total"),
@@ -199,9 +203,9 @@ fn check_that_no_flag_is_ignored(command: &str, dry_run: impl Fn(&[&str]) -> Out
 type Placeholders = BTreeMap<&'static str, String>;
 
 /// Makes a change, and returns the id of its operation.
-fn change(db: &TestDatabase, words: &[&str]) -> String {
+fn change(db: &TestDatabase, args: &[&str]) -> String {
     let report = Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args(["--yes", "--reason", "r", "-o", "json"])
         .run()
         .expect_status(0)
@@ -323,7 +327,7 @@ async fn add_finding(db: &TestDatabase) -> Uuid {
         .await
 }
 
-fn write_files(db: &TestDatabase, folder: &Path) -> Placeholders {
+fn write_files(db: &TestDatabase, dir: &Path) -> Placeholders {
     let exported = Whizbang::new(db)
         .args(["dlq", "export", "--generation", GENERATION])
         .run();
@@ -332,10 +336,10 @@ fn write_files(db: &TestDatabase, folder: &Path) -> Placeholders {
         "\"dead_letter_id\":\"f",
         1,
     );
-    let file = folder.join("letters.ndjson");
+    let file = dir.join("letters.ndjson");
     std::fs::write(&file, line).unwrap();
 
-    let book = folder.join("book.toml");
+    let book = dir.join("book.toml");
     std::fs::write(&book, "[[step]]\nname = \"look\"\nrun = [\"overview\"]\n").unwrap();
 
     Placeholders::from([
@@ -390,14 +394,14 @@ fn check_command(db: &TestDatabase, command: &str, arguments: &[&str]) -> Vec<St
 }
 
 async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let mut placeholders = add_work_rows(&db).await;
     placeholders.extend(add_stuck_saga(&db).await);
     placeholders.extend(add_dead_letters(&db).await);
     placeholders.extend(add_operations(&db).await);
     placeholders.insert("EDITED", db.insert(DeadLetter::outbox()).await.to_string());
     placeholders.insert("FINDING", add_finding(&db).await.to_string());
-    placeholders.extend(write_files(&db, folder.path()));
+    placeholders.extend(write_files(&db, dir.path()));
 
     let mut seen = BTreeSet::new();
     for (command, arguments) in ARGUMENTS {

@@ -1,5 +1,5 @@
-//! Very large tables: people get a part at once and are told so, while scripts and changes get
-//! everything.
+//! On very large tables, interactive reads return partial results with a warning, while scripts and
+//! changes see everything.
 
 use uuid::Uuid;
 

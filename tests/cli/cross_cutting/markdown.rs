@@ -85,8 +85,8 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
         &["unpark", &unparked, "--reason", "this one is fine"],
     );
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("handover.MD");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("handover.MD");
     Whizbang::new(&db)
         .args(["report", "--to"])
         .args([&file])

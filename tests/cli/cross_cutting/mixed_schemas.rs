@@ -108,8 +108,8 @@ const SKIPPED_COMMANDS: &[&str] = &[
     "saga",
 ];
 
-/// How `doctor` begins the finding of a check that failed. No field tells it apart from other
-/// problems.
+/// The prefix of a `doctor` finding whose check could not run. No field distinguishes such findings
+/// from other problems.
 const FAILED_CHECK: &str = "could not be checked";
 
 #[test]
@@ -149,7 +149,7 @@ struct Ids {
     dead: Uuid,
 }
 
-/// A row of each kind, on one stream.
+/// Inserts a row of each kind, all in one stream.
 async fn fill(db: &TestDatabase) -> Ids {
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
@@ -248,7 +248,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
 
     assert_commands_work(&db, &commands, &ids, "in the era itself");
 
-    // These look at our own schema alone.
+    // These commands only read the operator schema.
     let commands: Vec<String> = commands
         .into_iter()
         .filter(|command| !command.starts_with("audit") && command != "migrate status")

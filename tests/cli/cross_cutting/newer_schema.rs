@@ -17,12 +17,12 @@ on_eras!(
     a_change_is_refused_if_its_trial_fails,
 );
 
-fn run(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words).run()
+fn run(db: &TestDatabase, args: &[&str]) -> Output {
+    Whizbang::new(db).args(args).run()
 }
 
-fn change(db: &TestDatabase, words: &[&str]) -> Output {
-    run(db, &[words, &["--reason", "r", "--yes"]].concat())
+fn change(db: &TestDatabase, args: &[&str]) -> Output {
+    run(db, &[args, &["--reason", "r", "--yes"]].concat())
 }
 
 /// Runs `doctor`. Returns its output, and the JSON pointer of its row about unknown parts of the
@@ -86,7 +86,7 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
 
 async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::EPlus]);
-    // A trigger that does what no known one does.
+    // Add a trigger with an effect that no known trigger has.
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS
              'BEGIN NEW.recovery_status := 4; RETURN NEW; END';

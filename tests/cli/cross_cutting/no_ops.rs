@@ -1,5 +1,4 @@
-//! Matches that a change has nothing to do for don't count toward limits, and don't make a run
-//! fail.
+//! Matching rows that need no change don't count toward limits, and don't make a run fail.
 
 use serde_json::{Value, json};
 
@@ -16,9 +15,9 @@ on_every_era!(
     every_change_by_filter_succeeds_a_second_time,
 );
 
-fn change(db: &TestDatabase, words: &[&str]) -> Output {
+fn change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args(["--reason", "nightly", "--yes", "-o", "json"])
         .run()
 }

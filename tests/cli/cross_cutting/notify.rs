@@ -17,7 +17,7 @@ const SECRET: &str = "T000-s3cret";
 struct Webhook {
     url: String,
     posts: Arc<Mutex<Vec<Value>>>,
-    /// The status lines and headers of the next answers. After them, it answers 200.
+    /// The status lines and headers of the next responses. Once they run out, the response is 200.
     answers: Arc<Mutex<VecDeque<&'static str>>>,
 }
 
@@ -246,9 +246,9 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
 #[tokio::test]
 async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("page.toml");
-    let seen = folder.path().join("seen");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("page.toml");
+    let seen = dir.path().join("seen");
     let step = format!(
         "[[step]]\nname = 'page'\nrun = ['dlq', 'list', '--fail-if-new', '{}']",
         seen.display()
@@ -360,8 +360,8 @@ async fn text_from_the_database_is_escaped_and_payloads_are_not_posted() {
 async fn a_runbook_posts_the_step_that_failed() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("nightly.toml");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("nightly.toml");
     std::fs::write(
         &file,
         "name = 'nightly'\n[[step]]\nname = 'look'\nrun = ['dlq', 'list', '--fail-if-found']",

@@ -236,15 +236,15 @@ async fn a_failed_edit_keeps_the_text() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id: Uuid = db.insert(DeadLetter::alone()).await;
     let edit_with = |editor: &str| -> (Output, String) {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let edit = whizbang(&db, &format!("dlq edit {id} --reason typo --yes"));
         let output = edit
             .env("VISUAL", editor)
-            .env("TMPDIR", folder.path())
+            .env("TMPDIR", dir.path())
             .spawn_on_terminal()
             .finish();
 
-        let draft = std::fs::read_dir(folder.path())
+        let draft = std::fs::read_dir(dir.path())
             .unwrap()
             .next()
             .unwrap()

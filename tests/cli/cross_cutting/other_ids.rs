@@ -20,13 +20,13 @@ on_every_era!(
     a_time_that_has_passed_and_a_missing_generation_come_before_approval,
 );
 
-fn run(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words).run()
+fn run(db: &TestDatabase, args: &[&str]) -> Output {
+    Whizbang::new(db).args(args).run()
 }
 
 /// Runs a change with a reason and without a prompt.
-fn change(db: &TestDatabase, words: &[&str]) -> Output {
-    run(db, &[words, &["--reason", "r", "--yes"]].concat())
+fn change(db: &TestDatabase, args: &[&str]) -> Output {
+    run(db, &[args, &["--reason", "r", "--yes"]].concat())
 }
 
 /// Runs the first backquoted command on standard error, as printed.
@@ -262,25 +262,25 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
         .await
         .to_string();
     let unknown = Uuid::now_v7().to_string();
-    let words = |last| {
+    let args = |last| {
         [
             "park", &good, &done, &unknown, "--reason", "r", "-o", "ids", last,
         ]
     };
 
-    // A pipe into the next verb acts on what this one did, or would do.
+    // Only changed ids are printed, so that they can be piped into another command.
     assert_eq!(
-        run(&db, &words("--dry-run")).expect_status(0).stdout,
+        run(&db, &args("--dry-run")).expect_status(0).stdout,
         format!("{good}\n")
     );
     assert_eq!(
-        run(&db, &words("--yes")).expect_status(3).stdout,
+        run(&db, &args("--yes")).expect_status(3).stdout,
         format!("{good}\n")
     );
-    assert_eq!(run(&db, &words("--yes")).expect_status(6).stdout, "");
+    assert_eq!(run(&db, &args("--yes")).expect_status(6).stdout, "");
 
-    // The ids are those that were given; a verb on dead letters finds one by its message.
-    let words = [
+    // `promote` prints message ids, which the dead-letter commands accept too.
+    let args = [
         "promote",
         &good,
         "--generation",
@@ -291,7 +291,7 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
         "-o",
         "ids",
     ];
-    let promoted = run(&db, &words).expect_status(0).stdout;
+    let promoted = run(&db, &args).expect_status(0).stdout;
     assert_eq!(promoted, format!("{good}\n"));
 
     let unhold = [

@@ -1,4 +1,4 @@
-//! A reader that stops reading: nothing of the service's is held meanwhile.
+//! Whizbang holds no lock or transaction while its output is blocked, such as by a pager.
 
 use std::io::Read;
 use std::process::{Command, Stdio};
@@ -12,7 +12,7 @@ on_every_era!(a_paused_pager_holds_neither_snapshot_nor_lock);
 
 async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     let schema = db.era().dead_letter_schema();
-    // More than a page of 500, and more than a pipe holds.
+    // Insert more than one page of 500 rows, and more output than a pipe can buffer.
     db.execute(&format!(
         "INSERT INTO {schema}.wh_dead_letters
              (dead_letter_id, source_table, source_id, message_type, envelope, failure_reason,

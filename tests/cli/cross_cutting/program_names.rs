@@ -1,9 +1,9 @@
-//! The program by each of its names.
+//! Whizbang's output follows the name by which it was invoked.
 
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 
-/// All that it prints when it is started by `name`.
+/// Runs whizbang under `name`, and returns its standard output and standard error.
 fn printed(name: &str, line: &str) -> String {
     let mut program = Command::new(env!("CARGO_BIN_EXE_whizbang"));
     let output = program
@@ -33,7 +33,7 @@ fn whatever_is_printed_names_the_program_as_it_was_started() {
     for line in lines.into_iter().chain(["man", "man dlq list"]) {
         let text = printed("/usr/bin/whizbang-ops", line);
         assert!(text.contains("whizbang-ops "), "{line}: {text}");
-        // By any other name it is `whizbang`.
+        // With an unknown name, the program calls itself `whizbang`.
         let plain = printed("/opt/whizbang-0.1.0", line);
         assert_eq!(text.replace("whizbang-ops", "whizbang"), plain, "{line}");
     }

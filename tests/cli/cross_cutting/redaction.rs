@@ -1,4 +1,4 @@
-//! Secrets stay out of what is shared.
+//! Secrets are redacted from output that is meant to be shared.
 
 use serde_json::json;
 
@@ -67,9 +67,9 @@ async fn reports_carry_no_secrets_in_any_format() {
         "--yes",
     ]);
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("incident.html");
-    let report = |more: &[&str]| run(&[&["report", "--within", "1m"], more].concat());
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("incident.html");
+    let report = |extra_args: &[&str]| run(&[&["report", "--within", "1m"], extra_args].concat());
     let summary = report(&["--to", file.to_str().unwrap()]);
     let mut outputs = vec![std::fs::read_to_string(&file).unwrap()];
     outputs.extend(["json", "ndjson", "csv"].map(|format| report(&["-o", format])));
@@ -93,8 +93,8 @@ async fn reports_carry_no_secrets_in_any_format() {
 
 #[test]
 fn checking_a_runbook_redacts_configured_keys() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("look.toml");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("look.toml");
     let book = "reason = 'x'\n[[step]]\nname = 'look'\n\
                 run = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
     std::fs::write(&file, book).unwrap();

@@ -1,4 +1,4 @@
-//! Every change that makes a message runnable asks the same questions first.
+//! Every change that makes a message runnable applies the same safety checks.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -31,23 +31,23 @@ on_eras!(
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
-pub fn change(db: &TestDatabase, words: &[&str]) -> Output {
+pub fn change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()
 }
 
 /// Makes a change of one item, and returns the item.
 #[track_caller]
-pub fn done(db: &TestDatabase, words: &[&str]) -> Value {
-    change(db, words).expect_status(0).json()["data"][0].clone()
+pub fn done(db: &TestDatabase, args: &[&str]) -> Value {
+    change(db, args).expect_status(0).json()["data"][0].clone()
 }
 
 /// Expects a change of one item to be refused, and returns the code.
 #[track_caller]
-fn refusal(db: &TestDatabase, words: &[&str]) -> Value {
-    change(db, words).expect_status(6).json()["data"][0]["code"].clone()
+fn refusal(db: &TestDatabase, args: &[&str]) -> Value {
+    change(db, args).expect_status(6).json()["data"][0]["code"].clone()
 }
 
 /// Promotes a row, and returns the operation's id.
@@ -86,7 +86,7 @@ fn show(db: &TestDatabase, letter: &str) -> Output {
         .expect_status(0)
 }
 
-/// What `dlq show` says about a replay.
+/// Returns the replay outlook that `dlq show` reports.
 fn outlook(db: &TestDatabase, letter: &str) -> String {
     show(db, letter).json()["data"][0]["replay"]
         .as_str()
@@ -102,8 +102,8 @@ pub async fn move_to_file(db: &TestDatabase, status: &[&str]) -> String {
 }
 
 pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
-    let words = ["dlq", "import", "-", "--reason", "r", "--yes", "-o", "json"];
-    Whizbang::new(db).args(words).args(flags).stdin(lines).run()
+    let args = ["dlq", "import", "-", "--reason", "r", "--yes", "-o", "json"];
+    Whizbang::new(db).args(args).args(flags).stdin(lines).run()
 }
 
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
@@ -208,7 +208,8 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
 }
 
 async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
-    // Its recovery began, and its row is gone. That usually means that it has run.
+    // The dead letter was recovered before and has no work row, which usually means that it has
+    // run.
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -375,7 +376,7 @@ async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
 
 async fn lateness_is_judged_by_version(db: TestDatabase) {
     for (own_version, cursor_version, status) in [(2, 1, 0), (1, 2, 6)] {
-        // The ids run against the versions.
+        // Order the ids opposite to the versions.
         let stream = Uuid::now_v7();
         let mut ids = [Uuid::now_v7(), Uuid::now_v7()];
         if own_version < cursor_version {
@@ -397,7 +398,7 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
 }
 
 async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestDatabase) {
-    // Commands, of which the event store knows nothing.
+    // These messages are commands, so the event store has no evidence of their order.
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-3m")).await;
     let follower = db.insert(Row::outbox().stream(stream).at("-2m")).await;

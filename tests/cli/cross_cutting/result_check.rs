@@ -14,7 +14,7 @@ use crate::support::row::Row;
 on_newer_eras!(an_unplanned_result_is_rolled_back);
 
 /// Runs a change with an interfering trigger, then without. Returns the operation id.
-async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str]) -> String {
+async fn change(db: &TestDatabase, (on, meddling): (&str, &str), args: &[&str]) -> String {
     db.execute(&format!(
         "CREATE FUNCTION meddle() RETURNS trigger
            LANGUAGE plpgsql AS 'BEGIN {meddling}; RETURN NEW; END';
@@ -23,26 +23,26 @@ async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str])
     .await;
 
     let before = db.checksum_wh_tables().await;
-    let refused = run(db, words);
+    let refused = run(db, args);
     assert_eq!(
         refused.status, 6,
-        "{words:?}: {} {}",
+        "{args:?}: {} {}",
         refused.stdout, refused.stderr
     );
 
     let items = refused.json()["data"].as_array().unwrap().clone();
     assert!(
         items.iter().any(|item| item["code"] == "server-refused"),
-        "{words:?}: {items:?}"
+        "{args:?}: {items:?}"
     );
-    assert_eq!(db.checksum_wh_tables().await, before, "{words:?}");
+    assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
 
     db.execute("DROP FUNCTION meddle() CASCADE").await;
-    let done: Value = run(db, words).expect_status(0).json();
+    let done: Value = run(db, args).expect_status(0).json();
     done["summary"]["operation_id"].as_str().unwrap().to_owned()
 }
 
-fn run(db: &TestDatabase, words: &[&str]) -> Output {
+fn run(db: &TestDatabase, args: &[&str]) -> Output {
     let flags = [
         "--allow-unknown-schema",
         "--reason",
@@ -52,7 +52,7 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
         "json",
     ];
 
-    Whizbang::new(db).args(words).args(flags).run()
+    Whizbang::new(db).args(args).args(flags).run()
 }
 
 async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {

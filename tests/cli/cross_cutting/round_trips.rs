@@ -14,11 +14,11 @@ use crate::support::row::Row;
 const CONNECTING: usize = 2;
 
 /// Runs a change, which has to succeed. Returns its round trips and its operation.
-fn change(db: &TestDatabase, words: &[&str]) -> (usize, String) {
+fn change(db: &TestDatabase, args: &[&str]) -> (usize, String) {
     let proxy = Proxy::new(db);
     let change = Whizbang::new(db)
         .env("WHIZBANG_DATABASE_URL", proxy.url())
-        .args(words);
+        .args(args);
     let report: Value = change
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()

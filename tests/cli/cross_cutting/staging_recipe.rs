@@ -47,7 +47,7 @@ fn dead_letters_can_be_tried_on_staging() {
     );
     assert!(output.stdout.contains("JsonException"), "{}", output.stdout);
 
-    // Those that failed again stay in their queue until they run out of attempts.
+    // Messages that failed again stay in their queue until they run out of attempts.
     let promote = [
         "promote",
         "--error-contains",

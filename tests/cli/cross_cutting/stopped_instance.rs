@@ -16,22 +16,22 @@ on_every_era!(
     a_lease_of_an_instance_that_stopped_is_no_finding_at_once,
 );
 
-/// Streams that one instance owns, each with an item for a projection that nobody works on; one
-/// more is being worked on.
+/// The number of streams with an unclaimed projection row that one instance owns. It also owns one
+/// more stream, whose row it has claimed.
 const OWNED: i64 = 12;
 
 struct Service {
     owner: Uuid,
-    /// A stream of the owner.
+    /// One of the streams that `owner` owns.
     stream: Uuid,
-    /// The stream of the item that it works on.
+    /// The stream of the row that `owner` has claimed.
     worked_on: Uuid,
 }
 
-/// Two instances that are alive, the streams of one of them, and one stream that is stuck whatever
-/// they do.
+/// Inserts two live instances, the streams that one of them owns, and one stream that is stuck
+/// regardless of the instances.
 async fn service(db: &TestDatabase) -> Service {
-    // Alive for as long as a test takes.
+    // The heartbeat is in the future, so that the instance stays alive throughout the test.
     let alive = || Row::live_instance().column("last_heartbeat_at", time("1h"));
     db.insert(alive()).await;
     let owner = db.insert(alive()).await;
@@ -106,7 +106,7 @@ fn stalled_streams(db: &TestDatabase) -> i64 {
     overview
 }
 
-/// What `stream blocked` says about one stream.
+/// The result of `stream blocked` for one stream.
 struct Explanation {
     output: Output,
     lane: Value,
@@ -198,7 +198,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert_eq!(overdue.remedies, ["wait"]);
     overdue.add_to(&mut screens);
 
-    // An instance that has just started has had no time for it yet.
+    // The takeover is not overdue if the remaining instance has only just started.
     db.execute(&format!(
         "UPDATE wh_service_instances SET started_at = now() WHERE instance_id <> '{owner}'"
     ))
@@ -233,7 +233,7 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
         explanation.add_to(&mut screens);
     }
 
-    // An item with many attempts may be what crashes the instances.
+    // A row with many attempts may be the reason why the instances crash.
     db.execute("UPDATE wh_perspective_events SET attempts = 5")
         .await;
     let remedies = Explanation::for_stream(&db, worked_on).remedies;

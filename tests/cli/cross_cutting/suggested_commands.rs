@@ -82,7 +82,8 @@ async fn lines_with_suggestions(db: &TestDatabase, twice: Uuid) -> Vec<Vec<Strin
         ("message", twice),
     ];
 
-    // From era E on that is a message on its way, about which there is nothing to do.
+    // From era E on, a recovering dead letter means that its message is requeued, so no command is
+    // suggested.
     if db.era() < Era::E {
         changes.push(("replay", begun));
         reads.push(("dlq", begun));

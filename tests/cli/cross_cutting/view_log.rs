@@ -28,9 +28,13 @@ fn production(db: &TestDatabase, args: &[&str]) -> Whizbang {
     in_environment("production", &db.operator_url(), db, args)
 }
 
-/// The recorded looks, newest first; `more` narrows them.
-fn recorded_looks(db: &TestDatabase, more: &[&str]) -> Vec<Value> {
-    let list = [&["audit", "list", "--action", "look", "-o", "json"], more].concat();
+/// Fetches the recorded views of message bodies that match `extra_args`, newest first.
+fn recorded_looks(db: &TestDatabase, extra_args: &[&str]) -> Vec<Value> {
+    let list = [
+        &["audit", "list", "--action", "look", "-o", "json"],
+        extra_args,
+    ]
+    .concat();
     let listed = Whizbang::new(db).args(list).run().expect_status(0).json();
     listed["data"].as_array().unwrap().clone()
 }
@@ -116,7 +120,7 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     assert_a_look_is_no_change(&mut screens, &db, &message, &letter);
 }
 
-/// A look is not on the message's timeline and cannot be undone.
+/// Asserts that a recorded view is not on the message's timeline and cannot be undone.
 fn assert_a_look_is_no_change(
     screens: &mut Screens,
     db: &TestDatabase,
@@ -273,7 +277,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         );
     };
 
-    // Whoever may read leaves a record, and needs no right to change anything.
+    // A read-only role can record a view without any privilege to change data.
     let (role, reader) = db.create_role().await;
     let grants = Whizbang::new(&db)
         .args(["migrate", "grants", "--read-only", "--role", &role])

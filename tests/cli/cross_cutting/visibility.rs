@@ -1,4 +1,4 @@
-//! Hidden rows and standbys never give a clean result.
+//! A report is never all clear if rows are hidden from the role or the server is a standby.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! What the demo's incident contains.
+//! The contents of the incident that the demo sets up.
 
 use std::time::{Duration, Instant};
 
@@ -166,7 +166,7 @@ async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gon
         "SELECT count(*) FROM wh_instance_evictions WHERE NOT wh_instance_is_live(instance_id)";
     assert_eq!(query_count(db, gone).await, 1);
 
-    // One session does it, however often the demo is started.
+    // Only one session sends heartbeats, however often the demo is started.
     demo.run(&["demo", "start"]).expect_status(0);
     let sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'heartbeats'";
     assert_eq!(query_count(db, sessions).await, 1);
@@ -230,7 +230,7 @@ const BLOCKED: [BlockedStream; 4] = [
     },
 ];
 
-/// What the two instances of the service would claim, both alive.
+/// Returns the rows that the service's two instances would claim if both were alive.
 async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
     sqlx::query("UPDATE wh_service_instances SET last_heartbeat_at = now()")
         .execute(&mut *db)

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use crate::support::cluster::need_programs;
 use crate::support::command::{Output, Whizbang};
 
-/// A demo in a folder of its own, which is stopped at the end of the test.
+/// A demo in its own directory. It is stopped on drop.
 pub struct Demo(pub TempDir);
 
 impl Demo {
@@ -64,7 +64,7 @@ impl Demo {
 
 impl Drop for Demo {
     fn drop(&mut self) {
-        // The test has failed or passed already.
+        // Ignore errors, because the test's result is already decided.
         let _ = self.run(&["demo", "stop"]);
     }
 }

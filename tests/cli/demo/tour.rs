@@ -26,7 +26,8 @@ fn every_step_of_the_tour_succeeds() {
         );
     }
 
-    // It stays up, for the reader's own commands, and holds what the tour did.
+    // The demo keeps running after the tour, with the tour's changes, so that the user can explore
+    // it.
     assert_eq!(demo.state(), "running");
 
     let operations = |action: &str| {
@@ -35,7 +36,7 @@ fn every_step_of_the_tour_succeeds() {
     };
     assert_eq!(operations("promote").stdout.lines().count(), 1);
 
-    // It ends with the replayed messages, which the worker has processed.
+    // The tour ends by showing the replayed messages, which the worker has processed.
     let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
     assert!(end.contains("Processed"), "{end}");
 
@@ -60,7 +61,7 @@ fn every_step_of_the_tour_succeeds() {
 #[test]
 fn the_tour_waits_for_its_reader_on_a_terminal() {
     let demo = Demo::new();
-    // The server would keep the terminal open.
+    // Start the server first. If the tour started it, the server would keep the terminal open.
     demo.run(&["demo", "start"]).expect_status(0);
 
     let program = demo.command(&["demo"]);
@@ -100,7 +101,7 @@ fn ctrl_c_in_the_tour_leaves_an_intact_audit_log_and_a_running_server() {
     tour.signal(Signal::SIGINT);
     let output = tour.wait();
 
-    // Ended by the signal itself where it came before the first step.
+    // If SIGINT arrives before the first step, it kills the process instead of being handled.
     assert!([130, -2].contains(&output.status), "{output:?}");
     assert_eq!(demo.state(), "running");
 

@@ -1,5 +1,5 @@
-//! The service's canary campaigns: `dlq campaigns`, what is said of them elsewhere, and
-//! `dlq release-cohort`.
+//! The service's canary campaigns: `dlq campaigns`, how other commands report them, and `dlq
+//! release-cohort`.
 
 use serde_json::{Value, json};
 
@@ -103,7 +103,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
     // A dead letter with an operator's decision is not part of the cohort.
     db.insert(held().column("operator_disposition", 2)).await;
     let before = db.checksum_wh_tables().await;
-    let release = |more: &[&str]| {
+    let release = |extra_args: &[&str]| {
         let program = Whizbang::new(&db).args([
             "dlq",
             "release-cohort",
@@ -114,7 +114,7 @@ async fn releasing_a_cohort_is_recorded_and_can_be_undone(db: TestDatabase) {
             "json",
         ]);
 
-        program.args(more).run()
+        program.args(extra_args).run()
     };
     release(&["--dry-run"]).expect_status(0);
 

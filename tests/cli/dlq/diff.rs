@@ -1,4 +1,4 @@
-//! `dlq diff`: two dead letters, a dead letter and its event, what may be shown.
+//! `dlq diff`: comparing a dead letter with another or with its event, and redacting the result.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -77,7 +77,7 @@ async fn two_dead_letters_are_compared_path_by_path(db: TestDatabase) {
     assert_eq!(found["summary"]["differences"], 5);
     assert_eq!(found["summary"]["left"], format!("dead letter {left}"));
 
-    // A path is what `--where` takes.
+    // A path from the diff can be passed to `--where`.
     let listed = Whizbang::new(&db)
         .args(["dlq", "list", "--where", "body.\"old.name\"=1", "-o", "ids"])
         .run()

@@ -1,4 +1,4 @@
-//! `dlq due`: what the service will recover by itself, and when.
+//! `dlq due`: which dead letters the service will recover automatically, and when.
 
 use serde_json::{Value, json};
 
@@ -74,13 +74,13 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     ];
 
     if db.era() >= Era::E {
-        // Its message waits in its queue.
+        // The third dead letter is not due, because its message is already requeued.
         expected.remove(2);
     }
 
     assert_eq!(rows, expected);
 
-    // The same rows as the service's own function fetches, once their time has come.
+    // The service's own function fetches the same rows once they are due.
     let fetched: i64 = db
         .scalar("SELECT count(*) FROM fetch_dead_letters_due(now() + interval '1 day', 100)")
         .await;
@@ -210,7 +210,8 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
     );
     screens.add_field(&output, "/data/0/outlook");
 
-    // The service itself does not, and before era E it leaves it recovering.
+    // The service cannot recover it either. Before era E, the attempt leaves it marked as
+    // recovering.
     let recovered: bool = db
         .scalar(&format!("SELECT recover_dead_letter('{id}')"))
         .await;

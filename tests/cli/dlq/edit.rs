@@ -1,4 +1,4 @@
-//! `dlq edit`: the message of a dead letter with another body, as a new message that supersedes it.
+//! `dlq edit` replaces a dead letter with a new message that has a different body.
 
 use std::os::unix::fs::PermissionsExt;
 
@@ -115,20 +115,20 @@ async fn promoted_letter(db: &TestDatabase, row: Row) -> Uuid {
     serde_json::from_value(report["data"][0]["dead_letter_id"].clone()).unwrap()
 }
 
-/// Checks the new body and status of an edited row, and returns the other columns in which it
-/// differs from a replayed one, apart from those that may. `time` is the column of its arrival.
+/// Checks the new body and status of an edited row. Returns the columns in which it unexpectedly
+/// differs from a replayed row. `time` names the column that holds the row's creation time.
 #[track_caller]
 fn compare_with_replay(mut edited: Value, replayed: &Value, time: &str) -> Vec<String> {
     assert_eq!(edited["event_data"]["p"], json!({"sku": "B-2"}));
     assert_eq!(edited["status"], replayed["status"].as_i64().unwrap() & !6);
     edited["status"] = replayed["status"].clone();
 
-    // Each database is a service of its own.
+    // The two databases have different service ids.
     if let Some(service) = replayed.get("source_service_id") {
         edited["source_service_id"] = service.clone();
     }
 
-    // Nothing came back: the old dead letter is given up, and the new message is one of its own.
+    // An edit creates a new message, so its row is not linked to the old dead letter.
     let ignored = [time, "recovered_from_dead_letter_id", "chain_emitted_at"];
     let mut differences = differing(&edited, replayed);
     differences.retain(|name| !ignored.contains(&name.as_str()));
@@ -262,7 +262,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         shown.stdout
     );
 
-    // It is found by the new message too, also where nothing else is left of that.
+    // The new message's id leads to the edit too, even after its row is gone.
     let listed = Whizbang::new(&db)
         .args(["audit", "list", "--target", &new.to_string(), "-o", "ids"])
         .run();
@@ -277,7 +277,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         db.execute("DELETE FROM wh_outbox").await;
     }
 
-    // It is done once.
+    // A dead letter can be edited only once.
     send(&db, id, r#"{"sku": "C-3"}"#, &[OUT_OF_ORDER]).expect_status(6);
 }
 
@@ -490,13 +490,13 @@ async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     send(&db, broker, r#""raw""#, &["--allow-lossy"]).expect_status(0);
 }
 
-/// An editor that is a script; `$1` is the file.
+/// Creates a fake editor that runs `script`, with the file to edit in `$1`.
 fn editor(script: &str) -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("editor");
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("editor");
     std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
-    folder
+    dir
 }
 
 fn on_terminal(db: &TestDatabase, id: Uuid, editor: &tempfile::TempDir) -> Whizbang {

@@ -22,14 +22,14 @@ on_every_era!(
     no_transaction_is_open_while_the_reader_is_slow,
     an_export_needs_one_service_and_a_lossless_format,
 );
-// It takes long: two eras are enough.
+// This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] an_export_takes_as_many_pages_as_it_needs);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "export"]).args(args).run()
 }
 
-/// The lines as the server itself writes them.
+/// Returns the expected export, as serialized by PostgreSQL itself.
 async fn expected(db: &TestDatabase) -> String {
     let mut connection = db.connect().await;
     sqlx::query("SET timezone = 'UTC'")
@@ -217,8 +217,8 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
             .args(["dlq", "export", "--to"])
             .args(args)
     };
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("letters.ndjson");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("letters.ndjson");
     let name = file.to_str().unwrap();
 
     let first = program(&[name]).run().expect_status(0);
@@ -233,15 +233,15 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
     screens.add(&refused);
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
 
-    // One that fails midway leaves nothing behind.
+    // An export that fails midway leaves no file behind.
     program(&[name, "--force", "--error-matches", "("]).run();
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
 
     program(&[name, "--force"]).run().expect_status(0);
     assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 
-    program(&[folder.path().join("no/such/folder").to_str().unwrap()])
+    program(&[dir.path().join("no/such/folder").to_str().unwrap()])
         .run()
         .expect_status(74);
 }
@@ -249,15 +249,15 @@ async fn a_file_is_written_atomically_and_never_replaced_by_accident(db: TestDat
 async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error(&"x".repeat(500_000)))
         .await;
-    let folder = tempfile::tempdir().unwrap();
-    let pipe = folder.path().join("pipe");
+    let dir = tempfile::tempdir().unwrap();
+    let pipe = dir.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
 
     let path = pipe.clone();
     let program = Whizbang::new(&db).args(["dlq", "export"]);
     let running = std::thread::spawn(move || program.run_into(&path));
 
-    // Opened, and not read from: the pipe is full long before the page is written.
+    // Open the pipe without reading, so that it fills up long before the first page is written.
     let reader = fs::File::open(&pipe).unwrap();
     let sessions = "SELECT coalesce(string_agg(state, ',' ORDER BY state), 'none')
                       FROM pg_stat_activity

@@ -1,4 +1,4 @@
-//! The event store's refusals have a generation that is not a build.
+//! Dead letters that the event store refused have a generation that does not name a build.
 
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION};

@@ -1,4 +1,4 @@
-//! `dlq groups`: what makes one group, what is said of it, and what is new.
+//! `dlq groups`: how dead letters are grouped, how groups are described, and which errors are new.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -213,7 +213,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     db.insert(letter(known, "2.0", "-2h")).await;
     db.insert(letter(fresh, "2.0", "-1h")).await;
 
-    // An instance of the build before may still run, and die last.
+    // An instance of the previous build may still be running, and produce the latest dead letter.
     db.insert(letter(known, "1.0", "-1m")).await;
 
     // Filtering must not make an error look new. The newest generation may have no matching dead

@@ -84,7 +84,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
         ]
     );
 
-    // The flags are those of the list.
+    // The histogram accepts the same filters as the list.
     let filtered = histogram(&db, &["--status", "recovered"]);
     assert_eq!(filtered.json()["summary"]["total"], 1);
 
@@ -94,7 +94,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
     assert!(odd.stderr.contains("generation"), "{}", odd.stderr);
 
-    // Era B: one table for all services is counted once.
+    // In era B all services share one table, which must be counted only once.
     add_billing_service(&db).await;
     let all = histogram(&db, &["--all-schemas"]);
     assert_eq!(all.json()["summary"]["total"], 4);

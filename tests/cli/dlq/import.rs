@@ -92,7 +92,7 @@ async fn clear(db: &TestDatabase) {
     db.execute("DELETE FROM wh_dead_letters").await;
 }
 
-/// `lines` with a column of each changed.
+/// Returns `lines` with `column` set to `value` in each line.
 fn with_column(lines: &str, column: &str, value: &Value) -> String {
     let change = |line: &str| {
         let mut row: Value = serde_json::from_str(line).unwrap();
@@ -217,7 +217,7 @@ async fn a_second_import_changes_nothing(db: TestDatabase) {
     assert_eq!(again["summary"]["skipped"], 3);
     assert_eq!(db.checksum_wh_tables().await, before);
 
-    // One that operators decided about since is still the same dead letter.
+    // A dead letter still counts as the same one after an operator has changed its disposition.
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'seen', recovery_attempts = 7")
         .await;
     let again = import(&db, &lines, &["--yes"]).expect_status(6).json();
@@ -351,7 +351,7 @@ async fn a_large_import_is_one_operation_of_several_chunks(db: TestDatabase) {
     let lines = export(&db);
     clear(&db).await;
 
-    // Some of it is there, as after an import that broke off.
+    // Import only the first lines, as if an earlier import had been interrupted.
     let first_lines: String = lines
         .lines()
         .take(3)
@@ -400,14 +400,14 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
 
     let lines = export(&db);
     clear(&db).await;
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("letters.ndjson");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("letters.ndjson");
     std::fs::write(&file, &lines).unwrap();
 
-    let words = ["--as-they-were", "--reason", "r", "--yes", "--chunk", "1"];
+    let args = ["--as-they-were", "--reason", "r", "--yes", "--chunk", "1"];
     let running = Whizbang::new(&db)
         .args(["dlq", "import", file.to_str().unwrap()])
-        .args(words)
+        .args(args)
         .spawn();
     db.until("SELECT count(*) >= 3 FROM wh_dead_letters").await;
     running.signal(Signal::SIGKILL);
@@ -419,7 +419,7 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     let operation = operation.to_string();
     let resume =
         Whizbang::new(&db).args(["operation", "resume", &operation, "--reason", "r", "--yes"]);
-    let moved = folder.path().join("moved");
+    let moved = dir.path().join("moved");
     std::fs::rename(&file, &moved).unwrap();
 
     let refused = resume.run().expect_status(2);

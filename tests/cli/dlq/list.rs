@@ -30,7 +30,7 @@ on_every_era!(
     next_says_what_happens_to_each_dead_letter,
     several_services_are_merged_newest_first,
 );
-// It takes long: two eras are enough.
+// This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] list_and_show_survive_odd_rows);
 
 fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
@@ -163,7 +163,7 @@ async fn filters_explain_local_times_empty_results_and_unknown_values(db: TestDa
         local.stderr
     );
 
-    // A percent sign is one character, not any text; all conditions hold together.
+    // A percent sign is a literal, not a wildcard, and all conditions must match.
     assert!(ids(&db, &["--error-contains", "100%pool"]).is_empty());
     assert!(
         ids(
@@ -206,7 +206,7 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
         .json();
     let cursor = first["page"]["next"].as_str().unwrap().to_owned();
 
-    // What dies meanwhile does not shift the pages.
+    // A dead letter that arrives between two pages does not shift them.
     db.insert(DeadLetter::outbox()).await;
     assert_eq!(ids(&db, &["--limit", "3", "--after", &cursor]), all[2..]);
 

@@ -1,4 +1,4 @@
-//! The notes of a dead letter: a line for each change of it, whichever command made it.
+//! Every command that changes a dead letter appends a line to its notes.
 
 use uuid::Uuid;
 

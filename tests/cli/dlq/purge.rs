@@ -1,4 +1,4 @@
-//! `dlq purge` and `dlq restore`: what is finished goes, and comes back as it was.
+//! `dlq purge` deletes finished dead letters, and `dlq restore` brings them back unchanged.
 
 use serde_json::{Value, json};
 use uuid::Uuid;

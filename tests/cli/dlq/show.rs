@@ -64,7 +64,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
             (&json!("ann@desk"), &json!("held"))
         );
 
-        // From era E on the service holds what a newer one supersedes.
+        // From era E on, the service holds a dead letter once a newer one supersedes it.
         assert_eq!(
             rows[1]["next"],
             if db.era() >= Era::E { "held" } else { "done" }
@@ -213,7 +213,7 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     add_billing_service(&db).await;
     let source = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
 
-    // Era B keeps them in public; a migrated neighbour has its own copy (facts §0).
+    // Era B keeps dead letters in `public`, and a migrated service has its own copy (facts §0).
     let copy = if db.era() == Era::B {
         BILLING
     } else {

@@ -169,8 +169,8 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
         .await;
     db.insert(row).await;
 
-    // What an operator gave up stays, although the service's sweep makes it pending; it would not
-    // recover it then.
+    // A given-up dead letter is skipped. The service's sweep would make it pending, but its
+    // recovery would then ignore it.
     let given_up = db
         .insert(DeadLetter::outbox().column("operator_disposition", 3))
         .await;

@@ -1,5 +1,5 @@
-//! Dead letters are ordered by time. Their ids don't tell it, because the service gives some of
-//! them random ids.
+//! Dead letters are ordered by time rather than by id, because the service gives some of them
+//! random ids.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -15,8 +15,8 @@ on_every_era!(
     the_newest_dead_letter_of_a_message_is_shown_first
 );
 
-/// Old dead letters with ids that sort after every UUIDv7, newest first. The older one is, the
-/// larger is its id.
+/// Inserts old dead letters whose ids sort after every UUIDv7 and grow with age. Returns the ids,
+/// newest first.
 async fn old_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
     let mut ids = Vec::new();
     for age in 1..=count {

@@ -94,7 +94,7 @@ fn every_link_leads_somewhere() {
     assert!(links > 20, "{links}");
 }
 
-/// The names of all commands that do something, in full.
+/// Collects the full names of all commands that have no subcommands.
 fn collect_leaves(command: &Command, path: &str, found: &mut Vec<String>) {
     let path = format!("{path} {}", command.get_name())
         .trim_start()
@@ -198,7 +198,7 @@ fn suffix(id: &str) -> String {
     id[13..].to_owned()
 }
 
-/// Each id once, in order.
+/// Returns the distinct ids in `text`, in order.
 fn ids(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     for word in text.split(|c: char| !c.is_ascii_hexdigit() && c != '-') {
@@ -209,7 +209,7 @@ fn ids(text: &str) -> Vec<&str> {
     found
 }
 
-/// The words of a command line, of which some are in single quotes.
+/// Splits a command line into arguments, honouring single quotes.
 fn words(command: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     for (number, part) in command.split('\'').enumerate() {
@@ -224,7 +224,8 @@ fn words(command: &str) -> Vec<String> {
     words
 }
 
-/// What a command prints on a terminal. While a canary waits, a service handles what was replayed.
+/// Runs a command on a terminal and returns its output. While a canary waits, a simulated service
+/// handles the replayed messages.
 async fn printed(demo: &Demo, command: &str) -> String {
     let program = Whizbang::without_database()
         .env("WHIZBANG_DEMO_DIR", demo.0.path())
@@ -261,8 +262,7 @@ async fn printed(demo: &Demo, command: &str) -> String {
         .collect()
 }
 
-/// The text without what differs from run to run: ids, spans of time, positions in a list, and the
-/// width of columns.
+/// Removes everything that varies between runs: ids, durations, list positions and column widths.
 fn normalize(text: &str) -> String {
     let text = redact(text);
     let mut words: Vec<String> = Vec::new();
@@ -290,7 +290,7 @@ fn normalize(text: &str) -> String {
 
         kept.push_str(rest);
 
-        // What was 59 seconds ago is a minute ago or now in another run.
+        // An age near 59 seconds may be printed as "now" or as a minute in another run.
         match kept.as_str() {
             "ago" => {}
             "now" => words.push("[span]".to_owned()),
@@ -298,7 +298,7 @@ fn normalize(text: &str) -> String {
         }
     }
 
-    // "1h 58m;" is one span, and what follows it stays.
+    // Treat "1h 58m;" as a single duration, but keep the punctuation after it.
     words.dedup_by(|next, before| {
         let is_same_span = next.starts_with("[span]") && before == "[span]";
         if is_same_span {

@@ -86,7 +86,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
         db.insert(table.dead_letter().status(4)).await;
     }
 
-    // The service takes over a recently expired lease by itself.
+    // The service automatically takes over a recently expired lease.
     db.insert(Row::outbox().leased_by(Uuid::now_v7(), "-1m"))
         .await;
     let output = check(&db, &[]);

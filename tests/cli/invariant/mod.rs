@@ -5,7 +5,7 @@ mod configured;
 
 use serde_json::Value;
 
-/// The line of one invariant.
+/// Returns the report's row for the invariant `name`.
 fn line(report: &Value, name: &str) -> Value {
     let lines = report["data"].as_array().unwrap();
     lines

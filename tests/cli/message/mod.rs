@@ -35,7 +35,7 @@ fn message(db: &TestDatabase, id: Uuid) -> Value {
     message_in(&show_json(db, id))
 }
 
-/// What the timeline says, without times.
+/// Returns the entries of a message's timeline, without their times.
 fn timeline(message: &Value) -> Vec<&str> {
     message["timeline"]
         .as_array()

@@ -37,10 +37,10 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
         .stderr
         .lines()
         .find_map(|line| line.split_once("whizbang message report "));
-    let words = ["message", "report"]
+    let args = ["message", "report"]
         .into_iter()
         .chain(printed.expect(&promoted.stderr).1.split(' '));
-    let report = Whizbang::new(&db).args(words).run().expect_status(0).stdout;
+    let report = Whizbang::new(&db).args(args).run().expect_status(0).stdout;
 
     for expected in [
         &id.to_string(),

@@ -111,7 +111,7 @@ async fn a_large_table_without_an_index_is_skipped_with_a_warning(db: TestDataba
         quiet.stdout
     );
 
-    // 68 MB in rows that fill a page each; without compression or a TOAST table that is quick.
+    // Insert 68 MB in rows that fill a page each, which is quick without compression or TOAST.
     db.execute(
         "ALTER TABLE wh_schedule_runs ALTER COLUMN error_message SET STORAGE PLAIN;
          INSERT INTO wh_schedule_runs (schedule_id, occurrence_id, status, error_message)
@@ -165,7 +165,8 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     };
     assert_eq!(services(ours), ["orders_svc"]);
 
-    // Era B: the dead letter is in public; elsewhere the service that keeps it shows too.
+    // In era B the dead letter is in `public`. In later eras, the service that stores it is listed
+    // too.
     let expected = if db.era() == Era::B {
         vec![BILLING]
     } else {

@@ -219,8 +219,8 @@ async fn several_services_share_a_metric_family() {
 #[tokio::test]
 async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
     let db = TestDatabase::new(Era::C).await;
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("whizbang.prom");
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("whizbang.prom");
     let write = || Whizbang::new(&db).args(["metrics", "--textfile", path.to_str().unwrap()]);
 
     let output = write().run().expect_status(0);
@@ -244,7 +244,7 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
         "it is replaced"
     );
     assert_eq!(
-        std::fs::read_dir(folder.path()).unwrap().count(),
+        std::fs::read_dir(dir.path()).unwrap().count(),
         1,
         "nothing else is left"
     );
@@ -265,13 +265,13 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
 #[test]
 fn rules_and_dashboard_name_only_existing_metrics() {
     let known: BTreeSet<&str> = whizbang::testing::metrics::names().collect();
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
+    let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
     for file in [
         "prometheus-rules.yml",
         "prometheus-rules.test.yml",
         "grafana-dashboard.json",
     ] {
-        let text = std::fs::read_to_string(folder.join(file)).unwrap();
+        let text = std::fs::read_to_string(dir.join(file)).unwrap();
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
         let named: BTreeSet<&str> = words.filter(|word| word.starts_with("whizbang_")).collect();
         assert!(named.len() > 5, "{file} names {named:?}");

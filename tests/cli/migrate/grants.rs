@@ -1,4 +1,4 @@
-//! `migrate grants`: what it prints is what each command needs, for a reader and for an operator.
+//! `migrate grants` prints all the grants that a reader's and an operator's commands need.
 
 use uuid::Uuid;
 use whizbang::testing::whizbang_schema::SchemaShape;
@@ -25,8 +25,7 @@ on_eras!([era_b B, era_c C, era_d D] a_role_with_the_grants_of_0_1_0_acts_as_bef
 on_every_era_and_e!(read_only_commands_need_the_read_only_grants);
 on_era_e!(an_operator_replays_through_the_services_functions);
 
-/// Every command that only reads and needs rights to do so; ID is a message with a stream of the
-/// same id.
+/// Every read command that needs privileges. ID stands for a message whose stream has the same id.
 pub const READS: &[&[&str]] = &[
     &["audit", "list"],
     &["audit", "verify"],
@@ -271,8 +270,8 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
         .await;
 
     let before = db.checksum_wh_tables().await;
-    let words = ["replay", "--assume-own", "--allow-out-of-order", &letter];
-    let refused = change_as(&db, &url, &words).expect_status(9);
+    let args = ["replay", "--assume-own", "--allow-out-of-order", &letter];
+    let refused = change_as(&db, &url, &args).expect_status(9);
     let missing = format!("GRANT USAGE ON SEQUENCE {SCHEMA}.");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -283,7 +282,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
         .split('`')
         .filter(|word| word.starts_with("GRANT "));
     psql(&db, &suggested.collect::<Vec<_>>().join("\n")).expect_status(0);
-    change_as(&db, &url, &words).expect_status(0);
+    change_as(&db, &url, &args).expect_status(0);
     assert!(refused.stderr.contains(&role));
 }
 
@@ -327,7 +326,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
         ];
 
         if db.era() >= Era::E && table == WorkTable::Inbox {
-            // The service alone replays these.
+            // Only the service can replay these messages.
             verbs = &verbs[..7];
         }
 
@@ -383,14 +382,14 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
 
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
-    let words = [
+    let args = [
         "replay",
         "--assume-own",
         "--allow-out-of-order",
         "--allow-lossy",
         &letter,
     ];
-    let refused = change_as(&db, &url, &words).expect_status(9);
+    let refused = change_as(&db, &url, &args).expect_status(9);
     let missing = format!("GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_recover_dead_letter(");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);

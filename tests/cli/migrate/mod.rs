@@ -21,8 +21,8 @@ use crate::support::screens::Screens;
 on_every_era!(run_keeps_its_bookkeeping_away_from_the_service);
 
 fn migration_count() -> u64 {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator");
-    std::fs::read_dir(folder).unwrap().count() as u64
+    let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator");
+    std::fs::read_dir(dir).unwrap().count() as u64
 }
 
 #[tokio::test]
@@ -221,9 +221,9 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
 
     // Running the plan gives the same schema as `migrate run`.
     let id = db.insert(Row::outbox()).await;
-    let words = ["park", "--yes", "--reason", "x"];
+    let args = ["park", "--yes", "--reason", "x"];
     Whizbang::new(&db)
-        .args(words)
+        .args(args)
         .args([id.to_string()])
         .run()
         .expect_status(0);

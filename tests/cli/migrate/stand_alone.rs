@@ -62,7 +62,7 @@ async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
         .await;
     assert_eq!(recorded, "refused");
 
-    // Nor is a schema taken over that a service migrates itself.
+    // A schema that a service migrates itself is not taken over either.
     db.execute(
         "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id) \
          VALUES ('001', '', 1)",
@@ -155,7 +155,7 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
         let again = run(&db, &["--stand-alone"]).expect_status(0).json();
         assert_eq!(again["summary"]["matched"], 0, "{again}");
 
-        // It works as a new one does.
+        // The adopted schema works like a newly created one.
         let letter: Uuid = db
             .scalar(
                 "SELECT dead_letter_id FROM orders.wh_dead_letters
@@ -164,9 +164,9 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
             )
             .await;
 
-        let words = ["replay", "--allow-out-of-order", "--yes", "--reason", "x"];
+        let args = ["replay", "--allow-out-of-order", "--yes", "--reason", "x"];
         Whizbang::new(&db)
-            .args(words)
+            .args(args)
             .args([letter.to_string()])
             .run()
             .expect_status(0);

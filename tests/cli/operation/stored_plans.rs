@@ -15,10 +15,10 @@ on_every_era!(
     a_plan_with_an_unknown_action_is_left_alone,
 );
 
-fn run_as(db: &TestDatabase, actor: &str, words: &[&str]) -> Output {
+fn run_as(db: &TestDatabase, actor: &str, args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(["--actor", actor])
-        .args(words)
+        .args(args)
         .args(["--reason", "test", "--yes", "-o", "json"])
         .run()
 }
@@ -107,10 +107,10 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
 async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
     let db = TestDatabase::new(Era::C).await;
     let plan = plan_hold(&db).await;
-    let owner = |words: &[&str]| {
+    let owner = |args: &[&str]| {
         Whizbang::new(&db)
             .by_owner()
-            .args(words)
+            .args(args)
             .args(["--reason", "test", "--yes"])
             .run()
     };
@@ -168,10 +168,10 @@ async fn lossy_plan(db: &TestDatabase) -> String {
 async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
     let mut screens = Screens::new();
     let plan = lossy_plan(&db).await;
-    let apply = |more: &[&str]| {
+    let apply = |extra_args: &[&str]| {
         Whizbang::new(&db)
             .args(["operation", "apply", &plan, "--yes"])
-            .args(more)
+            .args(extra_args)
             .run()
             .expect_status(0)
     };

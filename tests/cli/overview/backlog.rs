@@ -19,7 +19,8 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
         db.insert(row(1).failed("boom").scheduled_in("50s")).await;
         db.insert(row(12).failed("boom").scheduled_in("4m")).await;
 
-        // Later than the rule would say, or never failed, or done, or due.
+        // The back-off rule doesn't explain these rows: they are scheduled too late, never failed,
+        // are processed, or are already due.
         db.insert(row(1).failed("boom").scheduled_in("2h")).await;
         db.insert(row(1).scheduled_in("50s")).await;
         db.insert(row(1).failed("boom").scheduled_in("50s").processed("-1s"))

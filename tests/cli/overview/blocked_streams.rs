@@ -13,7 +13,7 @@ use crate::support::screens::Screens;
 
 on_every_era!(
     a_lease_does_not_block_an_outbox_stream,
-    nothing_blocks_an_inbox_stream,
+    an_inbox_stream_can_stall_but_is_never_blocked,
     a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance,
     the_five_streams_blocked_longest_are_shown,
     a_stream_that_is_stuck_in_several_tables_counts_once,
@@ -23,21 +23,20 @@ on_every_era!(always: an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_fo
 async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: TestDatabase) {
     let row = |stream: Uuid, age: &str| Row::outbox().stream(stream).at(age);
     let blocked = Uuid::now_v7();
-    let alone = Uuid::now_v7();
-    let late = Uuid::now_v7();
+    let parked_only = Uuid::now_v7();
+    let parked_last = Uuid::now_v7();
     let coalescing = Uuid::now_v7();
     let head = db.insert(row(blocked, "-3h").parked()).await;
     db.insert(row(blocked, "-2h").scheduled_in("1m")).await;
     db.insert(row(blocked, "-1h")).await;
     db.insert(row(blocked, "-30m").processed("-1m")).await;
 
-    // Blocked as well, though nothing waits behind them yet. A group that is to be collected blocks
-    // in era C alone (facts §6.16).
-    let expected = if db.era() == Era::C { 4 } else { 3 };
-    db.insert(row(alone, "-3h").parked()).await;
-    db.insert(row(late, "-3h")).await;
-    db.insert(row(late, "-1h").parked()).await;
+    // These two streams count as blocked too, although no row waits behind the parked one yet.
+    db.insert(row(parked_only, "-3h").parked()).await;
+    db.insert(row(parked_last, "-3h")).await;
+    db.insert(row(parked_last, "-1h").parked()).await;
 
+    // Era B has no coalesce groups.
     if db.era() != Era::B {
         db.insert(
             row(coalescing, "-3h")
@@ -50,13 +49,20 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
 
     let overview = record(&db, "overview");
 
+    // A row that waits to be coalesced blocks its stream only in era C (facts §6.16).
+    let expected = if db.era() == Era::C { 4 } else { 3 };
     assert_eq!(overview["blocked_streams"], expected);
     assert_eq!(
         nested_row(&overview, "tables", "table", "outbox")["blocked"],
         expected
     );
     assert_eq!(
-        nested_row(&overview, "worst_streams", "stream_id", &alone.to_string())["followers"],
+        nested_row(
+            &overview,
+            "worst_streams",
+            "stream_id",
+            &parked_only.to_string()
+        )["followers"],
         0
     );
 
@@ -83,7 +89,7 @@ async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
     assert_eq!(record(&db, "overview")["blocked_streams"], 0);
 }
 
-async fn nothing_blocks_an_inbox_stream(db: TestDatabase) {
+async fn an_inbox_stream_can_stall_but_is_never_blocked(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::inbox().stream(stream).at("-2h").parked())
         .await;
@@ -102,21 +108,21 @@ async fn nothing_blocks_an_inbox_stream(db: TestDatabase) {
 async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance(
     db: TestDatabase,
 ) {
-    let gone = db.insert(Row::gone_instance()).await;
-    let live = db.insert(Row::live_instance()).await;
+    let gone_instance_id = db.insert(Row::gone_instance()).await;
+    let live_instance_id = db.insert(Row::live_instance()).await;
     let streams: [Uuid; 5] = std::array::from_fn(|_| Uuid::now_v7());
-    let [retrying, vanished, working, finished, other] = streams;
+    let [retrying, vanished, working, finished, two_projections] = streams;
 
-    // The events are there; of each stream the second item waits behind the first.
+    // Each stream has two stored events. The work row of the second waits behind that of the first.
     let events = streams.map(|stream| [1, 2].map(|version| Row::stored_event(stream, version)));
-    let lane = |stream: Uuid, number: usize| {
+    let work_row = |stream: Uuid, version: usize| {
         let index = streams
             .iter()
             .position(|candidate| *candidate == stream)
             .unwrap();
         Row::perspective_event()
             .stream(stream)
-            .event(events[index][number - 1].key())
+            .event(events[index][version - 1].key())
     };
 
     for event in events.iter().flatten() {
@@ -124,20 +130,23 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
     }
 
     for stream in [retrying, vanished, working, finished] {
-        db.insert(lane(stream, 2)).await;
+        db.insert(work_row(stream, 2)).await;
     }
 
-    db.insert(lane(other, 2).perspective("Totals")).await;
-    db.insert(lane(retrying, 1).scheduled_in("5m")).await;
-    db.insert(lane(vanished, 1).leased_by(gone, "5m")).await;
-    db.insert(lane(working, 1).leased_by(live, "5m")).await;
-
-    // Kept by debug mode; its schedule blocks all the same.
-    db.insert(lane(finished, 1).scheduled_in("5m").processed("-1m"))
+    db.insert(work_row(two_projections, 2).perspective("Totals"))
+        .await;
+    db.insert(work_row(retrying, 1).scheduled_in("5m")).await;
+    db.insert(work_row(vanished, 1).leased_by(gone_instance_id, "5m"))
+        .await;
+    db.insert(work_row(working, 1).leased_by(live_instance_id, "5m"))
         .await;
 
-    // Another perspective does not wait for it.
-    db.insert(lane(other, 1).parked()).await;
+    // Debug mode keeps processed rows, and such a row still blocks if it is scheduled for later.
+    db.insert(work_row(finished, 1).scheduled_in("5m").processed("-1m"))
+        .await;
+
+    // This row has no follower, because the stream's second row belongs to another projection.
+    db.insert(work_row(two_projections, 1).parked()).await;
 
     let overview = record(&db, "overview");
 
@@ -149,12 +158,17 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
         .collect();
     blocked.sort_unstable();
 
-    let mut expected = [retrying, vanished, finished, other].map(|id| id.to_string());
+    let mut expected = [retrying, vanished, finished, two_projections].map(|id| id.to_string());
     expected.sort_unstable();
     assert_eq!(blocked, expected);
     assert_eq!(overview["blocked_streams"], 4);
     assert_eq!(
-        nested_row(&overview, "worst_streams", "stream_id", &other.to_string())["followers"],
+        nested_row(
+            &overview,
+            "worst_streams",
+            "stream_id",
+            &two_projections.to_string()
+        )["followers"],
         0
     );
     assert_eq!(
@@ -221,6 +235,8 @@ async fn a_stream_that_is_stuck_in_several_tables_counts_once(db: TestDatabase) 
         .args(["check", "blocked-streams", "-o", "json"])
         .run()
         .json();
+
+    // The check has two measures, blocked streams and stalled streams.
     let measures = checked["data"][0]["measures"].as_array().unwrap().iter();
     assert_eq!(
         measures
@@ -229,6 +245,6 @@ async fn a_stream_that_is_stuck_in_several_tables_counts_once(db: TestDatabase) 
         [1, 1]
     );
 
-    // Machine-readable output counts each of them.
+    // The JSON report counts the stream once for each table.
     assert_eq!(record(&db, "overview")["stalled_streams"], 3);
 }

@@ -1,4 +1,4 @@
-//! What `overview` says needs attention.
+//! The problems that `overview` reports as needing attention.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -124,7 +124,7 @@ async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     db.insert(DeadLetter::outbox().reason(8)).await;
     screens.add(&run_overview(&db));
 
-    // It only holds an unreadable one.
+    // The service doesn't retry an unreadable message, but holds it.
     db.insert(DeadLetter::outbox().reason(3)).await;
     screens.add(&run_overview(&db));
 
@@ -189,7 +189,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
         )
     };
 
-    // This one may be under way.
+    // An operation this recent may still be running, so it is not flagged.
     db.execute(&insert_operation(Uuid::now_v7(), "2s")).await;
     screens.add(&run_overview(&db));
 

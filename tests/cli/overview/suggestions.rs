@@ -189,8 +189,8 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
     };
 
     let letter = db.insert(DeadLetter::outbox()).await;
-    let folder = tempfile::tempdir().unwrap();
-    let runbook = folder.path().join("cron.toml");
+    let dir = tempfile::tempdir().unwrap();
+    let runbook = dir.path().join("cron.toml");
     std::fs::write(
         &runbook,
         "reason = 'idle run'\n[[step]]\nname = 'look'\n\

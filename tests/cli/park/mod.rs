@@ -12,7 +12,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
     a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
@@ -47,11 +47,11 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
     let output = change(&db, 0, &["unpark", &text(head)]);
     screens.add_field(&output, "/data/0/message");
 
-    // One row of a stream at a time in era D, all of them before.
-    let ran = worker.round(WorkTable::Outbox, |_| Step::Done).await;
+    // Era D claims one row of a stream at a time, while earlier eras claim them all.
+    let ran = worker.round(WorkTable::Outbox, |_| RowOutcome::Done).await;
     assert_eq!(ran[0], head);
 
-    let rest = worker.round(WorkTable::Outbox, |_| Step::Done).await;
+    let rest = worker.round(WorkTable::Outbox, |_| RowOutcome::Done).await;
     assert!(ran.contains(&follower) || rest.contains(&follower));
 }
 
@@ -106,7 +106,8 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
 
     assert_eq!(before, db.checksum_wh_tables().await);
 
-    // Four days until then, less the day that an instance is given to claim it.
+    // The row is deleted in four days, and an instance gets one day to claim it, which leaves
+    // three.
     change(&db, 0, &["park", &text(id), "--until", "+3d"]);
     change(&db, 0, &["park", &text(id), "--accept-deletion"]);
 

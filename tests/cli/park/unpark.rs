@@ -95,7 +95,7 @@ async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestData
 
     change(&db, 0, &["park", &text(id), "--until", "+2h"]);
 
-    // A worker that had it reports a failure, which writes a schedule of its own.
+    // A worker that had claimed the row reports a failure, which overwrites the schedule.
     db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '5m'")
         .await;
     assert_eq!(
@@ -138,7 +138,7 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             &["promote", "--generation", "g"],
             &["replay", "--allow-out-of-order"],
         ],
-        // Claimed since: somebody let it go.
+        // A worker has claimed the row since, so the park must have ended.
         &[&["worker"]],
     ];
 
@@ -165,7 +165,7 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
                 }
             }
 
-            // Then somebody else parks it, by other means.
+            // Then the row is parked again, outside of whizbang.
             let name = table.name();
             let key = table.key();
             db.execute(&format!(

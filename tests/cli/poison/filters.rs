@@ -158,7 +158,7 @@ async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDataba
         assert_eq!(found("hops=7"), [by_metadata.to_string()]);
         assert_eq!(found("order.number=4711"), [by_body.to_string()]);
 
-        // A path may name its document, and is then looked for in no other.
+        // A path that starts with the name of a document only matches in that document.
         assert_eq!(found("scope.t=zeta"), [by_scope.to_string()]);
         assert_eq!(found("metadata.hops=7"), [by_metadata.to_string()]);
         assert_eq!(found("body.order.number=4711"), [by_body.to_string()]);

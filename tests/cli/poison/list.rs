@@ -280,8 +280,8 @@ async fn dies_in_is_the_time_until_the_service_gives_up(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let row = |attempts| Row::outbox().attempts(attempts).failed("boom");
 
-    // The outbox gives up what it claims as attempt 10: after 8 one more try runs, fails, and waits
-    // 5 minutes.
+    // The outbox dead-letters a row when it claims it as attempt 10. After 8 attempts, one more
+    // runs, fails and waits 5 minutes.
     let dies_next = db.insert(row(9).scheduled_in("5m")).await;
     let dies_later = db.insert(row(8).scheduled_in("5m")).await;
     let parked = db.insert(row(9).parked()).await;

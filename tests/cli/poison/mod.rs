@@ -31,7 +31,7 @@ fn listed_row(db: &TestDatabase, id: Uuid, args: &[&str]) -> Value {
         .unwrap_or_else(|| panic!("{report:#}"))
 }
 
-/// group → count, in the order in which they are shown.
+/// Returns each group of the histogram with its count, in the order shown.
 fn groups(db: &TestDatabase, args: &[&str]) -> Vec<(Value, i64)> {
     let report = poison(db, &[&["histogram", "-o", "json"], args].concat())
         .expect_status(0)

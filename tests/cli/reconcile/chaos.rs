@@ -9,7 +9,7 @@ use super::*;
 use crate::saga::repair::{begun, killed_while_it_holds};
 use crate::support::screens::Screens;
 
-/// Every saga has ended, or has an open finding for its failed compensation.
+/// Asserts that every saga has ended, or has an open finding for its failed compensation.
 async fn assert_all_settled(db: &TestDatabase) {
     let open: i64 = db
         .scalar(
@@ -65,10 +65,10 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
 #[tokio::test]
 async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     let (db, _) = paid("PAID").await;
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let config = config(
         "settle = \"1s\"\nrepair = \"compensate\"",
-        &script(folder.path(), "sleep 20"),
+        &script(dir.path(), "sleep 20"),
     );
     let program = Whizbang::new(&db)
         .config(&config)
@@ -76,7 +76,7 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
         .args(APPLY);
 
     let running = program.spawn();
-    begun(folder.path()).await;
+    begun(dir.path()).await;
     running.signal(Signal::SIGKILL);
     running.wait();
     tokio::time::sleep(Duration::from_millis(1_100)).await;
@@ -85,7 +85,7 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     reconcile(&db, &config, APPLY).expect_status(1);
     assert_all_settled(&db).await;
     reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!(keys(folder.path()).len(), 1);
+    assert_eq!(keys(dir.path()).len(), 1);
 
     assert_all_settled(&db).await;
 }
@@ -146,7 +146,7 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
     let (db, id) = paid("PAID").await;
     let message = killed_while_it_holds(&db, &id, &[]).await;
 
-    // It moves again, within a new deadline.
+    // The saga resumes and is within its deadline again.
     db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()")
         .await;
     let proposed = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);

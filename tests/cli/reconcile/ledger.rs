@@ -4,7 +4,7 @@ use super::*;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 
-fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
+fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, extra_args: &[&str]) -> Output {
     let program = Whizbang::new(db).config(&by_policy("compensate"));
     std::fs::write(program.home().join("captures.csv"), csv).unwrap();
     let args = [
@@ -16,7 +16,7 @@ fn compare_with_ledger(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) 
         "captures.csv",
     ];
 
-    program.args(args).args(more).run()
+    program.args(args).args(extra_args).run()
 }
 
 #[tokio::test]

@@ -20,10 +20,10 @@ fn by_policy(policy: &str) -> String {
     )
 }
 
-fn reconcile(db: &TestDatabase, config: &str, more: &[&str]) -> Output {
+fn reconcile(db: &TestDatabase, config: &str, extra_args: &[&str]) -> Output {
     let args = [
         &["reconcile", "checkout", "--rate", "1000", "-o", "json"],
-        more,
+        extra_args,
     ]
     .concat();
     Whizbang::new(db).config(config).args(args).run()
@@ -68,7 +68,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
         captured(&db, n, "PAID").await;
     }
 
-    // One of eight does not answer.
+    // One of the eight probes gets no answer.
     let silent = format!(
         "CASE WHEN $1 = '{}' THEN NULL ELSE count(*) > 0 END AS durable",
         checkout_id(3)

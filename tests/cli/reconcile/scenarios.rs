@@ -4,12 +4,12 @@ use super::*;
 use crate::support::screens::Screens;
 
 /// The verdict on an error text.
-fn verdict(text: &str, more: &[&str]) -> Value {
+fn verdict(text: &str, extra_args: &[&str]) -> Value {
     let args = ["classify", "--stdin", "-o", "json"];
     let output = Whizbang::without_database()
         .stdin(text)
         .args(args)
-        .args(more)
+        .args(extra_args)
         .run();
     rows(&output.expect_status(0))[0]["verdict"].clone()
 }
@@ -57,10 +57,10 @@ async fn a_partial_completion_is_compensated_by_policy() {
 async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let config = config(
         "settle = \"1ms\"\nrepair = \"compensate\"",
-        &script(folder.path(), "exit 1"),
+        &script(dir.path(), "exit 1"),
     );
 
     reconcile(&db, &config, APPLY).expect_status(1);

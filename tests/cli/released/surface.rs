@@ -10,7 +10,7 @@ use whizbang::testing::Cli;
 
 use crate::support::release::Release;
 
-/// What a command offered, as its help said.
+/// The interface of a command in a release, as listed in its help.
 #[derive(Deserialize)]
 struct CommandSurface {
     flags: Vec<String>,
@@ -19,7 +19,7 @@ struct CommandSurface {
     values: Vec<String>,
 }
 
-/// The commands by their words after `whizbang`; whizbang itself by its name.
+/// Loads a release's commands, keyed by their path after `whizbang`. The root is keyed by its name.
 fn offered(release: Release) -> BTreeMap<String, CommandSurface> {
     serde_json::from_str(&release.read("surface.json")).unwrap()
 }

@@ -98,9 +98,9 @@ async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     let [stored, imported] = Message::events();
     db.insert(stored.stored_event()).await;
     let letter = imported.import(&db, OLD_RABBITMQ_IMPORT).await;
-    let report = |words: &[&str]| {
+    let report = |args: &[&str]| {
         Whizbang::new(&db)
-            .args(words)
+            .args(args)
             .args(["-o", "json"])
             .run()
             .expect_status(0)
@@ -263,7 +263,7 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
     refused(&db, letters[0], &[], "flags-lost");
     done(&db, letters[0], &["--allow-lossy", OUT_OF_ORDER]);
 
-    // The row that was just replayed without its flags is no example.
+    // The row that was just replayed without its flags must not count as evidence for its type.
     refused(&db, letters[1], &[], "flags-lost");
 
     store_sibling(&db, MessageKind::EphemeralEvent).await;

@@ -1,5 +1,5 @@
-//! Replay where the service's own recovery keeps what a message was, and its dead letter follows
-//! the message (eras E, E+).
+//! Replay in eras E and E+, where the service's recovery preserves a message's attributes and keeps
+//! its dead letter linked to it.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -43,9 +43,9 @@ on_era_e!(
     the_partition_is_that_of_the_service,
 );
 
-fn change(db: &TestDatabase, words: &[&str]) -> Output {
+fn change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args(["--reason", "r", "--yes", "-o", "json"])
         .run()
 }
@@ -82,7 +82,7 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let after = row(&db, "wh_outbox", "message_id", id).await;
     let mut changed = differing(&before, &after);
 
-    // The number of a row that is gone is free, and nothing else waits here.
+    // The position and partition are assigned anew, so they may or may not change.
     changed.retain(|column| column != "emission_position" && column != "partition_number");
     let may_change = [
         "attempts",
@@ -173,7 +173,8 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
 async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: TestDatabase) {
     let mut screens = Screens::new();
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
-        // Other messages of a known type tell what it is.
+        // Use an unknown type, because whizbang would infer a known one's attributes from other
+        // messages.
         let letter = db.insert(letter.message_type("Shop.Unheard, Shop")).await;
         let before = db.checksum_wh_tables().await;
 
@@ -193,7 +194,7 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
-        // The one recovery that the service's policy has for it is used up.
+        // The service's policy allows one recovery for this dead letter, and it is used up.
         let letter = db.insert(letter.column("recovery_attempts", 1)).await;
         let before = dead_letter(&db, letter).await;
         let mut hand_over = || {
@@ -319,8 +320,8 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     done(&db, older, &[OUT_OF_ORDER]);
 
     let before = dead_letter(&db, older).await;
-    let words = ["promote", &message.to_string(), "--generation", "2.0.0"];
-    let operation = change(&db, &words).expect_status(0).json()["summary"]["operation_id"].clone();
+    let args = ["promote", &message.to_string(), "--generation", "2.0.0"];
+    let operation = change(&db, &args).expect_status(0).json()["summary"]["operation_id"].clone();
     assert_eq!(
         dead_letter(&db, older).await["recovery_status"],
         2,
@@ -349,8 +350,8 @@ async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
         .await;
     let letter = promote(&db, message);
     let before = dead_letter(&db, letter).await;
-    let words = ["replay", &letter.to_string(), OUT_OF_ORDER];
-    let operation = change(&db, &words).expect_status(0).json()["summary"]["operation_id"].clone();
+    let args = ["replay", &letter.to_string(), OUT_OF_ORDER];
+    let operation = change(&db, &args).expect_status(0).json()["summary"]["operation_id"].clone();
     change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
     assert_eq!(
         row(&db, "wh_outbox", "message_id", message).await,
@@ -391,7 +392,7 @@ async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
 }
 
 async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
-    // From before the service saved more of a row than its body.
+    // This dead letter dates from before era E, when the service saved only a row's body.
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     done(&db, letter, &[OUT_OF_ORDER]);
@@ -418,7 +419,7 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
 
     worker.complete(WorkTable::Outbox, message).await;
 
-    // What the service does when the tries of a dead letter are used up.
+    // These updates imitate the service when a dead letter runs out of recovery attempts.
     for settle in [
         "mark_dead_letter_holding",
         "mark_dead_letter_permanently_failed",
@@ -431,13 +432,13 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
             "ran-since",
         );
 
-        let words = [
+        let args = [
             "dlq",
             "retry-by-service",
             "--override-disposition",
             &letter.to_string(),
         ];
-        let output = change(&db, &words).expect_status(6);
+        let output = change(&db, &args).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "ran-since", "{settle}");
     }
 
@@ -487,7 +488,7 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
         }
 
         if bulk {
-            let words = [
+            let args = [
                 "replay",
                 "--all",
                 "--chunk",
@@ -496,7 +497,7 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
                 OUT_OF_ORDER,
             ];
 
-            change(&db, &words).expect_status(0);
+            change(&db, &args).expect_status(0);
         } else {
             for letter in letters {
                 done(&db, letter, &[OUT_OF_ORDER]);
@@ -514,7 +515,7 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
     let stream = Uuid::now_v7();
     let ids = [0; 4].map(|_| Uuid::now_v7());
 
-    // Ids are made before their rows are stored.
+    // Ids are generated before their rows are stored, so the two orders can differ.
     let stored = [ids[0], ids[2], ids[1], ids[3]];
     for (id, age) in stored.into_iter().zip(["-40m", "-30m", "-20m", "-10m"]) {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
@@ -533,7 +534,7 @@ async fn a_stored_event_is_not_edited(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox().source(event).stream(stream))
         .await;
-    let words = [
+    let args = [
         "dlq",
         "edit",
         &letter.to_string(),
@@ -547,7 +548,7 @@ async fn a_stored_event_is_not_edited(db: TestDatabase) {
     ];
 
     let output = Whizbang::new(&db)
-        .args(words)
+        .args(args)
         .stdin("{}")
         .run()
         .expect_status(6);
@@ -602,14 +603,14 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = db.insert(Row::outbox().parked()).await;
-    let words = [
+    let args = [
         "promote",
         "--generation",
         "1",
         "--let-service-recover",
         &message.to_string(),
     ];
-    let output = change(&db, &words).expect_status(0);
+    let output = change(&db, &args).expect_status(0);
     screens.add_field(&output, "/data/0/message");
     screens.add_field(&output, "/data/0/warnings");
 
@@ -646,20 +647,20 @@ async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     let first: Uuid = db
         .scalar("SELECT min(message_id::text)::uuid FROM wh_outbox")
         .await;
-    let words = ["promote", "--generation", "1", &first.to_string()];
-    let promoted = change(&db, &words).expect_status(0).json();
+    let args = ["promote", "--generation", "1", &first.to_string()];
+    let promoted = change(&db, &args).expect_status(0).json();
 
     for message in worker.claim(WorkTable::Outbox).await {
         worker.complete(WorkTable::Outbox, message).await;
     }
 
-    let words = [
+    let args = [
         "operation",
         "undo",
         promoted["summary"]["operation_id"].as_str().unwrap(),
     ];
     assert_eq!(
-        change(&db, &words).expect_status(6).json()["data"][0]["code"],
+        change(&db, &args).expect_status(6).json()["data"][0]["code"],
         "out-of-order"
     );
 }

@@ -1,5 +1,5 @@
-//! Before era E a replay is our own statement; it equals the service's recover_dead_letter in
-//! everything but the columns that are listed here.
+//! Before era E, whizbang replays with its own statement. The result must equal that of the
+//! service's `recover_dead_letter`, except for the columns listed here.
 
 use uuid::Uuid;
 
@@ -20,7 +20,7 @@ on_every_era_and_e!(
     an_outbox_row_equals_a_recovered_one,
     a_projection_item_equals_a_recovered_one,
 );
-// Later the service alone puts these back.
+// From era E on, only the service requeues inbox messages.
 on_eras!([era_b B, era_c C, era_d D] always: an_inbox_row_equals_a_recovered_one);
 on_eras!(
     [era_c C, era_d D] always:
@@ -28,8 +28,8 @@ on_eras!(
     redeliveries_are_counted_where_recovery_counts_them,
 );
 
-/// The same dead letter in two databases: replayed in the first, recovered by the service in the
-/// second.
+/// Inserts the same dead letter into `db` and a second database, so that a replay in the first can
+/// be compared with the service's recovery in the second.
 async fn twins(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
     let other = TestDatabase::new(db.era()).await;
     let letter = letter.at("-1h");
@@ -90,7 +90,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
 
     assert_same_dead_letter(&db, &other, id).await;
 
-    // Without a stream there is no partition; the all-zero stream is none.
+    // A message without a stream has no partition. The nil UUID means no stream.
     let message = Uuid::now_v7();
     let (other, id) = twins(
         &db,
@@ -104,7 +104,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     let theirs = row(&other, "wh_outbox", "message_id", message).await;
     let mut differing = differing(&ours, &theirs);
 
-    // Here it is the second of its database.
+    // The position may differ, because this is the database's second outbox row.
     differing.retain(|name| name != "emission_position");
     assert_eq!(
         differing,
@@ -126,7 +126,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let mut ours = inbox_row(&db, message).await;
     let theirs = inbox_row(&other, message).await;
 
-    // Each database is a service of its own, which the trigger fills in.
+    // The two databases have different service ids, which a trigger fills in.
     ours["source_service_id"] = theirs["source_service_id"].clone();
     let expected = [
         "handler_name",

@@ -25,8 +25,8 @@ on_every_era!(
     a_head_is_not_promoted_without_a_follower_that_is_running,
 );
 
-/// Three events of a stream that were dead-lettered in order. The first has another error than the
-/// two behind it.
+/// Inserts dead letters for three consecutive events of a stream. The first has a different error
+/// than the other two.
 async fn dead_stream(db: &TestDatabase) -> [Uuid; 3] {
     let mut letters = Vec::new();
     for message in Message::events::<3>() {
@@ -52,9 +52,9 @@ async fn outbox_rows(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_outbox").await
 }
 
-fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
+fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args(["--reason", "test", "--yes"])
 }
 
@@ -114,7 +114,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     second.send(&db).await;
 
     let promote = |id: Uuid| {
-        let words = [
+        let args = [
             "promote",
             &id.to_string(),
             "--generation",
@@ -123,7 +123,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
             "json",
         ];
 
-        change(&db, &words).run().expect_status(0).json()["summary"]["operation_id"].clone()
+        change(&db, &args).run().expect_status(0).json()["summary"]["operation_id"].clone()
     };
     let promotion = promote(second.id);
     promote(first.id);
@@ -142,8 +142,8 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
 
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
-    let operation = |words: &[&str]| {
-        let report = change(&db, words)
+    let operation = |args: &[&str]| {
+        let report = change(&db, args)
             .args(["-o", "json"])
             .run()
             .expect_status(0)

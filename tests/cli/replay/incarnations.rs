@@ -70,17 +70,17 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         (json!(4), json!(3))
     );
 
-    // As every other decision writes it: when, who, what, why.
+    // The note has the same format as those of other decisions: time, actor, action and reason.
     let notes = older["operator_notes"].as_str().unwrap();
     assert!(notes.contains(&newer.to_string()), "{notes}");
     screens.add_text("operator_notes of the older dead letter", notes);
 }
 
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
-    // So the service of era E itself holds the older one when the message dies again.
+    // From era E on, the service itself holds the older dead letter when the message fails again.
     let held_by_newer = db.era() >= Era::E;
-    // The older letter's status and disposition, and whether it can run the message, now or once
-    // released.
+    // Each case has the older dead letter's status and disposition, and whether it could requeue
+    // the message, now or once released.
     for (status, disposition, comes_back) in [
         (4, 0, false),
         (4, 3, false),
@@ -157,7 +157,7 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
             .await;
         let newer = db.insert(letter().source(message).at("-1h")).await;
 
-        // The newer one goes back, the message runs, and the older one is all that is left of it.
+        // The newer dead letter is recovered and its message runs, which leaves only the older one.
         db.execute(&format!("SELECT recover_dead_letter('{newer}')"))
             .await;
         refused(&db, message, &[], "already-back");
@@ -205,8 +205,8 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     }
 
     let by_filter = |flags: &[&str]| {
-        let words = ["replay", "--all", "--reason", "r", "--yes", "-o", "json"];
-        Whizbang::new(&db).args(words).args(flags).run().json()["summary"]["matched"].clone()
+        let args = ["replay", "--all", "--reason", "r", "--yes", "-o", "json"];
+        Whizbang::new(&db).args(args).args(flags).run().json()["summary"]["matched"].clone()
     };
     assert_eq!(by_filter(&[]), 0);
     assert_eq!(by_filter(&flags), 0);
@@ -241,7 +241,7 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let output = expect_refused(&db, letter, &[], "died-again");
     screens.add_field(&output, "/data/0/message");
 
-    // Another generation, another signature, a higher bound: no objection from this rule.
+    // The rule doesn't object if the generation or signature differs, or if the limit is raised.
     for change in [
         "generation = 'next'",
         "error_text = 'System.TimeoutException: late'",
@@ -270,7 +270,8 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
 
     done(&db, letter, &["--again"]);
 
-    // The service deletes recovered dead letters after days; our records still know.
+    // The service deletes recovered dead letters after some days, but the audit log still has the
+    // replay.
     db.execute("DELETE FROM wh_dead_letters; DELETE FROM wh_outbox")
         .await;
     let letter = db.insert(dead()).await;

@@ -24,7 +24,7 @@ on_every_era_and_e!(
 );
 on_every_era_and_e!(always: a_lone_inbox_or_streamless_row_needs_no_order_flag);
 
-/// A dead outbox event of `stream` with version 1; gives its dead letter.
+/// Inserts a dead-lettered outbox event with version 1 of `stream`. Returns the dead letter's id.
 async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
     db.insert(Row::stored_event(stream, 1).id(id)).await;
     db.insert(DeadLetter::outbox().source(id).stream(stream))
@@ -100,7 +100,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let output = expect_refused(&db, letter, &["--allow-lossy"], "order-unknown");
     screens.add_field(&output, "/data/0/message");
 
-    // The cursor of a projection tells all the same.
+    // A projection's cursor still shows whether later events have run.
     let [first, second, before] = ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
@@ -166,14 +166,14 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         dry_run.stderr
     );
 
-    // On a terminal a yes at the prompt is enough.
-    let words = [
+    // On a terminal, confirming the prompt replaces the flag.
+    let args = [
         "replay",
         &letter.to_string(),
         "--reason",
         "the cause is mended",
     ];
-    let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
+    let mut terminal = Whizbang::new(&db).args(args).spawn_on_terminal();
     terminal.expect("may have already run");
     terminal.expect("replay 1 of 1?");
     terminal.send("y\r");
@@ -184,14 +184,14 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     // The same holds for a filter.
     db.insert(DeadLetter::outbox().destination("elsewhere"))
         .await;
-    let words = [
+    let args = [
         "replay",
         "--destination",
         "elsewhere",
         "--reason",
         "the cause is mended",
     ];
-    let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
+    let mut terminal = Whizbang::new(&db).args(args).spawn_on_terminal();
     terminal.expect("1 more if you confirm");
     terminal.expect("replay 1 of 1?");
     terminal.send("y\r");

@@ -73,10 +73,10 @@ fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
     item(&expect_refused(db, id, flags, code))
 }
 
-/// Promotes a work row by whizbang itself, so that there is a before-image; gives its dead letter.
+/// Promotes a work row with whizbang, so that it has a before-image. Returns the dead letter's id.
 #[track_caller]
 fn promote(db: &TestDatabase, id: Uuid) -> Uuid {
-    let words = [
+    let args = [
         "promote",
         "--reason",
         "test",
@@ -88,14 +88,14 @@ fn promote(db: &TestDatabase, id: Uuid) -> Uuid {
     ];
 
     let output = Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args([id.to_string()])
         .run()
         .expect_status(0);
     serde_json::from_value(output.json()["data"][0]["dead_letter_id"].clone()).unwrap()
 }
 
-/// A row as JSON; null where it is not there.
+/// Fetches a row as JSON, or null if it doesn't exist.
 async fn row(db: &TestDatabase, table: &str, key: &str, id: Uuid) -> Value {
     let sql = format!(
         "SELECT coalesce((SELECT to_jsonb(r) FROM {table} AS r WHERE r.{key} = '{id}'), 'null')"
@@ -107,7 +107,7 @@ async fn dead_letter(db: &TestDatabase, id: Uuid) -> Value {
     row(db, "wh_dead_letters", "dead_letter_id", id).await
 }
 
-/// Both halves of an inbox row.
+/// Fetches an inbox row as JSON, merged with its state row.
 async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
     let mut inbox = row(db, "wh_inbox", "message_id", id).await;
     let split: bool = db
@@ -123,7 +123,7 @@ async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
     inbox
 }
 
-/// Names of columns that differ.
+/// Returns the names of the columns that differ.
 fn differing(left: &Value, right: &Value) -> Vec<String> {
     let (Value::Object(left), Value::Object(right)) = (left, right) else {
         panic!("{left}\n{right}")

@@ -1,4 +1,4 @@
-//! What stands against the replay of a dead letter, and which flag overrides it.
+//! The objections to replaying a dead letter, and the flags that override them.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -160,7 +160,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
         output
     };
 
-    // Naming the message or selecting held letters shows intent.
+    // Naming the message or selecting held dead letters shows intent.
     for named in [
         &[&*id][..],
         &["--status", "held"],
@@ -194,7 +194,8 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone().status(1)).await;
     if db.era() >= Era::E {
-        // There it says that the message was requeued, and the message is nowhere.
+        // In these eras, "recovering" means that the message was requeued. Its row is gone, so it
+        // has run.
         refused(&db, letter, &[], "ran-since");
     } else {
         let item = refused(&db, letter, &[], "recovering");
@@ -232,7 +233,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
         );
     }
 
-    // Without its envelope nobody could receive what the event store has.
+    // The event store has the payload, but no receiver could read it without its envelope.
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let letter = DeadLetter::outbox()
@@ -250,13 +251,13 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
 }
 
 async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) {
-    // The length limits of the work tables. Dead letters have none.
+    // The work tables limit the length of these columns, but the dead-letter table doesn't.
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
 
     for (table, column, limit) in [
-        // Its envelope type, which is built around it, has to fit as well.
+        // The envelope type contains the message type, and has to fit as well.
         (
             WorkTable::Outbox,
             "message_type",

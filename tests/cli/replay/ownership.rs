@@ -1,5 +1,4 @@
-//! Two services in one database, each with tables and functions of its own: whose dead letter it
-//! is.
+//! Which service owns a dead letter, when two services share a database.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -23,14 +22,14 @@ on_every_era_and_e!(
     an_unknown_owner_needs_assume_own_among_several_services,
 );
 on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] a_copy_elsewhere_is_named);
-// Later the service alone puts inbox messages back.
+// From era E on, only the service requeues inbox messages.
 on_eras!(
     [era_b B, era_c C, era_d D] always:
     a_message_that_only_another_service_received_is_refused,
     a_message_that_this_service_received_is_its_own,
 );
 
-/// Gives the second service its own functions, as a service has them.
+/// Adds a second service with its own tables and functions.
 async fn two_services(db: &TestDatabase) {
     add_billing_service(db).await;
     db.execute(&format!(
@@ -68,7 +67,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
         }
     }
 
-    let words = [
+    let args = [
         "promote",
         "--schema",
         schema,
@@ -82,7 +81,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     ];
 
     let output = Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args([message.to_string()])
         .run()
         .expect_status(0);
@@ -110,7 +109,8 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
     for table in WorkTable::replayed(db.era()) {
         let (message, letter) = promote_in(&db, BILLING, table).await;
         if db.era() != Era::B {
-            // Where each service has its own, there is nothing to replay here.
+            // After era B each service has its own dead-letter table, so the id is not found in
+            // this one.
             let output = command(&db, &[letter], &[]).run().expect_status(6).json();
             assert_eq!(output["data"][0]["code"], "not-found");
         }
@@ -210,7 +210,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
         "unknown"
     );
 
-    // By evidence it is ours: an instance of ours moved it, or its id arrived here.
+    // A dead letter belongs to this service if one of its instances created it.
     let instance = db.insert(Row::gone_instance()).await;
     let letter = db
         .insert(DeadLetter::alone().column("dead_lettered_by", json!(instance)))

@@ -1,4 +1,4 @@
-//! Where in its stream a message goes.
+//! The position in its stream at which a replayed message is inserted.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -35,7 +35,7 @@ on_eras!(
     rows_that_wait_for_coalescing_are_neighbours
 );
 
-/// Ids in the order of time, a millisecond apart at least.
+/// Generates ascending ids that are at least a millisecond apart.
 pub fn ids<const N: usize>() -> [Uuid; N] {
     std::array::from_fn(|index| Uuid::from_u128(Uuid::now_v7().as_u128() + ((index as u128) << 84)))
 }
@@ -89,7 +89,8 @@ async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
 
-    // The original time is before the first row's: the nearest inside the gap is just behind that.
+    // The original time is before the first row's, so the message is placed directly behind that
+    // row.
     assert_eq!(micros_between(&db, first, second).await, 1);
     assert!(micros_between(&db, second, third).await > 0);
 }

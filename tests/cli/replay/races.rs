@@ -50,7 +50,7 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
     let all: [Uuid; 5] = ids();
     let stream = Uuid::now_v7();
 
-    // The three in the middle were stored before the first: each belongs directly behind it.
+    // The three middle messages were stored before the first, so each belongs directly behind it.
     for (id, age) in [(all[0], "-10m"), (all[4], "-5m")] {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
@@ -89,7 +89,7 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
 
     assert_eq!(order[0], all[0]);
 
-    // Whoever came late may have found no gap left, and says so; the others are in order.
+    // A replay that came late may report that no gap was left. The other messages must be in order.
     let tails: Vec<Uuid> = outputs
         .iter()
         .map(|output| output.json()["data"][0].clone())
@@ -164,7 +164,8 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
 
-    // The same item under another work id, not committed yet: the plan cannot see it.
+    // The service inserts the same item under another work id. It is uncommitted, so the plan
+    // misses it.
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
     Row::perspective_event()

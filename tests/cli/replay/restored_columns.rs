@@ -1,4 +1,4 @@
-//! What comes back of a message.
+//! Which columns of a message a replay restores.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -29,7 +29,7 @@ on_every_era_and_e!(
     what_kept_a_promoted_row_from_running_is_reported_before_it_runs,
     a_lost_tenant_scope_needs_allow_lossy,
 );
-// Later the service alone puts inbox messages back.
+// From era E on, only the service requeues inbox messages.
 on_eras!([era_b B, era_c C, era_d D] the_type_decides_whether_an_inbox_message_is_an_event);
 on_eras!(
     [era_b B, era_c C, era_d D] always:
@@ -53,7 +53,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     let id = db.insert(original).await;
     let before = row(&db, "wh_outbox", "message_id", id).await;
 
-    // From era E on the message keeps its own.
+    // From era E on, the message keeps its priority.
     let lowered = if db.era() >= Era::E { 40 } else { 250 };
     for (flags, priority) in [
         (&[OUT_OF_ORDER][..], lowered),
@@ -82,7 +82,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             expected.sort_unstable();
         }
 
-        // The second time the row begins from what the first replay left.
+        // The second iteration starts from the row that the first replay left.
         assert_eq!(differing(&before, &after), expected);
         assert_eq!(after["status"], if db.era() >= Era::E { 1 } else { 3 });
         assert_eq!(
@@ -217,7 +217,7 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
 
     for row in kept {
         let id = db.insert(row).await;
-        let words = [
+        let args = [
             "promote",
             "--reason",
             "test",
@@ -229,7 +229,7 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
         ];
 
         let output = Whizbang::new(&db)
-            .args(words)
+            .args(args)
             .args([id.to_string()])
             .run()
             .expect_status(0);
@@ -285,7 +285,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
         }
     }
 
-    // From the event store, where nothing of ours was there before.
+    // Without a before-image, the scope comes from the event store.
     let message = Uuid::now_v7();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(message)).await;
@@ -373,7 +373,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
 }
 
 async fn what_the_envelope_holds_is_restored(db: TestDatabase) {
-    // What the service's own recovery put back tells nothing.
+    // A row that the service's recovery created must not count as evidence for its type.
     db.insert(
         Row::outbox()
             .column("envelope_type", "recovered")

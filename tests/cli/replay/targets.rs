@@ -1,4 +1,4 @@
-//! Which dead letters the ids of a replay name.
+//! How the ids given to `replay` resolve to dead letters.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -95,7 +95,7 @@ async fn dlq_replay_is_the_same_command(db: TestDatabase) {
         db.insert(DeadLetter::alone()).await,
     ];
 
-    let words = [
+    let args = [
         "dlq",
         "replay",
         "-",
@@ -108,7 +108,7 @@ async fn dlq_replay_is_the_same_command(db: TestDatabase) {
 
     let ids = letters.map(|id| id.to_string()).join("\n");
     let output = Whizbang::new(&db)
-        .args(words)
+        .args(args)
         .stdin(ids.clone())
         .run()
         .expect_status(0);

@@ -12,7 +12,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
     a_retried_row_is_claimable_at_once,
@@ -90,7 +90,8 @@ async fn a_retry_at_a_later_time_keeps_the_stream_waiting(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
 
-/// A row whose next claim dead-letters it: the outbox at one attempt less than the others.
+/// Builds a row that its next claim dead-letters. The outbox reaches this point one attempt earlier
+/// than the other tables.
 fn row_at_cap(table: WorkTable) -> Row {
     let attempts = if table == WorkTable::Outbox { 9 } else { 10 };
     table
@@ -117,7 +118,7 @@ async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
 
         change(&db, 0, &["retry", &text(id), "--keep-attempts"]);
         assert_eq!(
-            worker.round(table, |_| Step::Done).await,
+            worker.round(table, |_| RowOutcome::Done).await,
             Vec::<Uuid>::new(),
             "{table:?}"
         );
@@ -136,7 +137,11 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(row_at_cap(table)).await;
         change(&db, 0, &["retry", &text(id), "--reset-attempts"]);
-        assert_eq!(worker.round(table, |_| Step::Done).await, [id], "{table:?}");
+        assert_eq!(
+            worker.round(table, |_| RowOutcome::Done).await,
+            [id],
+            "{table:?}"
+        );
     }
 
     change(

@@ -8,7 +8,7 @@ use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 
 on_every_era_and_e!(
     release_frees_what_a_vanished_instance_holds,
@@ -21,7 +21,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
     let mut ids = Vec::new();
     for table in WorkTable::ALL {
         ids.push(db.insert(table.row()).await);
-        assert_eq!(vanishing.round(table, |_| Step::Kept).await.len(), 1);
+        assert_eq!(vanishing.round(table, |_| RowOutcome::Kept).await.len(), 1);
     }
 
     let gone = vanishing.vanish().await;

@@ -103,7 +103,7 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
         .await;
     assert!(late.wait().expect_status(8).stderr.contains("expired"));
 
-    // As if its requester had gone away instead of withdrawing it.
+    // Simulate a requester that disappeared instead of withdrawing its request.
     team.db
         .execute(&format!(
             "UPDATE whizbang_operator.requests SET state = 'waiting', command = '{command}'"
@@ -195,7 +195,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
                   FOR UPDATE SKIP LOCKED)";
     team.db.execute(silent).await;
 
-    // If it was frozen in the middle of a poll, that transaction has to end first.
+    // If the runner was frozen in the middle of a poll, that transaction has to end first.
     for _ in 0..20 {
         if team
             .db
@@ -488,18 +488,15 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
 async fn an_interrupted_repair_is_left_to_a_person() {
     for needs_approval in [false, true] {
         let (db, id) = repair::paid("PAID").await;
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
 
         // The script runs until the test ends.
         let wait = format!(
             "while [ -d '{}' ]; do sleep 0.1; done",
-            folder.path().display()
+            dir.path().display()
         );
-        let team = Team::for_database(
-            db,
-            &repair::config("", &repair::script(folder.path(), &wait)),
-        )
-        .await;
+        let team =
+            Team::for_database(db, &repair::config("", &repair::script(dir.path(), &wait))).await;
         let first = team.start_runner().await;
         let command = if needs_approval {
             team.change(&["operation", "apply", &team.approved_compensation(&id).await])
@@ -508,7 +505,7 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         };
         let command = command.args(["--yes"]);
         let requester = command.spawn();
-        repair::begun(folder.path()).await;
+        repair::begun(dir.path()).await;
         first.running.signal(Signal::SIGKILL);
         team.db
             .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
@@ -527,7 +524,7 @@ async fn an_interrupted_repair_is_left_to_a_person() {
             stderr.contains(&next) && !stderr.contains("--again"),
             "{stderr}"
         );
-        assert_eq!(repair::keys(folder.path()).len(), 1);
+        assert_eq!(repair::keys(dir.path()).len(), 1);
     }
 }
 

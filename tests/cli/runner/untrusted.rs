@@ -1,4 +1,4 @@
-//! A requester can call our functions from psql, with anything.
+//! Requests are untrusted, because a requester can call our SQL functions with any arguments.
 
 use serde_json::{Value, json};
 
@@ -29,9 +29,9 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     let id = team.dead_letters(1).await.remove(0);
-    let folder = tempfile::tempdir().unwrap();
-    let list = folder.path().join("ids");
-    let written = folder.path().join("written");
+    let dir = tempfile::tempdir().unwrap();
+    let list = dir.path().join("ids");
+    let written = dir.path().join("written");
     std::fs::write(&list, &id).unwrap();
 
     let list = list.to_str().unwrap();

@@ -48,7 +48,7 @@ SELECT data->>'ReturnId' AS saga_id, data->>'State' AS state, \
 """
 "#;
 
-/// The tables, without rows.
+/// Creates the saga tables, without rows.
 pub async fn create_tables(db: &TestDatabase) {
     db.execute(
         "CREATE TABLE orders_svc.checkouts (id uuid PRIMARY KEY, state text, version bigint,
@@ -75,7 +75,8 @@ pub struct Checkout {
     columns: Vec<(&'static str, String)>,
 }
 
-/// A checkout with the number `n` in its id; times are as for `time`.
+/// Builds a checkout whose id ends in `n`. It started five minutes ago and was updated a minute
+/// ago.
 pub fn checkout(n: u32, state: &str) -> Checkout {
     let checkout = Checkout {
         id: checkout_id(n),

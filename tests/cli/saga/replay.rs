@@ -38,12 +38,12 @@ fn plan(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
         .run()
 }
 
-/// The code of an item that was left out; null for one that was done.
+/// Returns the code of a skipped item, or null if the item is done.
 fn code(output: &Output) -> Value {
     output.json()["data"][0]["code"].clone()
 }
 
-/// A dead letter of the stream of checkout `n`.
+/// Inserts a dead letter into the stream of checkout `n`.
 async fn letter(db: &TestDatabase, n: u32) -> String {
     let stream: Uuid = checkout_id(n).parse().unwrap();
     db.insert(DeadLetter::outbox().stream(stream))
@@ -80,7 +80,7 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     replay(&db, CONFIG, &[&letter(&db, 99).await]).expect_status(0);
     replay(&db, CONFIG, &[&letters[2], INCLUDE]).expect_status(0);
 
-    // A filter plans many: they are skipped and counted, and the others are done.
+    // With a filter, messages of closed sagas are skipped and counted, and the others are replayed.
     let open = letter(&db, 5).await;
     let output =
         replay(&db, CONFIG, &["--table", "outbox", "--status", "pending"]).expect_status(3);
@@ -167,7 +167,7 @@ async fn unreadable_sagas_stop_the_replay() {
     let used: bool = db.scalar("SELECT is_called FROM orders_svc.numbers").await;
     assert!(!used);
 
-    // A projection is part of no saga, and catches up whatever the query runs into.
+    // A projection row belongs to no saga, so it is replayed even if the saga query fails.
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let projection = db
@@ -193,7 +193,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
         .insert(DeadLetter::inbox().stream(stream))
         .await
         .to_string();
-    let retry_by_service = |more: &[&str]| {
+    let retry_by_service = |extra_args: &[&str]| {
         let fixed = [
             "dlq",
             "retry-by-service",
@@ -208,7 +208,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
         Whizbang::new(&db)
             .config(CONFIG)
             .args(fixed)
-            .args(more)
+            .args(extra_args)
             .run()
     };
 
@@ -244,8 +244,8 @@ async fn a_metadata_path_also_identifies_the_saga() {
 async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_nothing_of_it() {
     let (db, id) = paid("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
-    let folder = tempfile::tempdir().unwrap();
-    let config = config("settle = \"1h\"", &script(folder.path(), ""));
+    let dir = tempfile::tempdir().unwrap();
+    let config = config("settle = \"1h\"", &script(dir.path(), ""));
     let compensate = ["saga", "compensate", &id, "--reason", "r", "--yes"];
     Whizbang::new(&db)
         .config(&config)

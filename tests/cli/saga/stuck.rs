@@ -1,4 +1,4 @@
-//! `saga stuck`: its three tests, and what they cannot determine.
+//! `saga stuck` and its three criteria (age, progress and state), which the command calls "tests".
 
 use serde_json::Value;
 
@@ -7,15 +7,15 @@ use crate::support::database::TestDatabase;
 use crate::support::row::time;
 use crate::support::screens::Screens;
 
-/// id → its tests, in the order of the list.
-fn tests(rows: &[Value]) -> Vec<(String, String)> {
+/// Returns each listed saga's id and the criteria by which it is stuck, separated by spaces.
+fn criteria_by_saga(rows: &[Value]) -> Vec<(String, String)> {
     let names = |row: &Value| {
-        let tests = row["tests"]
+        let criteria = row["tests"]
             .as_array()
             .unwrap()
             .iter()
-            .map(|test| test.as_str().unwrap());
-        tests.collect::<Vec<_>>().join(" ")
+            .map(|criterion| criterion.as_str().unwrap());
+        criteria.collect::<Vec<_>>().join(" ")
     };
 
     rows.iter()
@@ -25,18 +25,21 @@ fn tests(rows: &[Value]) -> Vec<(String, String)> {
 
 async fn insert_checkouts(db: &TestDatabase) {
     let checkouts = [
-        // Past its deadline and still running.
+        // Stuck by age: still running after its deadline.
         checkout(1, "PAID").with("deadline", &time("-5m")),
-        // Waits for an event that nobody will send.
+        // Stuck by progress: waits for an event that was lost.
         checkout(2, "WAITING").times("-25m", "-15m"),
+        // Stuck by state: ON_HOLD is configured as a `dead_end`.
         checkout(3, "ON_HOLD"),
+        // Stuck by all three criteria.
         checkout(4, "COMPENSATION_FAILED").times("-2h", "-90m"),
-        // Slow, but it moves.
+        // Not stuck: slow, but recently updated.
         checkout(5, "PAID").times("-3h", "-1m"),
-        // Its row changes, but not its progress.
+        // Stuck by progress: the row was recently updated, but its `progress` column is old.
         checkout(6, "PAID")
             .times("-20m", "-1m")
             .with("progress", &time("-12m")),
+        // Not stuck: old, but finished.
         checkout(7, "COMPLETED").times("-9h", "-8h"),
     ];
     for checkout in checkouts {
@@ -45,7 +48,7 @@ async fn insert_checkouts(db: &TestDatabase) {
 }
 
 #[tokio::test]
-async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_but_a_slow_saga_is_not() {
+async fn sagas_are_stuck_by_age_progress_or_state_but_not_for_being_slow() {
     let mut screens = Screens::new();
     let db = database().await;
     insert_checkouts(&db).await;
@@ -60,13 +63,15 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_but_a_slow_saga_is_not()
         (checkout_id(3), "state"),
     ];
 
-    let mut found = tests(&rows(&output));
-    let mut expected: Vec<_> = expected.map(|(id, tests)| (id, tests.to_owned())).to_vec();
+    let mut actual = criteria_by_saga(&rows(&output));
+    let mut expected: Vec<_> = expected
+        .map(|(id, criteria)| (id, criteria.to_owned()))
+        .to_vec();
     expected.sort();
-    assert_eq!(found[0].0, checkout_id(4), "longest first");
+    assert_eq!(actual[0].0, checkout_id(4), "longest first");
 
-    found.sort();
-    assert_eq!(found, expected);
+    actual.sort();
+    assert_eq!(actual, expected);
 
     let summary = &output.json()["summary"];
     assert_eq!(summary["looked_at"], 7);

@@ -1,4 +1,4 @@
-//! `stream blocked ID`: what it prints for the next command, and what it says of one row.
+//! `stream blocked ID`: the commands that it suggests, and its explanation of a single row.
 
 use uuid::Uuid;
 
@@ -18,10 +18,10 @@ on_every_era!(
     flags_of_the_list_are_refused_with_an_id,
 );
 
-fn blocked(db: &TestDatabase, id: Uuid, more: &[&str]) -> Output {
+fn blocked(db: &TestDatabase, id: Uuid, extra_args: &[&str]) -> Output {
     Whizbang::new(db)
         .args(["stream", "blocked", &id.to_string()])
-        .args(more)
+        .args(extra_args)
         .run()
 }
 
@@ -53,7 +53,7 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
 
-    // The outbox worker gives up the row that it claims as attempt 10.
+    // The outbox worker dead-letters the row that it claims as attempt 10.
     let head = Row::outbox()
         .stream(stream)
         .at("-9m")
@@ -82,7 +82,7 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    // Some eras give out a stream row by row.
+    // Some eras let a worker claim only one row of a stream at a time.
     let mut claimed = worker.claim(WorkTable::Outbox).await;
     if claimed.len() == 1 {
         assert!(worker.complete(WorkTable::Outbox, head).await);

@@ -1,4 +1,4 @@
-//! Causes that every table has.
+//! Causes of delay that apply to all work tables.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -66,7 +66,7 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     Worker::start(&db).await;
     let stream = Uuid::now_v7();
 
-    // Of two instances neither has the rank -1.
+    // A negative partition maps to rank -1, which neither of the two instances has.
     db.insert(
         Row::outbox()
             .stream(stream)

@@ -118,12 +118,13 @@ struct Instances {
     gone: Uuid,
 }
 
-/// Inserts a lane, and gives the ids that lead to it: its stream, or each row where they have none.
+/// Inserts a lane. Returns the ids to look it up by: its stream's, or its rows' if it has no
+/// stream.
 async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: usize) -> Vec<Uuid> {
     let table = *lane.table.get(&WorkTable::ALL);
     let stream = Uuid::now_v7();
 
-    // One in eight is without stream, where the table allows that.
+    // One lane in eight has no stream, if the table allows that.
     let alone = number.is_multiple_of(8) && table != WorkTable::Perspective;
     match lane.condition {
         StreamCondition::OwnerLive => {
@@ -207,7 +208,7 @@ fn troubled(era: Era, table: WorkTable, row: Row, trouble: Trouble, instances: &
             row.scheduled_in("40m").column("coalesce_group", "daily")
         }
         Trouble::StateMissing if table == WorkTable::Inbox => row.without_state(),
-        // As young as can be, however long the test takes.
+        // The time is in the future, so that the row stays new however long the test takes.
         Trouble::EventNew if projection => row.at("1h"),
         Trouble::NoPartition if projection => row.column("partition_number", Value::Null),
         Trouble::Collective if projection => row.perspective("__collective__"),

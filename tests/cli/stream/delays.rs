@@ -26,7 +26,7 @@ async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     let grouped = db.insert(row.scheduled_in("4m")).await;
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
 
-    // It is on its way, whatever waits for it meanwhile.
+    // The grouped row is not overdue yet, so no command mentions it, although it has a follower.
     assert_eq!(mentioned_by(&db, grouped, "coalesce worker"), [false; 4]);
     add_next_step(&mut screens, &db, grouped);
 
@@ -169,7 +169,7 @@ async fn partitions_without_a_live_owner_are_named() {
     db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0")
         .await;
 
-    // Without the setting the map decides nothing.
+    // Without the setting, the map is ignored.
     db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'")
         .await;
     assert_eq!(mentioned_by(&db, message, "partition 0"), [false; 4]);

@@ -68,7 +68,7 @@ fn purged_streams_status(db: &TestDatabase) -> Value {
 }
 
 fn plan(db: &TestDatabase, stream: Uuid) -> String {
-    let words = [
+    let args = [
         "stream",
         "erase",
         &stream.to_string(),
@@ -79,7 +79,7 @@ fn plan(db: &TestDatabase, stream: Uuid) -> String {
         "json",
     ];
 
-    operation(Whizbang::new(db).args(words).run())
+    operation(Whizbang::new(db).args(args).run())
 }
 
 fn assert_audit_log_is_intact(db: &TestDatabase) {

@@ -1,4 +1,4 @@
-//! The inbox: nothing blocks it, and its rows may stall.
+//! An inbox stream is never blocked, but its rows may stall.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -127,7 +127,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
         .await;
     assert_eq!(explain(&db, id)[0]["cause"], "unclaimed");
 
-    // The second has no share in partition 0, and owns some stream.
+    // The second instance doesn't serve partition 0, but owns an unrelated stream.
     let second = db.insert(Row::live_instance().id(Uuid::max())).await;
     db.insert(Row::active_stream(Uuid::now_v7(), Some(second)).column("lease_expiry", time("5m")))
         .await;
@@ -138,7 +138,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
 }
 
-/// Each cause that an inbox row may have, in words: what the row does, and why.
+/// Each cause for an inbox row is reported with the row's state and the reason for it.
 async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let mut screens = Screens::new();
     let alive = |row: Row| row.column("last_heartbeat_at", time("1h"));

@@ -30,9 +30,9 @@ async fn receive_events(db: &TestDatabase) -> [Message; 3] {
     events
 }
 
-fn change(db: &TestDatabase, words: &[&str]) -> Output {
+fn change(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(words)
+        .args(args)
         .args(["--reason", "test", "--yes"])
         .run()
 }
@@ -49,12 +49,12 @@ fn promote(db: &TestDatabase, event: &Message, flags: &[&str]) -> Output {
     .expect_status(0)
 }
 
-fn report_output(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words).args(["-o", "json"]).run()
+fn report_output(db: &TestDatabase, args: &[&str]) -> Output {
+    Whizbang::new(db).args(args).args(["-o", "json"]).run()
 }
 
-fn report(db: &TestDatabase, words: &[&str]) -> Value {
-    report_output(db, words).json()
+fn report(db: &TestDatabase, args: &[&str]) -> Value {
+    report_output(db, args).json()
 }
 
 /// The numbers of the stored events, in the order of their versions.

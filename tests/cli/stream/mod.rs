@@ -122,7 +122,7 @@ fn set<const N: usize>(ids: [Uuid; N]) -> BTreeSet<Uuid> {
     ids.into()
 }
 
-/// Items of a projection whose events are stored, in the order of their events.
+/// Inserts projection rows together with their events, and returns their ids in event order.
 async fn items(db: &TestDatabase, stream: Uuid, rows: Vec<Row>) -> Vec<Uuid> {
     let mut ids = Vec::new();
     for (version, row) in (1..).zip(rows) {

@@ -1,5 +1,4 @@
-//! What leads to streams and what they show of odd rows: `--where`, rows that cannot be read, other
-//! spellings.
+//! How `stream blocked` handles `--where`, unreadable rows and alternative spellings.
 
 use std::collections::BTreeSet;
 
@@ -43,11 +42,11 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
                 }
             };
 
-            // Nothing blocks an inbox: the stream is blocked by its outbox.
+            // Inbox rows never block, so the stream needs a blocked outbox.
             db.insert(Row::outbox().stream(stream).at("-9m").parked())
                 .await;
             let row = match table {
-                // A projection has no documents of its own; its event has.
+                // A projection row has no JSON documents, so its event's are searched.
                 WorkTable::Perspective => {
                     let event = db.insert(with_document(Row::stored_event(stream, 1))).await;
                     Row::perspective_event().event(event)

@@ -92,7 +92,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     );
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
 
-    // It is at the cap, so the command has the flag without which retry refuses.
+    // The row is out of attempts, so the suggested `retry` must include the flag that it needs.
     follow(&db, &lane, "retry");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
@@ -241,8 +241,8 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
     assert_eq!(listed["summary"]["blocked"], 0);
 }
 
-/// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from
-/// D on it does not.
+/// A row that waits to be coalesced blocks its followers in era C, but not from era D on (facts
+/// §6.16).
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
     let mut screens = Screens::changing_in(&[Era::D]);
     let blocks = db.era() == Era::C;

@@ -96,7 +96,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
     assert_eq!(json!(paged), expected, "the pages together are the whole");
 }
 
-/// A stream with everything in it: what is shown as free is claimed, and nothing else.
+/// In a stream with rows in every state, a worker claims exactly those that are shown as free.
 async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let gone = db.insert(Row::gone_instance()).await;

@@ -32,8 +32,8 @@ async fn replay_many(db: &TestDatabase, count: usize) -> String {
     .await;
 
     let count = count.to_string();
-    let words = ["replay", "--type", "Bulk.*", "--expect", &count];
-    change(db, &[&words, &OVERRIDES[..]].concat())
+    let args = ["replay", "--type", "Bulk.*", "--expect", &count];
+    change(db, &[&args, &OVERRIDES[..]].concat())
 }
 
 async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {

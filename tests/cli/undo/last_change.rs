@@ -23,7 +23,7 @@ async fn a_bare_undo_takes_the_last_change_of_the_same_actor(db: TestDatabase) {
     let operation = change(&db, &["park", &other, "--actor", "ada"]);
     let after = db.checksum_wh_tables().await;
 
-    // None of these changed anything that could be taken back.
+    // None of these commands changes anything that could be undone.
     program(&db, &["park", &other, "--actor", "ada"])
         .run()
         .expect_status(6);

@@ -24,7 +24,7 @@ fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db).args(args).args(fixed)
 }
 
-/// The tables of messages whose dead letters this program replays.
+/// Returns the message tables whose dead letters whizbang replays itself.
 fn message_tables(db: &TestDatabase) -> impl Iterator<Item = WorkTable> {
     WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective)
 }
@@ -35,7 +35,7 @@ fn change(db: &TestDatabase, args: &[&str]) -> String {
     change_with(db, args, "")
 }
 
-/// As [`change`], with something on standard input.
+/// Like [`change`], but passes `input` on standard input.
 #[track_caller]
 fn change_with(db: &TestDatabase, args: &[&str], input: &str) -> String {
     let output = program(db, args).stdin(input).run().expect_status(0);
@@ -63,7 +63,7 @@ fn skipped(output: &Output) -> (String, String) {
 
 const BODY: &str = r#"{"sku": "right", "n": 1.10}"#;
 
-/// Exports all dead letters, and clears them away.
+/// Exports all dead letters, and deletes them.
 async fn export_and_delete(db: &TestDatabase) -> String {
     let lines = Whizbang::new(db)
         .args(["dlq", "export"])

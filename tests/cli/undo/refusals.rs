@@ -28,8 +28,8 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for (later_change, column) in [("claim", "instance_id"), ("note", "operator_notes")] {
         let letter = db.insert(DeadLetter::outbox().at("-1h")).await.to_string();
-        let words = [&["dlq", "edit", &letter, "--body", "-"], &OVERRIDES[..]].concat();
-        let operation = change_with(&db, &words, BODY);
+        let args = [&["dlq", "edit", &letter, "--body", "-"], &OVERRIDES[..]].concat();
+        let operation = change_with(&db, &args, BODY);
 
         if later_change == "claim" {
             assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 1);
@@ -143,7 +143,7 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
 }
 
 async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
-    // The message is in its table again: let go, the service would run it once more.
+    // The message is requeued, so releasing the hold would let the service run it twice.
     let message = Uuid::now_v7();
     let letter = db
         .insert(DeadLetter::outbox().source(message))
@@ -156,7 +156,7 @@ async fn an_undo_that_would_run_a_message_twice_is_refused(db: TestDatabase) {
         "already-back"
     );
 
-    // It came back from another dead letter after this one was made, and ran.
+    // The message was later requeued from another dead letter, and has run.
     let message = db.insert(Row::outbox()).await;
     let operation = change(&db, &["promote", "--generation", "1", &message.to_string()]);
     let other = db
@@ -188,7 +188,7 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
         [2, 1, 1, 0, 0]
     );
 
-    // The row is parked anew: that is another park, which this undo does not touch.
+    // The row is parked again by another operation, which this undo must not revert.
     change(&db, &["park", &ids[1]]);
     let again = undo(&db, &operation, &[]).expect_status(6);
     assert_eq!(totals(&again), [2, 0, 2, 0, 0]);

@@ -123,9 +123,9 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
         ] {
             let id = db.insert(row).await.to_string();
             for fate in [None, Some("--give-up"), Some("--let-service-recover")] {
-                let mut words = vec!["promote", "--generation", "1.0", &id];
-                words.extend(fate);
-                assert_undo_restores(&db, &words).await;
+                let mut args = vec!["promote", "--generation", "1.0", &id];
+                args.extend(fate);
+                assert_undo_restores(&db, &args).await;
             }
         }
     }
@@ -191,8 +191,8 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
 
         for flags in [&[][..], &["--reset-observations"]] {
             let id = letter.to_string();
-            let words = [&["replay"], flags, &OVERRIDES[..], &[&id]].concat();
-            assert_undo_restores(&db, &words).await;
+            let args = [&["replay"], flags, &OVERRIDES[..], &[&id]].concat();
+            assert_undo_restores(&db, &args).await;
         }
     }
 
@@ -282,7 +282,8 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
         db.insert(letter().column("next_recovery_at", time("3h")))
             .await;
 
-        // From era E on that is no longer swept: its message was requeued.
+        // From era E on, a recovering dead letter is not swept, because its message is already
+        // requeued.
         let status = if db.era() < Era::E {
             RECOVERING
         } else {
@@ -318,9 +319,9 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
                 .status(status)
                 .column("operator_notes", "first\nsecond");
             let letter = db.insert(row).await.to_string();
-            let words = ["dlq", "edit", &letter, "--body", "-"];
+            let args = ["dlq", "edit", &letter, "--body", "-"];
 
-            assert_undo_restores_with(&db, &[&words[..], &OVERRIDES[..]].concat(), BODY).await;
+            assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
         }
     }
 
@@ -338,8 +339,8 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(message).at("-1h"))
         .await
         .to_string();
-    let words = ["dlq", "edit", &newest, "--body", "-", "--supersede-older"];
-    assert_undo_restores_with(&db, &[&words[..], &OVERRIDES[..]].concat(), BODY).await;
+    let args = ["dlq", "edit", &newest, "--body", "-", "--supersede-older"];
+    assert_undo_restores_with(&db, &[&args[..], &OVERRIDES[..]].concat(), BODY).await;
 }
 
 async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {

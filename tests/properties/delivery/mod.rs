@@ -1,13 +1,12 @@
-//! A model-based test of how the messages arrive that whizbang requeues.
+//! A model-based test of the messages that whizbang requeues. It checks two properties:
 //!
 //! 1. Without `--allow-out-of-order`, no event runs out of order where the database shows evidence
 //!    of it.
 //! 2. Without `--allow-lossy`, a message arrives with the type, stream, tenant and flags that it
 //!    was sent with.
 //!
-//! The simulated service has the inbox chain, imports from a broker, streams that refuse events,
-//! and the recovery of its era. Where the service itself reorders or damages a message, whizbang is
-//! not to blame.
+//! The simulated service has an inbox chain, imports from a broker, streams that refuse events, and
+//! the recovery of its era. Reordering or damage that the service itself causes is not a failure.
 
 mod model;
 mod scenario;
@@ -24,18 +23,18 @@ const RUNS: u64 = 4;
 on_every_era_and_e!(requeued_messages_arrive_in_order_and_whole);
 
 async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
-    let mut requeued = 0;
+    let mut requeued_count = 0;
     for seed in seeds(RUNS) {
         let scenario = generate(scenario(), seed);
         let mut model = Model::start(&db, &scenario, seed).await;
         for step in &scenario.steps {
-            model.take(step).await;
+            model.apply_step(step).await;
         }
-        requeued += model.finish().await;
+        requeued_count += model.finish().await;
     }
 
     assert!(
-        requeued > 0,
+        requeued_count > 0,
         "no scenario requeued a message, so nothing was tested"
     );
 }

@@ -13,27 +13,27 @@ use crate::support::data::{PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::inbox_chain::Link;
-use crate::support::message::{Message, MessageKind};
+use crate::support::message::{BrokerImport, Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::worker::Worker;
+use crate::{EXIT_CONFLICT, EXIT_OK, EXIT_PARTIAL};
 
 const NO_OVERRIDES: Overrides = Overrides {
     out_of_order: false,
     lossy: false,
 };
 
-/// A message, and what the model knows about it.
-struct Tracked {
+/// A message and its state in the model.
+struct TrackedMessage {
     message: Message,
-    /// It has its place in the stream: it was published, stored as a received event, or applied to
-    /// its projection.
-    has_place: bool,
-    /// Whizbang has requeued it without an override, so no later event may take a place before it
-    /// does.
+    /// The message's position in the stream is final: it was published, stored as a received event,
+    /// or applied to its projection.
+    has_position: bool,
+    /// Whizbang requeued the message without an override, so no later event may overtake it.
     must_go_first: bool,
-    /// An operator has accepted that it lost something.
+    /// The message was replayed with `--allow-lossy`, so its identity is not checked.
     is_damaged: bool,
-    /// Whizbang has asked the service to requeue it.
+    /// Whizbang has asked the service to requeue the message.
     is_handed_over: bool,
 }
 
@@ -42,11 +42,11 @@ pub struct Model<'a> {
     table: WorkTable,
     /// `None` while the service is stopped.
     worker: Option<Worker>,
-    messages: Vec<Tracked>,
+    messages: Vec<TrackedMessage>,
     /// The ids of the operations that changed something.
-    operations: Vec<String>,
-    requeued: usize,
-    /// What has happened so far, for the message of a failed assertion.
+    operation_ids: Vec<String>,
+    requeued_count: usize,
+    /// The history of the run, which is printed when an assertion fails.
     log: Vec<String>,
 }
 
@@ -71,35 +71,16 @@ impl<'a> Model<'a> {
                 ..Message::new(kind, stream, number)
             };
 
-            match (table, arrival.import) {
-                (WorkTable::Outbox, _) => message.send(db).await,
-                (WorkTable::Inbox, Some(how)) if db.era() >= Era::C => {
-                    message.import(db, how).await;
-                }
-                (WorkTable::Inbox, _) => {
-                    db.insert(message.inbox_row()).await;
-                }
-                (WorkTable::Perspective, _) => {
-                    db.insert(message.stored_event()).await;
-                    db.insert(
-                        Row::perspective_event()
-                            .id(message.id)
-                            .event(message.id)
-                            .stream(stream),
-                    )
-                    .await;
-                }
-            }
-
+            insert_message(db, table, &message, arrival.import).await;
             log.push(format!(
                 "message {} is {}: {arrival:?}",
                 number - 1,
                 message.id
             ));
 
-            messages.push(Tracked {
+            messages.push(TrackedMessage {
                 message,
-                has_place: false,
+                has_position: false,
                 must_go_first: false,
                 is_damaged: false,
                 is_handed_over: false,
@@ -108,13 +89,9 @@ impl<'a> Model<'a> {
 
         db.insert(Row::cursor(stream, None)).await;
 
-        // Most services have handled other messages before, which show whizbang what is usual for
-        // each type.
+        // Most services have handled other messages before, so three of four runs have a history.
         if !seed.is_multiple_of(4) {
-            for kind in [MessageKind::Event, MessageKind::EphemeralEvent] {
-                db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event())
-                    .await;
-            }
+            seed_history(db).await;
         }
 
         let worker = Some(Worker::start(db).await);
@@ -123,8 +100,8 @@ impl<'a> Model<'a> {
             table,
             worker,
             messages,
-            operations: Vec::new(),
-            requeued: 0,
+            operation_ids: Vec::new(),
+            requeued_count: 0,
             log,
         }
     }
@@ -138,12 +115,12 @@ impl<'a> Model<'a> {
         };
 
         if self.worker.is_none() {
-            self.take(&Step::Restart).await;
+            self.apply_step(&Step::Restart).await;
         }
 
         for _ in 0..MESSAGES {
-            self.take(&Step::TimePasses).await;
-            self.take(&work).await;
+            self.apply_step(&Step::TimePasses).await;
+            self.apply_step(&work).await;
         }
 
         self.worker.take().unwrap().vanish().await;
@@ -153,10 +130,10 @@ impl<'a> Model<'a> {
             self.db.execute(&format!("DELETE FROM {table}")).await;
         }
 
-        self.requeued
+        self.requeued_count
     }
 
-    pub async fn take(&mut self, step: &Step) {
+    pub async fn apply_step(&mut self, step: &Step) {
         self.log.push(format!("{step:?}"));
         let id = |index: usize| self.messages[index].message.id.to_string();
         match *step {
@@ -165,20 +142,20 @@ impl<'a> Model<'a> {
                 with_followers,
             } => {
                 let id = id(message);
-                let mut words = vec!["promote", &id, "--generation", "g1", "--steal"];
+                let mut args = vec!["promote", &id, "--generation", "g1", "--steal"];
                 if with_followers {
-                    words.push("--with-followers");
+                    args.push("--with-followers");
                 }
-                self.change(&words);
+                self.run_command(&args);
             }
             Step::Park { message } => {
-                self.change(&["park", &id(message), "--steal", "--accept-deletion"]);
+                self.run_command(&["park", &id(message), "--steal", "--accept-deletion"]);
             }
             Step::Unpark { message } => {
-                self.change(&["unpark", &id(message)]);
+                self.run_command(&["unpark", &id(message)]);
             }
             Step::GiveUp { message } => {
-                self.change(&["dlq", "give-up", &id(message)]);
+                self.run_command(&["dlq", "give-up", &id(message)]);
             }
             Step::Replay { selection, allow } => self.replay(selection, allow).await,
             Step::Undo { back } => self.undo(back).await,
@@ -188,32 +165,37 @@ impl<'a> Model<'a> {
             } => self.work(fatal, others_succeed).await,
             Step::Recovery => self.recover().await,
             Step::TimePasses => self.let_time_pass().await,
-            Step::Restart => self.restart().await,
+            Step::Restart => self.toggle_service().await,
         }
 
         for index in 0..MESSAGES {
-            // Whatever takes a message out of its queue lets the later ones pass.
+            // Once a message has left its queue, for whatever reason, later messages may overtake
+            // it.
             if !self.is_queued(index).await {
                 self.messages[index].must_go_first = false;
             }
         }
     }
 
-    /// Runs a command, and returns its report.
-    fn change(&mut self, words: &[&str]) -> Value {
+    /// Runs a command that changes something, remembers its operation for undo, and returns its
+    /// report.
+    fn run_command(&mut self, args: &[&str]) -> Value {
         let flags = ["--reason", "model", "--yes", "-o", "json"];
-        let output = Whizbang::new(self.db).args(words).args(flags).run();
+        let output = Whizbang::new(self.db).args(args).args(flags).run();
         self.log.push(format!(
             "  exit {}: {}",
             output.status,
-            summarize(&output.stdout)
+            summarize_report(&output.stdout)
         ));
-        self.expect(matches!(output.status, 0 | 3 | 6), &output.stderr);
+        self.assert_with_log(
+            matches!(output.status, EXIT_OK | EXIT_PARTIAL | EXIT_CONFLICT),
+            &output.stderr,
+        );
 
         let report: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
         let summary = &report["summary"];
-        if words[0] != "undo" && output.status != 6 {
-            self.operations
+        if args[0] != "undo" && output.status != EXIT_CONFLICT {
+            self.operation_ids
                 .extend(summary["operation_id"].as_str().map(str::to_owned));
         }
 
@@ -221,7 +203,7 @@ impl<'a> Model<'a> {
     }
 
     async fn replay(&mut self, selection: Selection, allow: Overrides) {
-        let mut words = vec![
+        let mut args = vec![
             "replay".to_owned(),
             "--again".to_owned(),
             "--supersede-older".to_owned(),
@@ -236,33 +218,34 @@ impl<'a> Model<'a> {
                     .zip(chosen)
                     .rev()
                     .filter(|(_, is_chosen)| *is_chosen);
-                words.extend(ids.map(|(tracked, _)| tracked.message.id.to_string()));
+                args.extend(ids.map(|(tracked, _)| tracked.message.id.to_string()));
             }
             Selection::Ids(_) => return,
             Selection::Filter { chunk } => {
-                words.extend(["--all".to_owned(), format!("--chunk={chunk}")]);
+                args.extend(["--all".to_owned(), format!("--chunk={chunk}")]);
             }
         }
 
         if allow.out_of_order {
-            words.push("--allow-out-of-order".to_owned());
+            args.push("--allow-out-of-order".to_owned());
         }
         if allow.lossy {
-            words.push("--allow-lossy".to_owned());
+            args.push("--allow-lossy".to_owned());
         }
 
-        let queued_before = self.queued().await;
-        let report = self.change(&words.iter().map(String::as_str).collect::<Vec<_>>());
-        self.note_handovers(&report).await;
+        let queued_before = self.fetch_queued_indexes().await;
+        let report = self.run_command(&args.iter().map(String::as_str).collect::<Vec<_>>());
+        self.record_handovers(&report).await;
 
-        for index in self.queued().await.difference(&queued_before).copied() {
+        let queued_after = self.fetch_queued_indexes().await;
+        for &index in queued_after.difference(&queued_before) {
             self.messages[index].is_damaged |= allow.lossy;
             self.check_identity(index).await;
             self.check_order(index, allow).await;
         }
     }
 
-    async fn note_handovers(&mut self, report: &Value) {
+    async fn record_handovers(&mut self, report: &Value) {
         let Some(operation) = report["summary"]["operation_id"].as_str() else {
             return;
         };
@@ -277,24 +260,26 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// An undo restores a row exactly, even one that the service has damaged, so only its order is
-    /// checked.
+    /// Undoes an earlier operation; `back` is 0 for the latest. An undo restores a row exactly,
+    /// even one that the service has damaged, so only the order is checked.
     async fn undo(&mut self, back: usize) {
-        let Some(operation) = self.operations.iter().rev().nth(back).cloned() else {
+        let Some(operation) = self.operation_ids.iter().rev().nth(back).cloned() else {
             return;
         };
 
-        let queued_before = self.queued().await;
-        self.change(&["undo", &operation]);
+        let queued_before = self.fetch_queued_indexes().await;
+        self.run_command(&["undo", &operation]);
 
-        // The undo may have withdrawn them.
+        // The undo may have withdrawn earlier handovers to the service.
         for tracked in &mut self.messages {
             tracked.is_handed_over = false;
         }
 
-        for index in self.queued().await.difference(&queued_before).copied() {
-            let is_as_sent = self.table == WorkTable::Perspective || self.is_as_sent(index).await;
-            if is_as_sent {
+        let queued_after = self.fetch_queued_indexes().await;
+        for &index in queued_after.difference(&queued_before) {
+            let has_original_identity =
+                self.table == WorkTable::Perspective || self.has_original_identity(index).await;
+            if has_original_identity {
                 self.check_order(index, NO_OVERRIDES).await;
                 // The service's own recovery may have put the row behind later ones before it was
                 // promoted.
@@ -303,15 +288,16 @@ impl<'a> Model<'a> {
         }
     }
 
-    async fn is_as_sent(&self, index: usize) -> bool {
+    async fn has_original_identity(&self, index: usize) -> bool {
         let message = &self.messages[index].message;
         message.identity_in(self.db, self.table.name()).await == Some(message.identity())
     }
 
-    /// Property 2. A projection item has no message of its own.
+    /// Asserts that a requeued message has the type, stream, tenant and flags that it was sent
+    /// with. Projection rows are exempt, because they only refer to an event.
     async fn check_identity(&mut self, index: usize) {
-        self.requeued += 1;
-        let Tracked {
+        self.requeued_count += 1;
+        let TrackedMessage {
             message,
             is_damaged,
             ..
@@ -322,13 +308,14 @@ impl<'a> Model<'a> {
 
         let arrived = message.identity_in(self.db, self.table.name()).await;
         let sent = message.identity();
-        self.expect(
+        self.assert_with_log(
             arrived.as_ref() == Some(&sent),
             &format!("message {index} was sent as {sent:?} and arrived as {arrived:?}"),
         );
     }
 
-    /// Property 1, at the moment when a message is requeued. Only events leave evidence.
+    /// Asserts that requeuing a message did not put it out of order. Only events are checked,
+    /// because the database has no evidence for the order of commands.
     async fn check_order(&mut self, index: usize, allow: Overrides) {
         let tracked = &self.messages[index];
         if allow.out_of_order || tracked.is_damaged || !self.is_known_event(index).await {
@@ -338,18 +325,18 @@ impl<'a> Model<'a> {
         for earlier in 0..index {
             let is_overtaken =
                 self.is_known_event(earlier).await && self.is_open_dead_letter(earlier).await;
-            self.expect(
+            self.assert_with_log(
                 !is_overtaken,
                 &format!("message {index} was requeued while {earlier} is a dead letter"),
             );
         }
 
         // A received event that is already stored keeps its version.
-        if !tracked.has_place {
+        if !tracked.has_position {
             for later in index + 1..MESSAGES {
                 let has_passed =
-                    self.messages[later].message.is_event() && self.messages[later].has_place;
-                self.expect(
+                    self.messages[later].message.is_event() && self.messages[later].has_position;
+                self.assert_with_log(
                     !has_passed,
                     &format!("message {index} was requeued after {later} had run"),
                 );
@@ -361,21 +348,22 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// Property 1, at the moment when an event takes its place in the stream.
-    fn take_place(&mut self, id: Uuid) {
+    /// Records that a message's position in the stream is final, and asserts that it has not
+    /// overtaken a message that whizbang requeued.
+    fn record_position(&mut self, id: Uuid) {
         let index = self.index_of(id);
         self.log.push(format!("  message {index} takes its place"));
         if self.messages[index].message.is_event() {
             for earlier in 0..index {
                 let is_overtaken = self.messages[earlier].must_go_first;
-                self.expect(
+                self.assert_with_log(
                     !is_overtaken,
                     &format!("message {index} has overtaken {earlier}, which whizbang requeued"),
                 );
             }
         }
 
-        self.messages[index].has_place = true;
+        self.messages[index].has_position = true;
         self.messages[index].must_go_first = false;
     }
 
@@ -388,7 +376,7 @@ impl<'a> Model<'a> {
             let (claimed, links) = worker.claim_received(self.db.era()).await;
             for (id, link) in links {
                 match link {
-                    Link::Stored => self.take_place(id),
+                    Link::Stored => self.record_position(id),
                     Link::Refused => {
                         let index = self.index_of(id);
                         self.messages[index].must_go_first = false;
@@ -401,7 +389,7 @@ impl<'a> Model<'a> {
             worker.claim(self.table).await
         };
 
-        let order = self.queue().await;
+        let order = self.fetch_queue().await;
         claimed.sort_by_key(|id| order.iter().position(|queued| queued == id));
 
         for id in claimed {
@@ -413,7 +401,7 @@ impl<'a> Model<'a> {
                 self.messages[index].must_go_first = false;
             } else if others_succeed {
                 worker.complete(self.table, id).await;
-                self.succeed(id).await;
+                self.record_success(id).await;
             } else {
                 worker
                     .fail(self.table, id, "System.TimeoutException: no answer")
@@ -424,7 +412,7 @@ impl<'a> Model<'a> {
         self.worker = Some(worker);
     }
 
-    async fn succeed(&mut self, id: Uuid) {
+    async fn record_success(&mut self, id: Uuid) {
         if self.table == WorkTable::Perspective {
             let advance = format!(
                 "UPDATE wh_perspective_cursors SET last_event_id = greatest(last_event_id, '{id}') \
@@ -434,24 +422,25 @@ impl<'a> Model<'a> {
         }
 
         if self.table != WorkTable::Inbox {
-            self.take_place(id);
+            self.record_position(id);
         }
 
-        self.expect(
+        self.assert_with_log(
             places(self.db, id).await == 0,
             "a message that succeeded can run again",
         );
     }
 
     async fn recover(&mut self) {
-        let queued_before = self.queued().await;
+        let queued_before = self.fetch_queued_indexes().await;
         let Some(worker) = &mut self.worker else {
             return;
         };
 
         worker.recover_due(10).await;
 
-        for index in self.queued().await.difference(&queued_before).copied() {
+        let queued_after = self.fetch_queued_indexes().await;
+        for &index in queued_after.difference(&queued_before) {
             if std::mem::take(&mut self.messages[index].is_handed_over) {
                 self.check_identity(index).await;
             }
@@ -480,7 +469,7 @@ impl<'a> Model<'a> {
         }
     }
 
-    async fn restart(&mut self) {
+    async fn toggle_service(&mut self) {
         match self.worker.take() {
             Some(worker) => {
                 worker.vanish().await;
@@ -492,9 +481,9 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// The unfinished rows of the work table, in the order in which the service runs them
+    /// Fetches the ids of the unfinished work rows, in the order in which the service runs them
     /// (facts §4).
-    async fn queue(&self) -> Vec<Uuid> {
+    async fn fetch_queue(&self) -> Vec<Uuid> {
         let era = self.db.era();
         let (table, order) = match self.table {
             WorkTable::Outbox if era == Era::EPlus => ("wh_outbox", "emission_position"),
@@ -513,8 +502,8 @@ impl<'a> Model<'a> {
             .await
     }
 
-    async fn queued(&self) -> BTreeSet<usize> {
-        self.queue()
+    async fn fetch_queued_indexes(&self) -> BTreeSet<usize> {
+        self.fetch_queue()
             .await
             .into_iter()
             .map(|id| self.index_of(id))
@@ -522,11 +511,11 @@ impl<'a> Model<'a> {
     }
 
     async fn is_queued(&self, index: usize) -> bool {
-        self.queued().await.contains(&index)
+        self.fetch_queued_indexes().await.contains(&index)
     }
 
-    /// Whether the newest dead letter of a message that is not queued could still be replayed
-    /// without an override.
+    /// Whether the message is out of its queue, and its newest dead letter can be replayed without
+    /// an override.
     async fn is_open_dead_letter(&self, index: usize) -> bool {
         let is_open = format!(
             "SELECT coalesce((SELECT recovered_at IS NULL AND recovery_status IN (0, 2)
@@ -539,10 +528,10 @@ impl<'a> Model<'a> {
         !self.is_queued(index).await && self.db.scalar(&is_open).await
     }
 
-    /// Whether the message is an event, and the database has another event of its type to show
-    /// that.
+    /// Whether whizbang can tell that the message is an event, because the event store has one of
+    /// its type.
     async fn is_known_event(&self, index: usize) -> bool {
-        let Tracked {
+        let TrackedMessage {
             message,
             is_damaged,
             ..
@@ -563,13 +552,49 @@ impl<'a> Model<'a> {
     }
 
     #[track_caller]
-    fn expect(&self, condition: bool, failure: &str) {
+    fn assert_with_log(&self, condition: bool, failure: &str) {
         assert!(condition, "{failure}\n{}", self.log.join("\n"));
     }
 }
 
-/// The result and the code of each row of a report.
-fn summarize(stdout: &str) -> String {
+/// Queues a message in `table`. An inbox message with `import` arrives as a dead letter instead.
+async fn insert_message(
+    db: &TestDatabase,
+    table: WorkTable,
+    message: &Message,
+    import: Option<BrokerImport>,
+) {
+    match (table, import) {
+        (WorkTable::Outbox, _) => message.send(db).await,
+        (WorkTable::Inbox, Some(options)) if db.era() >= Era::C => {
+            message.import(db, options).await;
+        }
+        (WorkTable::Inbox, _) => {
+            db.insert(message.inbox_row()).await;
+        }
+        (WorkTable::Perspective, _) => {
+            db.insert(message.stored_event()).await;
+            db.insert(
+                Row::perspective_event()
+                    .id(message.id)
+                    .event(message.id)
+                    .stream(message.stream),
+            )
+            .await;
+        }
+    }
+}
+
+/// Stores an earlier event of each type, from which whizbang infers the flags of that type.
+async fn seed_history(db: &TestDatabase) {
+    for kind in [MessageKind::Event, MessageKind::EphemeralEvent] {
+        db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event())
+            .await;
+    }
+}
+
+/// Formats the result and code of each row of a JSON report, for the log.
+fn summarize_report(stdout: &str) -> String {
     let report: Value = serde_json::from_str(stdout).unwrap_or_default();
     let rows = report["data"].as_array().into_iter().flatten();
     let results: Vec<String> = rows

@@ -1,4 +1,5 @@
-//! Random scenarios: a few streams, and what the service and the operators do to them.
+//! Generates random scenarios: a stream of messages, and the steps that the service and operators
+//! take.
 
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -6,7 +7,8 @@ use proptest::sample::select;
 use crate::support::data::WorkTable;
 use crate::support::message::{BrokerImport, MessageKind};
 
-/// The number of messages in a scenario. It is small, so that the steps often meet the same one.
+/// The number of messages in a scenario. It is small, so that several steps often affect the same
+/// one.
 pub const MESSAGES: usize = 4;
 const STEPS: usize = 10;
 
@@ -46,12 +48,12 @@ pub enum Step {
         selection: Selection,
         allow: Overrides,
     },
-    /// Undoes one of the earlier changes, counting from the last.
+    /// Undoes an earlier change; `back` is 0 for the latest.
     Undo {
         back: usize,
     },
-    /// The service claims what it can, and these messages fail for good. The others succeed, or
-    /// fail once.
+    /// The service claims rows and dead-letters the messages marked in `fatal`. The others succeed
+    /// or fail once.
     Work {
         fatal: [bool; MESSAGES],
         others_succeed: bool,
@@ -60,7 +62,7 @@ pub enum Step {
     Recovery,
     /// Retries become due, leases expire, and maintenance deletes finished rows.
     TimePasses,
-    /// The service stops, or starts again.
+    /// The service stops if it is running, and starts otherwise.
     Restart,
 }
 
@@ -86,7 +88,7 @@ pub fn scenario() -> impl Strategy<Value = Scenario> {
 
     let messages = prop::collection::vec(arrival(), MESSAGES);
     let steps = (
-        prop::collection::vec(failure(), 2),
+        prop::collection::vec(failure_step(), 2),
         prop::collection::vec(step(), STEPS),
     );
 
@@ -115,7 +117,7 @@ fn arrival() -> impl Strategy<Value = Arrival> {
 }
 
 /// A step that is likely to make dead letters.
-fn failure() -> impl Strategy<Value = Step> {
+fn failure_step() -> impl Strategy<Value = Step> {
     let promote = (0..MESSAGES, prop::bool::weighted(0.3)).prop_map(|(message, with_followers)| {
         Step::Promote {
             message,
@@ -145,7 +147,7 @@ fn step() -> impl Strategy<Value = Step> {
         });
 
     prop_oneof![
-        7 => failure(),
+        7 => failure_step(),
         7 => (selection, allow).prop_map(|(selection, allow)| Step::Replay { selection, allow }),
         3 => (0..3_usize).prop_map(|back| Step::Undo { back }),
         1 => (0..MESSAGES).prop_map(|message| Step::Park { message }),

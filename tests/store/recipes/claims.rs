@@ -1,4 +1,4 @@
-//! Which rows a worker can claim, and what happens to those that fail or stay.
+//! Which rows a worker can claim, and what happens to rows that fail or stay leased.
 
 use serde_json::{Value, json};
 use uuid::Uuid;

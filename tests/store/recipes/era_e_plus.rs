@@ -251,7 +251,7 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
 #[tokio::test]
 async fn an_item_is_late_by_version() {
     let scene = Scene::new().await;
-    // The ids run against the versions.
+    // Order the ids opposite to the versions.
     let third = scene.event(3).await;
     let second = scene.event(2).await;
     let first = scene.event(1).await;

@@ -17,7 +17,7 @@ use crate::support::worker::Worker;
 
 const NOTHING: [usize; 0] = [];
 
-/// A service whose only live instance claims, with rows of one stream.
+/// A service with one live instance, and the rows of one stream.
 struct Scene {
     db: TestDatabase,
     worker: Worker,
@@ -37,7 +37,7 @@ impl Scene {
         }
     }
 
-    /// The next row, a minute after the one before it.
+    /// Builds the next row, which is a minute newer than the previous one.
     fn next(&self, table: WorkTable) -> Row {
         table
             .row()
@@ -51,7 +51,7 @@ impl Scene {
         id
     }
 
-    /// With rows that differ in nothing but their time.
+    /// Creates a scene with `count` rows that differ only in their time.
     async fn with(db: TestDatabase, table: WorkTable, count: usize) -> Self {
         let mut scene = Self::new(db).await;
         for _ in 0..count {
@@ -60,7 +60,7 @@ impl Scene {
         scene
     }
 
-    /// The numbers of the rows that are claimed, from 1 on.
+    /// Claims rows and returns their numbers, which start at 1.
     async fn claim(&mut self, table: WorkTable) -> Vec<usize> {
         let claimed = self.worker.claim(table).await;
         let mut claimed = self.numbers(&claimed);
@@ -102,7 +102,7 @@ impl Scene {
             .unwrap()
     }
 
-    /// What recover_dead_letter answers, or the SQLSTATE that it fails with.
+    /// Calls `recover_dead_letter`, and returns its result or the SQLSTATE of its error.
     async fn recover(&self, letter: Uuid) -> Result<bool, String> {
         let answer = sqlx::query_scalar("SELECT recover_dead_letter($1)")
             .bind(letter)
@@ -119,7 +119,7 @@ impl Scene {
         })
     }
 
-    /// recovery_status and operator_disposition.
+    /// Fetches a dead letter's recovery_status and operator_disposition.
     async fn state(&self, letter: Uuid) -> (i32, i32) {
         sqlx::query_as(
             "SELECT recovery_status, operator_disposition FROM wh_dead_letters \
@@ -137,7 +137,7 @@ impl Scene {
             .await
     }
 
-    /// The only row of a table, without what differs from row to row.
+    /// Fetches the only row of a table, without the columns that vary between rows.
     async fn row(&self, table: WorkTable) -> Value {
         let own = "{created_at,partition_number,emission_position,recovered_from_dead_letter_id}";
         self.db

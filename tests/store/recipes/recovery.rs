@@ -111,7 +111,7 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     assert_eq!(scene.recover(letter).await, answer);
 
     if scene.era() >= Era::E {
-        // The same where the event is known, which is no reason to hold it.
+        // The row is not recovered even if its event is stored.
         scene
             .db
             .execute("UPDATE wh_dead_letters SET recovery_status = 0")

@@ -23,7 +23,8 @@ on_era_e!(
     a_message_that_the_event_store_lacks_is_appended,
 );
 
-/// An outbox message that came back and waits in its queue, and the dead letter that it came from.
+/// Recovers an outbox dead letter, so that its message is requeued. Returns the scene and the dead
+/// letter.
 async fn recovered(db: TestDatabase) -> (Scene, Uuid) {
     let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
@@ -31,7 +32,7 @@ async fn recovered(db: TestDatabase) -> (Scene, Uuid) {
     (scene, letter)
 }
 
-/// Publishes what waits in the outbox, as the service does.
+/// Publishes the pending outbox rows, as the service does.
 async fn publish(scene: &mut Scene) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [1]);
     assert!(

@@ -34,8 +34,8 @@ async fn waiting_row(db: &TestDatabase) -> String {
     .to_string()
 }
 
-fn park(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(["park"]).args(words).run()
+fn park(db: &TestDatabase, args: &[&str]) -> Output {
+    Whizbang::new(db).args(["park"]).args(args).run()
 }
 
 fn summary(output: &Output) -> Value {
@@ -96,17 +96,17 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
         &["retry", &id, "--at", past],
         &["dlq", "retry-by-service", &dead, "--at", past],
     ];
-    let run = |words: &[&str], more: &[&str]| {
+    let run = |args: &[&str], extra_args: &[&str]| {
         Whizbang::new(&db)
-            .args(words)
+            .args(args)
             .args(["--reason", "r"])
-            .args(more)
+            .args(extra_args)
             .run()
     };
 
-    for words in mistakes {
-        for more in [&[][..], &["--yes"], &["--dry-run"]] {
-            assert_eq!(run(words, more).status, 2, "{words:?} {more:?}");
+    for args in mistakes {
+        for extra_args in [&[][..], &["--yes"], &["--dry-run"]] {
+            assert_eq!(run(args, extra_args).status, 2, "{args:?} {extra_args:?}");
         }
     }
 
@@ -116,11 +116,11 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
     ))
     .await;
 
-    for more in [&[][..], &["--yes"], &["--dry-run"]] {
-        let output = run(&["promote", &id], more).expect_status(2);
+    for extra_args in [&[][..], &["--yes"], &["--dry-run"]] {
+        let output = run(&["promote", &id], extra_args).expect_status(2);
         assert!(
             output.stderr.contains("--generation"),
-            "{more:?}: {}",
+            "{extra_args:?}: {}",
             output.stderr
         );
     }

@@ -72,7 +72,12 @@ async fn every_format_carries_the_same_rows(db: TestDatabase) {
 }
 
 async fn an_empty_list_succeeds_without_fail_if_empty(db: TestDatabase) {
-    let list = |more: &[&str]| Whizbang::new(&db).args(["dlq", "list"]).args(more).run();
+    let list = |extra_args: &[&str]| {
+        Whizbang::new(&db)
+            .args(["dlq", "list"])
+            .args(extra_args)
+            .run()
+    };
     let output = list(&["-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"], json!([]));
     assert_eq!(list(&["--fail-if-empty"]).status, 4);
@@ -192,7 +197,7 @@ async fn an_unknown_id_exits_6_alone_and_3_among_known_ones(db: TestDatabase) {
         &["dlq", "show"],
         &["audit", "show"],
     ] {
-        let show_with = |more: &[&str]| run(&[show, more].concat());
+        let show_with = |extra_args: &[&str]| run(&[show, extra_args].concat());
         show_with(&[&id]).expect_status(0);
         let output = show_with(&[&unknown, "-o", "json"]).expect_status(6);
         assert_eq!(output.json()["data"], json!([]), "{show:?}");
@@ -235,13 +240,13 @@ async fn utc_and_local_affect_only_tables(db: TestDatabase) {
         .insert(Row::outbox().column("created_at", "2026-01-02T03:04:05.000006Z"))
         .await
         .to_string();
-    let show = |more: &[&str]| {
+    let show = |extra_args: &[&str]| {
         let program = Whizbang::new(&db)
             .env("TZ", "Asia/Kolkata")
             .now("2026-01-02T04:04:05Z");
         program
             .args(["message", "show", &id])
-            .args(more)
+            .args(extra_args)
             .run()
             .expect_status(0)
             .stdout
@@ -267,7 +272,7 @@ async fn utc_and_local_affect_only_tables(db: TestDatabase) {
     assert!(show(&["--wide"]).contains(utc), "{}", show(&["--wide"]));
 
     for format in ["json", "ndjson", "csv"] {
-        // Programs read them, on whatever machine.
+        // Machine-readable formats always use UTC, even with `--local`.
         assert!(show(&["--local", "-o", format]).contains(utc), "{format}");
     }
 

@@ -175,13 +175,13 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
 #[tokio::test]
 async fn a_repair_starts_no_program() {
     let mut shop = Shop::new().await;
-    let folder = tempfile::tempdir().unwrap();
-    let trace = folder.path().join("a");
+    let dir = tempfile::tempdir().unwrap();
+    let trace = dir.path().join("a");
     shop.config += &format!(
         "[saga.checkout]\nterminal = ['DONE']\nprofiles = ['payments']\n\
          query = \"SELECT 'a' AS saga_id, 'PAID' AS state\"\n\
          [saga.checkout.probes.provider]\ncommand = ['/usr/bin/touch', '{}/{{saga_id}}']\n",
-        folder.path().display()
+        dir.path().display()
     );
 
     assert_eq!(

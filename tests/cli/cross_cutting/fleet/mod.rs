@@ -1,4 +1,4 @@
-//! `--fleet`: several databases give one answer, and one that fails hides no other.
+//! `--fleet` merges the results of several databases, even if one of them fails.
 
 mod changes;
 mod configuration;
@@ -61,7 +61,7 @@ impl Shop {
         self.command(line).run()
     }
 
-    /// The tables of the services and the operations in the audit log.
+    /// Returns a snapshot of the services' tables and of the operations in the audit log.
     async fn state(&self) -> Vec<String> {
         let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') \
                           FROM whizbang_operator.operations AS o";
@@ -73,7 +73,8 @@ impl Shop {
         state
     }
 
-    /// The one service that has something to change. Asking for it must change and record nothing.
+    /// Returns the proposal for the only service with something to change, and asserts that nothing
+    /// was changed or recorded.
     async fn proposal(&self, change: &str, input: &str) -> Value {
         let before = self.state().await;
         let command = self

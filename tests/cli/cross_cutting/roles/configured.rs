@@ -34,7 +34,8 @@ name = "charged-twice"
 query = "SELECT trip AS saga_id FROM billing.ledger GROUP BY trip HAVING count(*) > 1"
 "#;
 
-/// A stuck saga behind a view, with tables and a function in another schema.
+/// Creates a database with a stuck saga behind a view, whose tables and function are in another
+/// schema.
 async fn database() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;

@@ -34,7 +34,7 @@ impl<'a> Role<'a> {
         }
     }
 
-    /// Does what `migrate grants | psql -1` does.
+    /// Creates a role and applies its grants, like `migrate grants | psql -1`.
     async fn new(db: &'a TestDatabase, config: &'a str, kind: &[&str]) -> Self {
         let role = Self::without_grants(db, config).await;
         db.psql(&role.printed_grants(kind)).expect_status(0);
@@ -84,7 +84,7 @@ impl<'a> Role<'a> {
         ];
 
         let complains = |finding: &&Value| {
-            // A check that a missing grant stops is a problem, whatever its name.
+            // A check that fails for a missing grant is reported as a problem under its own name.
             finding["status"] == "problem"
                 || finding["status"] == "warning"
                     && checks.iter().any(|check| finding["check"] == *check)

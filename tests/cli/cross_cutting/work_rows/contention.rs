@@ -145,7 +145,7 @@ async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
 }
 
 async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
-    // Everything is done but the audit record, which waits for a lock of the test.
+    // Hold a lock that stops the change just before it writes its audit record.
     db.execute(
         "CREATE FUNCTION public.wait_there() RETURNS trigger LANGUAGE plpgsql AS
          $$ BEGIN PERFORM pg_catalog.pg_advisory_xact_lock(4711); RETURN NEW; END $$;

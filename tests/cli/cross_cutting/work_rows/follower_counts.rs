@@ -10,7 +10,7 @@ use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(a_count_that_is_too_large_is_unknown);
-// It takes long: two eras are enough.
+// This test is slow, so it runs on only two eras.
 on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_unknown);
 
 /// Makes `now()`, which the counts call, outlast their timeout. Other statements keep their speed.

@@ -1,4 +1,4 @@
-//! What all verbs on work rows refuse, and by which flag.
+//! The guards that all verbs on work rows share, and the flags that override them.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -13,7 +13,7 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
-/// Every verb, with the flags that leave only the guard in question.
+/// Every verb, with flags that override all guards except the one under test.
 const VERBS: [&[&str]; 5] = [
     &["promote", "--generation", "g"],
     &["park", "--accept-deletion"],
@@ -132,7 +132,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
         change(&db, 0, &command_line(verb, &id, &["--break-at-most-once"]));
     }
 
-    // The service may write the keys in either way.
+    // The service may also write these keys in PascalCase, with the guarantee as a name.
     let words = json!({"ScheduleId": schedule, "DeliveryGuarantee": "AtMostOnce"});
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
         let id = text(
@@ -146,8 +146,8 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
         );
     }
 
-    // Promoted and held, it cannot run again. It would after a timed park, or once its lease is
-    // released.
+    // A promoted and held occurrence cannot run again. It could after a timed park, or once its
+    // lease is released.
     let leased = Row::outbox()
         .occurrence_of(schedule, 1)
         .leased_by(gone, "5m");
@@ -307,7 +307,7 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
 
     for table in WorkTable::ALL {
         for verb in VERBS {
-            // No flag helps to park what is parked.
+            // `park` refuses an already parked row regardless of flags.
             let row = if verb[0] == "park" {
                 table.row()
             } else {

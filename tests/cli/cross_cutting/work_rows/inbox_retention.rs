@@ -1,4 +1,4 @@
-//! Inbox rows that the service deletes some days after they were received, whatever waits in them.
+//! The service deletes inbox rows some days after they were received, even if they never ran.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -28,7 +28,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     ];
 
     for verb in steps {
-        // Half of the seven days are left, or less.
+        // A row is renewed once half or less of its seven days of retention is left.
         for (age, renewed) in [("-3d", false), ("-4d", true), ("-8d", true)] {
             for by_filter in [false, true] {
                 let kind = format!("Kept.{}", Uuid::now_v7());

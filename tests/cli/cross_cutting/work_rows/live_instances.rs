@@ -23,7 +23,7 @@ const VERBS: [&[&str]; 4] = [
     &["retry"],
 ];
 
-/// The service's function, with this answer.
+/// Defines the service's liveness function so that it returns `answer`.
 async fn define_liveness_function(db: &TestDatabase, answer: &str) {
     db.execute(&format!(
         "CREATE OR REPLACE FUNCTION {SCHEMA}.wh_instance_is_live(p_instance_id uuid) RETURNS boolean
@@ -32,7 +32,7 @@ async fn define_liveness_function(db: &TestDatabase, answer: &str) {
     .await;
 }
 
-/// An instance behind a pooler, which was last heard of 70 seconds ago.
+/// An instance behind a pooler, whose last heartbeat was 70 seconds ago.
 fn pooled_instance() -> Row {
     Row::live_instance().column("last_heartbeat_at", time("-70s"))
 }

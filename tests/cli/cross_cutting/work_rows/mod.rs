@@ -19,7 +19,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
-/// A change with a reason, approved, as JSON.
+/// Builds a change command with a reason, `--yes` and JSON output.
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db)
         .args(args)
@@ -62,7 +62,7 @@ fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
     }
 }
 
-/// A column of a work row, as text; none for NULL.
+/// Fetches a column of a work row as text, or `None` if it is NULL.
 pub async fn state(db: &TestDatabase, table: WorkTable, id: Uuid, column: &str) -> Option<String> {
     let name = state_table(db, table);
     let key = table.key();

@@ -1,4 +1,4 @@
-//! Several rows of one stream in one command: each is judged as the stream is afterwards.
+//! When one command changes several rows of a stream, its report reflects the stream's final state.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -18,7 +18,7 @@ on_every_era_and_e!(
     a_row_that_goes_back_to_a_later_time_still_blocks,
 );
 
-/// Two heads and two followers of one stream.
+/// Inserts two heads and two followers into one stream.
 async fn stream(db: &TestDatabase, head: impl Fn() -> Row, follower: fn() -> Row) -> [String; 2] {
     let stream = Uuid::now_v7();
     let mut heads = Vec::new();

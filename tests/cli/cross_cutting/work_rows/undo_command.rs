@@ -1,4 +1,4 @@
-//! The command that is printed to take a change back works as it is pasted.
+//! The undo command that a change prints works when pasted.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Rows with values that cannot be read, among others: each is refused alone.
+//! A row with an unreadable value is refused without affecting the other rows of a change.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -19,7 +19,7 @@ on_every_era_and_e!(
     a_row_with_an_extreme_timestamp_is_changed_normally,
 );
 
-/// Makes a row unreadable, by a NULL in a column that no schema allows one in.
+/// Makes a row unreadable by storing NULL in a column that is NOT NULL in every schema.
 async fn set_to_null(db: &TestDatabase, table: &str, column: &str, key: &str, id: Uuid) {
     db.execute(&format!(
         "ALTER TABLE {table} ALTER {column} DROP NOT NULL; \
@@ -47,7 +47,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         ];
 
         for verb in verbs {
-            // Beside it in its own stream as well.
+            // A readable row is changed even if it is in the same stream as the unreadable one.
             let mut good = table.row().stream(stream).at("-8m");
             if verb == ["unpark"] {
                 good = good.parked();
@@ -93,7 +93,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         &["dlq", "give-up"],
     ];
 
-    // It is the last message of its stream, so it holds back none of the others.
+    // This id makes the message the last of its stream, so that it holds back no other.
     let source = Uuid::from_u128(0x0fff_ffff_ffff_7000_8000_0000_0000_0000);
     let stream = Uuid::now_v7();
     let odd = db
@@ -172,8 +172,8 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     )
     .await;
 
-    let words = ["dlq", "hold", "--table", "inbox", "--all", "--chunk", "2"];
-    let summary = change(&db, 3, &words).json()["summary"].clone();
+    let args = ["dlq", "hold", "--table", "inbox", "--all", "--chunk", "2"];
+    let summary = change(&db, 3, &args).json()["summary"].clone();
     assert_eq!(
         (&summary["done"], &summary["skipped"]),
         (&json!(4), &json!(1)),

@@ -84,7 +84,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
 
     for table in WorkTable::ALL {
         for verb in verbs {
-            // Nothing ever waits for an inbox row.
+            // An inbox row has no followers, so promoting it sends no wakeup.
             if verb[0] == "promote" && table == WorkTable::Inbox {
                 continue;
             }
@@ -109,7 +109,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             let output = change(&db, 0, &[verb, &[&id]].concat());
             screens.add_field(&output, "/data/0/message");
 
-            // A new dead letter wakes whoever recovers them, by the service's own trigger.
+            // The service's own trigger also notifies its recovery worker of the new dead letter.
             let mut received = wakeups.received().await;
             received.retain(|(_, payload)| payload != "deadletter");
             assert_eq!(
@@ -181,10 +181,10 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
         .expect_status(0);
     db.execute(&grants.stdout).await;
 
-    let retry = |words: &[&str]| {
+    let retry = |args: &[&str]| {
         let id = text(id);
-        let words = [&["retry", "--allow-unknown-schema", &id], words].concat();
-        program(&db, &words)
+        let args = [&["retry", "--allow-unknown-schema", &id], args].concat();
+        program(&db, &args)
             .env("WHIZBANG_DATABASE_URL", &url)
             .run()
             .expect_status(0)

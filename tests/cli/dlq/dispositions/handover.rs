@@ -1,4 +1,4 @@
-//! What keeps a dead letter from being handed to the service's recovery, by any verb.
+//! The guards of every verb that hands a dead letter over to the service's recovery.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -33,7 +33,8 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
         };
         let id = db.insert(row).await.to_string();
 
-        // A deploy or a campaign ends such a hold, and asks nobody.
+        // `hold --until-deploy` is a handover too, because a deploy or campaign ends it
+        // automatically.
         for verb in [
             &["unhold"][..],
             &["retry-by-service"],
@@ -223,7 +224,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
 
         assert_eq!(before, db.checksum_wh_tables().await);
 
-        // Keeping it from the wrong service needs no flag. The report names the owner.
+        // Giving up another service's dead letter needs no flag, but the report names its owner.
         let output = run(
             &db,
             &["give-up", &id, "--schema", "orders_svc", "-o", "json"],
@@ -248,7 +249,7 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
                 .column("operator_disposition", 2)
         };
 
-        // Where there is one service, it can be nobody else's.
+        // With only one service in the database, the owner is never in doubt.
         run(
             &db,
             &[verb, &[&db.insert(held()).await.to_string()]].concat(),

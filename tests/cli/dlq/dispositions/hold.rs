@@ -157,11 +157,12 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
     let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"][0]["warnings"], json!([]));
 
-    // A deploy or a campaign may let a plainly held one go, and a recovery that began may end after
-    // all.
+    // A deploy or campaign may release a held dead letter (status 2), and a recovery in progress
+    // (status 1) may still finish.
     for status in [2, 1] {
         if status == 1 && db.era() >= Era::E {
-            continue; // There the service itself holds such a one when the message dies again.
+            // In these eras, the service itself holds the older dead letter.
+            continue;
         }
 
         let message = Uuid::now_v7();

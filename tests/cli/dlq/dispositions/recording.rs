@@ -1,4 +1,5 @@
-//! What a decision leaves in the audit record. Without a record, it is not made.
+//! The audit record of a decision about a dead letter. A decision that cannot be recorded is not
+//! made.
 
 use super::{audit_records, dlq, run};
 use crate::on_every_era;

@@ -1,4 +1,4 @@
-//! Which dead letters the ids of a decision name.
+//! How the ids given to `dlq hold` and similar verbs resolve to dead letters.
 
 use serde_json::{Value, json};
 use uuid::Uuid;

@@ -54,7 +54,8 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
 
 async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDatabase) {
     let later = "2126-01-01T00:00:00Z";
-    // Held by us and then by the service, after a failed recovery or a deploy.
+    // An operator held the dead letter, and the service held it again after a failed recovery or a
+    // deploy.
     for change_since_hold in [
         "",
         "recovery_attempts = recovery_attempts + 1",

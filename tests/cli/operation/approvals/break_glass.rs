@@ -55,7 +55,7 @@ async fn a_skipped_approval_is_recorded_permanently() {
 
     guarded.verify_audit();
 
-    // No glass is broken when no approval is needed.
+    // `--break-glass` has no effect if no approval is needed.
     let letter: String = guarded
         .db
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1")

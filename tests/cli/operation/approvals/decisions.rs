@@ -74,7 +74,7 @@ async fn an_approval_expires_and_can_be_given_again() {
         .await;
     guarded.apply(&id).expect_status(5);
 
-    // Nor through psql, which sees the state from before.
+    // A direct UPDATE is refused too, although the stored state doesn't show the expiry.
     let done = format!(
         "UPDATE whizbang_operator.operations SET done = 3, pending = 0 WHERE operation_id = '{id}'"
     );
@@ -140,7 +140,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
         guarded.apply(&id).expect_status(6);
     }
 
-    // An effect outside of the database cannot be called back.
+    // A used approval cannot be withdrawn, because its effect may be outside the database.
     let id = guarded.hold();
     guarded.approve(&id).expect_status(0);
     guarded

@@ -23,7 +23,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         Err("WB003".to_owned())
     );
 
-    // Nor as a member of the other one's role.
+    // Switching to the other person's role doesn't help the planner either.
     guarded
         .db
         .execute(&format!(
@@ -66,7 +66,7 @@ fn unapproved_changes(id: &str) -> Vec<String> {
         update("state = 'planned'"),
         update("state = 'running', done = 3, pending = 0"),
         update("done = 3, pending = 0"),
-        // Without a plan.
+        // Settle an operation that never had a plan.
         format!(
             "{}; UPDATE whizbang_operator.operations SET state = 'settled', settled_at = \
              now(), matched = 3, done = 3 WHERE action = 'hold' AND state = 'running'",
@@ -105,7 +105,7 @@ fn forbidden_changes(id: &str, other_role: &str) -> Vec<String> {
         "UPDATE whizbang_operator.policy SET over_items = 9".to_owned(),
         "DELETE FROM whizbang_operator.policy".to_owned(),
         "TRUNCATE whizbang_operator.policy".to_owned(),
-        // As another person, or as one that is planned already.
+        // Begin an operation under another person's role, or as if it were already planned.
         begin_operation_sql("database_role", &format!("'{other_role}'")),
         begin_operation_sql("state", "'planned'"),
         begin_operation_sql("plan_digest", "'x'"),

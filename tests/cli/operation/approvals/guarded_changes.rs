@@ -49,7 +49,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
             vec!["--type", "Dual.*"]
         };
 
-        let words = [
+        let args = [
             "replay",
             "--reserve",
             "--yes",
@@ -58,7 +58,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
         ];
 
         let waiting = guarded
-            .run(&guarded.maria, &[&words[..], &selection].concat())
+            .run(&guarded.maria, &[&args[..], &selection].concat())
             .expect_status(5);
         let id = waiting.json()["summary"]["operation_id"]
             .as_str()
@@ -130,7 +130,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
         .db
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
         .await;
-    let edit = |more: &[&str]| {
+    let edit = |extra_args: &[&str]| {
         Whizbang::new(&guarded.db)
             .env("WHIZBANG_DATABASE_URL", &guarded.maria.url)
             .args([
@@ -144,7 +144,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
                 "a wrong sku",
             ])
             .args(["--allow-lossy", "--allow-out-of-order"])
-            .args(more)
+            .args(extra_args)
             .stdin("{\"sku\": 7}")
             .run()
     };
@@ -246,7 +246,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     let state = "SELECT string_agg(state, ',' ORDER BY key) FROM whizbang_operator.findings";
     assert_eq!(guarded.db.scalar::<String>(state).await, "resolved,open");
 
-    // Nor with the record of another operation that needed nobody.
+    // Citing another operation, which needed no approval, doesn't resolve the finding either.
     let forged = format!(
         "UPDATE whizbang_operator.findings
            SET state = 'resolved', resolved_digest = digest, evidence = 'x',
@@ -305,8 +305,8 @@ async fn an_import_continues_only_from_the_approved_file() {
             .run()
     };
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("letters");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("letters");
     for name in ["-", file.to_str().unwrap()] {
         std::fs::write(&file, &lines).unwrap();
         let waiting = run(&lines, &["dlq", "import", name]).expect_status(5);

@@ -90,7 +90,7 @@ impl GuardedDatabase {
         self.run(&self.maria, &["operation", "apply", id, "--yes"])
     }
 
-    /// Runs a statement directly as this person. An error is its SQLSTATE.
+    /// Runs a statement directly as `operator`. On failure, returns the SQLSTATE.
     async fn sql(&self, operator: &Operator, sql: &str) -> Result<(), String> {
         let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&operator.url)
             .await

@@ -68,7 +68,7 @@ async fn only_the_owner_sets_the_policy() {
 
     set(&["edit", "--over", "1"]).expect_status(2);
 
-    // The environment is that of the profile.
+    // The environment comes from the profile.
     let hold = |environment: &str| {
         let config = format!(
             "default_profile = 'p'\n[profile.p]\nurl = '{}'\nenvironment = '{environment}'",

@@ -48,7 +48,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         "not even --again replays a recovered one"
     );
 
-    let words = [
+    let args = [
         "replay",
         "--type",
         "Bulk.*",
@@ -59,7 +59,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         "1",
     ];
     assert_eq!(
-        totals(&program(&db, &words).run().expect_status(0)),
+        totals(&program(&db, &args).run().expect_status(0)),
         [1, 1, 0, 0, 0]
     );
 
@@ -96,7 +96,7 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
         } else {
             &["--type", kind, "--signature", &signature]
         };
-        let words = [
+        let args = [
             &[
                 "replay",
                 "--again",
@@ -108,7 +108,7 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
         ]
         .concat();
         assert_eq!(
-            totals(&program(&db, &words).run().expect_status(0)),
+            totals(&program(&db, &args).run().expect_status(0)),
             [1, 1, 0, 0, 0]
         );
 
@@ -119,9 +119,9 @@ async fn again_replays_the_open_dead_letter_beside_a_settled_one(db: TestDatabas
 
 async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
     // Over a network, the number of statements determines the cost.
-    let statements = |words: &[&str]| -> Vec<String> {
+    let statements = |args: &[&str]| -> Vec<String> {
         let output = Whizbang::new(&db)
-            .args(words)
+            .args(args)
             .args(["--reason", "r", "--yes", "-vv"])
             .run();
         let stderr = output.expect_status(0).stderr;
@@ -170,14 +170,14 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             ids.push(db.insert(letter.message_type(name)).await.to_string());
         }
 
-        let mut words = vec!["replay"];
+        let mut args = vec!["replay"];
         if by_id {
-            words.extend(ids.iter().map(String::as_str));
+            args.extend(ids.iter().map(String::as_str));
         } else {
-            words.extend(["--type", name]);
+            args.extend(["--type", name]);
         }
 
-        let dry_run = program(&db, &[&words[..], &["--dry-run"]].concat())
+        let dry_run = program(&db, &[&args[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         let ready = if by_id { "pending" } else { "ready" };
@@ -188,7 +188,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
         );
 
         for answer in ["n", "y"] {
-            let program = Whizbang::new(&db).args(&words).args(["--reason", "r"]);
+            let program = Whizbang::new(&db).args(&args).args(["--reason", "r"]);
             let mut terminal = program.spawn_on_terminal();
             terminal.expect("4 matched, 2 can be replayed; 2 will be skipped");
             terminal.expect("replay 2 of 4?");
@@ -339,15 +339,15 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let needed = "--allow-out-of-order --override-disposition";
     assert!(shown.stdout.contains(needed), "{}", shown.stdout);
 
-    let words = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
+    let args = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
     let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
-    let dry_run = program(&db, &[&words[..], &by_status].concat())
+    let dry_run = program(&db, &[&args[..], &by_status].concat())
         .run()
         .expect_status(0);
     assert!(dry_run.stderr.contains(needed), "{}", dry_run.stderr);
     screens.add_stderr(&dry_run);
 
-    let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat())
+    let done = program(&db, &[&args[..3], &flags, &["--yes"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [2, 2, 0, 0, 0]);

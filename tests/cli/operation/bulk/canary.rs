@@ -8,7 +8,7 @@ use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
-use crate::support::worker::Step;
+use crate::support::worker::RowOutcome;
 
 on_every_era!(
     a_canary_that_fails_again_stops_the_rest,
@@ -23,7 +23,7 @@ on_every_era!(
 
 async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     fill(&db, 60).await;
-    let words = [
+    let args = [
         "--yes",
         "--chunk",
         "7",
@@ -37,12 +37,12 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
 
     let fails_a_third = |nth| {
         if nth % 3 == 0 {
-            Step::Failed("the fix is not there".to_owned())
+            RowOutcome::Failed("the fix is not there".to_owned())
         } else {
-            Step::Done
+            RowOutcome::Done
         }
     };
-    let (output, ran) = work(&db, replay(&db, &words).spawn(), fails_a_third).await;
+    let (output, ran) = work(&db, replay(&db, &args).spawn(), fails_a_third).await;
     let output = output.expect_status(3);
     assert_eq!((totals(&output), ran), ([60, 12, 0, 0, 48], 12));
     assert!(
@@ -63,18 +63,18 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
         output.stderr
     );
 
-    // The canary stays with the operation. Resuming implies a fix, which other messages have to
-    // prove.
+    // The operation remembers `--canary`. A resume therefore tests the fix with a new set of
+    // messages.
     let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
     let time_passes = "DELETE FROM wh_service_instances; \
                        UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
     db.execute(time_passes).await;
 
-    let (again, _) = work(&db, resume(), |_| Step::Failed("nor here".to_owned())).await;
+    let (again, _) = work(&db, resume(), |_| RowOutcome::Failed("nor here".to_owned())).await;
     assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
 
     db.execute(time_passes).await;
-    let (rest, _) = work(&db, resume(), |_| Step::Done).await;
+    let (rest, _) = work(&db, resume(), |_| RowOutcome::Done).await;
     assert_eq!(totals(&rest.expect_status(0)), [60, 60, 0, 0, 0]);
 
     assert_audit_has_items(&db, 60).await;
@@ -83,7 +83,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
 async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 60).await;
-    let words = [
+    let args = [
         "--yes",
         "--chunk",
         "7",
@@ -93,7 +93,7 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
         "30s",
     ];
 
-    let (output, _) = work(&db, replay(&db, &words).spawn(), |_| Step::Done).await;
+    let (output, _) = work(&db, replay(&db, &args).spawn(), |_| RowOutcome::Done).await;
     let output = output.expect_status(0);
 
     assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
@@ -141,7 +141,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
         .await;
     assert_eq!((streams, rare), (6, 2));
 
-    // Each is the first of its stream.
+    // Each canary is the first message of its stream.
     let overtaken: i64 = db
         .scalar(
             "SELECT count(*) FROM wh_outbox AS w JOIN wh_dead_letters AS d USING (stream_id)
@@ -155,7 +155,7 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 60).await;
 
-    // The first of every stream cannot be put back.
+    // Make the first dead letter of every stream impossible to replay.
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
          (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters
@@ -183,14 +183,14 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         .await;
     let ids: Vec<&str> = ids[..15].iter().map(String::as_str).collect();
     for by_id in [true, false] {
-        let words = [&["replay", "--plan-only"], &OVERRIDES[..]].concat();
-        // Of the others the filter finds those that are still dead.
+        let args = [&["replay", "--plan-only"], &OVERRIDES[..]].concat();
+        // The filter selects the remaining dead letters, which are still pending.
         let selection = if by_id {
             &ids[..]
         } else {
             &["--type", "Bulk.*", "--status", "pending"]
         };
-        let planned = program(&db, &[&words[..], selection].concat())
+        let planned = program(&db, &[&args[..], selection].concat())
             .run()
             .expect_status(0);
         let operation = summary(&planned)["operation_id"]
@@ -200,7 +200,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         let all = summary(&planned)["matched"].as_u64().unwrap();
 
         let run_canary = |verb| {
-            let words = [
+            let args = [
                 "operation",
                 verb,
                 &operation,
@@ -211,7 +211,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
                 "1s",
             ];
 
-            program(&db, &words).run().expect_status(3)
+            program(&db, &args).run().expect_status(3)
         };
         assert_eq!(totals(&run_canary("apply")), [all, 5, 0, 0, all - 5]);
 

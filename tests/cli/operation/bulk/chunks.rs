@@ -59,14 +59,14 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     );
     assert_eq!(operation, ("settled".to_owned(), 3));
 
-    // One link for the plan, and one per chunk.
+    // The hash chain has one link for the plan, and one for each chunk.
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
             .await,
         4
     );
 
-    // Per stream in the order of the messages.
+    // Within each stream, the messages keep their order.
     let order_column = if db.era() == Era::EPlus {
         "emission_position"
     } else {
@@ -119,7 +119,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         .expect_status(0);
     assert_eq!(chunks(&done).await, if indexed { 2 } else { 1 });
 
-    // A paced run checks often.
+    // A paced run keeps its chunks small, so that it can check the backlog often.
     fill(&db, 510).await;
     let flags = [
         "--yes",
@@ -137,7 +137,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
 async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     fill(&db, 20).await;
 
-    // One is back already, one has no body.
+    // One message is already in the outbox, and another has no body.
     let back: Uuid = db
         .scalar("SELECT source_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
         .await;
@@ -183,7 +183,7 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
     ];
 
     for change in changes {
-        // An operator's role cannot: the triggers refuse.
+        // The triggers refuse any direct change to the record.
         let refused = sqlx::raw_sql(change)
             .execute(&mut db.connect().await)
             .await
@@ -211,14 +211,14 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         )
         .await;
 
-    let words = [&["replay", "-", "--chunk", "10"], &OVERRIDES[..]].concat();
-    program(&db, &[&words[..], &["--yes", "--max-items", "24"]].concat())
+    let args = [&["replay", "-", "--chunk", "10"], &OVERRIDES[..]].concat();
+    program(&db, &[&args[..], &["--yes", "--max-items", "24"]].concat())
         .stdin(&*ids)
         .run()
         .expect_status(6);
     assert_eq!(state(&db).await, (0, 0));
 
-    let planned = program(&db, &[&words[..], &["--plan-only"]].concat())
+    let planned = program(&db, &[&args[..], &["--plan-only"]].concat())
         .stdin(&*ids)
         .run()
         .expect_status(0);
@@ -230,7 +230,7 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
         .run()
         .expect_status(0);
 
-    let done = program(&db, &[&words[..], &["--yes"]].concat())
+    let done = program(&db, &[&args[..], &["--yes"]].concat())
         .stdin(ids)
         .run()
         .expect_status(0);
@@ -289,15 +289,15 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
     ];
 
     for (nth, (verb, after)) in decisions.into_iter().enumerate() {
-        let words = [&["dlq"], verb, &["--type", "Bulk.*"]].concat();
-        program(&db, &[&words[..], &["--dry-run"]].concat())
+        let args = [&["dlq"], verb, &["--type", "Bulk.*"]].concat();
+        program(&db, &[&args[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         assert_eq!(decided(after).await, 0, "{verb:?}");
 
         let done = if nth % 2 == 0 {
-            // The plan's options hold, whoever applies it.
-            let plan = program(&db, &[&words[..], &["--plan-only"]].concat())
+            // The plan's options apply regardless of who applies it.
+            let plan = program(&db, &[&args[..], &["--plan-only"]].concat())
                 .run()
                 .expect_status(0);
             let operation = summary(&plan)["operation_id"].as_str().unwrap().to_owned();
@@ -317,7 +317,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
             )
             .run()
         } else {
-            program(&db, &[&words[..], &["--yes", "--chunk", "5"]].concat()).run()
+            program(&db, &[&args[..], &["--yes", "--chunk", "5"]].concat()).run()
         };
         assert_eq!(
             totals(&done.expect_status(0)),

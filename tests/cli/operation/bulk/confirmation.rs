@@ -86,14 +86,14 @@ async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
 
 async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
     fill(&db, 3).await;
-    let words = [
+    let args = [
         &["replay", "--type", "Bulk.*", "--reason", "r"],
         &OVERRIDES[..],
     ]
     .concat();
 
     for (answer, status, moved) in [("n", 5, 0), ("y", 0, 3)] {
-        let mut terminal = Whizbang::new(&db).args(&words).spawn_on_terminal();
+        let mut terminal = Whizbang::new(&db).args(&args).spawn_on_terminal();
         terminal.expect("3 matched, 3 can be replayed");
         terminal.expect("replay 3 of 3?");
         terminal.send(&format!("{answer}\r"));
@@ -171,7 +171,8 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     add_warnings_and_objections(&mut screens, &overridden);
 }
 
-/// Sorts them, because the order in a plan depends on random ids.
+/// Adds a plan's warnings and objections to the snapshot. They are sorted, because their order
+/// depends on random ids.
 fn add_warnings_and_objections(screens: &mut Screens, plan: &Output) {
     let report = plan.json();
     let rows = report["data"].as_array().unwrap().iter();

@@ -163,7 +163,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     fill(&db, 60).await;
     let operation = plan(&db);
 
-    // The first of three of a stream.
+    // Lock the first of a stream's three dead letters.
     let holder = hold(
         &db,
         "SELECT FROM wh_dead_letters WHERE dead_letter_id =
@@ -199,7 +199,7 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     .await;
 
     let operation = plan(&db);
-    // Another applier has the first five of the fifteen of one stream.
+    // Simulate another process that has locked the first five of one stream's fifteen items.
     let holder = hold(
         &db,
         "SELECT FROM whizbang_operator.members WHERE ordinal < 5 FOR UPDATE",
@@ -237,7 +237,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
         )
         .await;
 
-        // Nobody else comes.
+        // Wait a moment, to verify that no further connection is opened.
         tokio::time::sleep(Duration::from_millis(200)).await;
         until(&db, &format!("count(*) = {connections}")).await;
         if connections == 1 {

@@ -56,7 +56,7 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
         .run()
         .expect_status(6);
 
-    // Which command goes on with it depends on whether a chunk was committed.
+    // The suggested command depends on whether a chunk was committed, so only check for the id.
     for next in [listed, undone] {
         assert!(next.stderr.contains(&operation), "{}", next.stderr);
     }

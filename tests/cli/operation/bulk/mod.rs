@@ -21,10 +21,10 @@ use serde_json::Value;
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 
-/// `count` dead letters over 20 streams; their messages are events, so that nothing about their
-/// order is unknown.
+/// Inserts `count` dead letters across 20 streams. Their messages are events, so their order is
+/// known.
 async fn fill(db: &TestDatabase, count: usize) {
     let template = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
@@ -69,7 +69,7 @@ fn totals(output: &Output) -> [u64; 5] {
     ["matched", "done", "skipped", "failed", "pending"].map(|name| summary[name].as_u64().unwrap())
 }
 
-/// The lines that mention a flag or a command, for screens whose other lines depend on timing or on
+/// Keeps only the lines that mention `name`, for output whose other lines depend on timing or
 /// random ids.
 #[track_caller]
 fn lines_with(text: &str, name: &str) -> String {
@@ -78,11 +78,11 @@ fn lines_with(text: &str, name: &str) -> String {
     lines.join("\n")
 }
 
-/// Matches a dead letter whose message is back. From era E on, it stays recovering until the
-/// message is handled.
+/// Matches a dead letter whose message was requeued. From era E on, it stays marked as recovering
+/// until the message is handled.
 const IS_BACK: &str = "(recovered_at IS NOT NULL OR recovery_status = 1)";
 
-/// Counts the messages in the outbox and the dead letters whose message is back.
+/// Counts the messages in the outbox, and the dead letters whose message was requeued.
 async fn state(db: &TestDatabase) -> (i64, i64) {
     let waiting = db
         .scalar("SELECT count(*) FROM wh_outbox WHERE message_type = 'Bulk.Placed'")
@@ -147,7 +147,7 @@ fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
 async fn work(
     db: &TestDatabase,
     mut run: Running,
-    mut step: impl FnMut(usize) -> Step,
+    mut step: impl FnMut(usize) -> RowOutcome,
 ) -> (Output, usize) {
     let mut worker = Worker::start(db).await;
     let mut ran = 0;

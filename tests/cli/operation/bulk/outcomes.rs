@@ -1,4 +1,4 @@
-//! `operation show --outcomes` and `operation watch`: what became of the messages.
+//! `operation show --outcomes` and `operation watch` report the outcome of each replayed message.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -10,7 +10,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 use crate::{on_every_era, on_newer_eras};
 
 on_every_era!(
@@ -63,7 +63,7 @@ async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uu
         .await;
     }
 
-    // Somebody handles other types, and nobody this one.
+    // Register a handler for another type only, so that this type has none.
     db.execute(
         "INSERT INTO wh_message_associations
            (message_type, association_type, target_name, service_name)
@@ -78,7 +78,7 @@ async fn give_each_message_an_outcome(db: &TestDatabase, linked: bool) -> Vec<Uu
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     fill(&db, 6).await;
 
-    // Where a dead letter stays linked to its message, only the service puts inbox messages back.
+    // In eras that link a dead letter to its message, only the service requeues inbox messages.
     let linked = db.era() == Era::EPlus;
     let count = if linked { 6 } else { 7 };
     if !linked {
@@ -165,9 +165,9 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     let mut kept = None;
     let handle = |id| {
         if *kept.get_or_insert(id) == id {
-            Step::Kept
+            RowOutcome::Kept
         } else {
-            Step::Done
+            RowOutcome::Done
         }
     };
     worker.round(WorkTable::Outbox, handle).await;
@@ -211,7 +211,7 @@ async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase
         .run()
         .expect_status(0);
 
-    let (output, ran) = work(&db, watching, |_| Step::Done).await;
+    let (output, ran) = work(&db, watching, |_| RowOutcome::Done).await;
     assert_eq!(
         (ran, summary(&output.expect_status(0))["settled"].as_u64()),
         (9, Some(9))

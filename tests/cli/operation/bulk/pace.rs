@@ -32,7 +32,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     fill(&db, 30).await;
     let mut run = replay(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
 
-    // Two chunks, and then nothing until there is room.
+    // The replay applies two chunks, and then pauses until the backlog shrinks.
     while state(&db).await.0 < 12 {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;

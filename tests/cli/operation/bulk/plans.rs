@@ -26,7 +26,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     let operation = plan(&db);
     assert_eq!(state(&db).await, (0, 0));
 
-    // A message that dies after planning is not included.
+    // A message that is dead-lettered after planning is not included.
     db.insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
     let listed = Whizbang::new(&db)
@@ -86,7 +86,7 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
 
     assert_audit_has_items(&db, 12).await;
 
-    // Nor is a work row said to be a dead letter.
+    // A cancelled work row must not be described as a dead letter.
     db.insert(Row::outbox().message_type("Bulk.Waits")).await;
     let park = program(&db, &["park", "--type", "Bulk.Waits", "--plan-only"])
         .run()
@@ -117,7 +117,7 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
             killed += 1;
         }
 
-        // Whatever was committed adds up, at any time.
+        // At any moment, the requeued messages match the recovered dead letters.
         let (waiting, recovered) = state(&db).await;
         assert_eq!(waiting, recovered);
     }

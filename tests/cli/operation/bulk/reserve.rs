@@ -1,4 +1,4 @@
-//! Dead letters that are held for an operation until it comes to them.
+//! `--reserve` holds the dead letters of an operation until the operation processes them.
 
 use uuid::Uuid;
 
@@ -54,7 +54,7 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
 
     assert_audit_has_items(&db, 40).await;
 
-    // The record has them as they were before.
+    // The before-images show the dead letters as they were before the reservation.
     let before: i64 = db
         .scalar(
             "SELECT count(*) FROM whizbang_operator.items \
@@ -160,7 +160,7 @@ async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     let before = dead_letter_checksum(&db).await;
     let operation = planned(&db).await;
 
-    // They are back by other means.
+    // Requeue the messages outside of the operation.
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
          SELECT source_id, 'Back', '{}', '{}' FROM wh_dead_letters",

@@ -14,7 +14,7 @@ on_every_era!(
     a_replay_that_the_server_refuses_stops_no_other_of_its_chunk,
 );
 
-/// Makes the server refuse what is done to the rows of `table` that meet a condition.
+/// Makes the server reject `event` on the rows of `table` that meet `condition`.
 async fn refuse(db: &TestDatabase, event: &str, table: &str, condition: &str) {
     db.execute(&format!(
         "CREATE FUNCTION refuse_{table}() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -73,13 +73,13 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
     ];
 
     for verb in decisions {
-        let words = [
+        let args = [
             &["dlq"],
             verb,
             &["--type", "Bulk.*", "--yes", "--chunk", "5"],
         ]
         .concat();
-        let done = program(&db, &words).run();
+        let done = program(&db, &args).run();
 
         if verb[0] == "unhold" {
             // It was never held, so `unhold` ignores it.

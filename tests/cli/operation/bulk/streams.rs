@@ -1,4 +1,4 @@
-//! Whole streams: a head with all that is behind it, and quarantine.
+//! Changes to whole streams: a head together with its followers, and quarantine.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::support::data::{DeadLetter, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
-use crate::support::worker::{Step, Worker};
+use crate::support::worker::{RowOutcome, Worker};
 use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
@@ -28,8 +28,8 @@ on_every_era!(
     a_separately_parked_row_stays_parked,
 );
 
-/// A stream with six outbox rows, of which the third is stuck, six projection rows and two inbox
-/// rows; and another.
+/// Inserts a stream with six outbox rows (the third is stuck), six projection rows and two inbox
+/// rows, and an unrelated second stream.
 async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
     let stream = Uuid::now_v7();
     let mut outbox = Vec::new();
@@ -75,7 +75,7 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     let (_, outbox, perspective) = fill(&db).await;
     let head = outbox[2].to_string();
     let work = perspective[4].to_string();
-    let words = [
+    let args = [
         "promote",
         &head,
         &work,
@@ -84,12 +84,12 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
         "g",
     ];
 
-    let plan = program(&db, &[&words[..], &["--dry-run"]].concat())
+    let plan = program(&db, &[&args[..], &["--dry-run"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(summary(&plan)["matched"], 6);
 
-    let done = program(&db, &[&words[..], &["--yes", "--chunk", "3"]].concat())
+    let done = program(&db, &[&args[..], &["--yes", "--chunk", "3"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [6, 6, 0, 0, 0]);
@@ -111,13 +111,13 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
 }
 
 /// Collects the outbox rows that a worker claims during a slow, row-by-row change.
-async fn claimed_during(db: &TestDatabase, words: &[&str], stdin: &str) -> (Output, Vec<Uuid>) {
+async fn claimed_during(db: &TestDatabase, args: &[&str], stdin: &str) -> (Output, Vec<Uuid>) {
     let mut worker = Worker::start(db).await;
     let slowly = ["--yes", "--chunk", "1", "--rate", "8/s"];
-    let mut run = program(db, &[words, &slowly].concat()).stdin(stdin).spawn();
+    let mut run = program(db, &[args, &slowly].concat()).stdin(stdin).spawn();
     let mut claimed = Vec::new();
     while run.is_running() {
-        claimed.extend(worker.round(WorkTable::Outbox, |_| Step::Done).await);
+        claimed.extend(worker.round(WorkTable::Outbox, |_| RowOutcome::Done).await);
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 
@@ -127,9 +127,9 @@ async fn claimed_during(db: &TestDatabase, words: &[&str], stdin: &str) -> (Outp
 async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase) {
     let (_, outbox, _) = fill(&db).await;
     let head = outbox[2].to_string();
-    let words = ["promote", &head, "--with-followers", "--generation", "g"];
+    let args = ["promote", &head, "--with-followers", "--generation", "g"];
 
-    let (done, claimed) = claimed_during(&db, &words, "").await;
+    let (done, claimed) = claimed_during(&db, &args, "").await;
 
     assert_eq!(totals(&done), [4, 4, 0, 0, 0]);
     assert!(
@@ -173,7 +173,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
 
 async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase) {
     let (_, outbox, _) = fill(&db).await;
-    let words = [
+    let args = [
         "promote",
         &outbox[2].to_string(),
         "--with-followers",
@@ -181,13 +181,13 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_undone(db: TestDatabase
         "g",
         "--yes",
     ];
-    let done = program(&db, &words).run().expect_status(0);
+    let done = program(&db, &args).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
 
     let (undone, claimed) = claimed_during(&db, &["operation", "undo", &operation], "").await;
     assert_eq!(totals(&undone), [4, 4, 0, 0, 0]);
 
-    // Its head waits for its next try, as before.
+    // The restored head is scheduled for a retry again, so it still blocks its followers.
     assert!(
         !claimed.iter().any(|id| outbox[2..].contains(id)),
         "{claimed:?}"
@@ -210,9 +210,9 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     }
 
     let backwards: Vec<String> = messages.iter().rev().map(Uuid::to_string).collect();
-    let words = [&["replay", "-"], &OVERRIDES[..]].concat();
+    let args = [&["replay", "-"], &OVERRIDES[..]].concat();
 
-    let (done, claimed) = claimed_during(&db, &words, &backwards.join("\n")).await;
+    let (done, claimed) = claimed_during(&db, &args, &backwards.join("\n")).await;
 
     assert_eq!(totals(&done), [5, 5, 0, 0, 0]);
     assert!(
@@ -227,7 +227,7 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
         let event = db.insert(Row::stored_event(stream, version)).await;
         let envelope = json!({"event_id": event, "perspective_name": PERSPECTIVE});
 
-        // Such ids say nothing of the order.
+        // Shuffle the ids, so that they don't reveal the order of the events.
         let id = Uuid::from_u128(u128::from(version.unsigned_abs() * 5 % 8) << 64 | 1);
         let work = DeadLetter::perspective()
             .stream(stream)
@@ -288,7 +288,7 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     let done = program(&db, &park).run().expect_status(0);
     assert_eq!((totals(&done), parked(&db).await), ([14, 14, 0, 0, 0], 14));
 
-    // What arrives later joins with a second park; one unpark frees both.
+    // A row that arrives later needs a second park, but one unpark frees all rows.
     db.insert(Row::outbox().stream(stream)).await;
 
     // The first rows were parked already.

@@ -15,10 +15,10 @@ use crate::support::screens::Screens;
 #[tokio::test]
 async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
     let (db, id) = paid("PAID").await;
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let failing = config(
         "settle = \"1ms\"",
-        &script(folder.path(), "echo 'card expired' >&2; exit 4"),
+        &script(dir.path(), "echo 'card expired' >&2; exit 4"),
     );
 
     let output = compensate(&db, &failing, &id, &[]).expect_status(1);
@@ -40,7 +40,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
     // Neither waiting nor probing changes the outcome, and nothing is retried automatically.
     compensate(&db, &failing, &id, &[]).expect_status(1);
     assert_eq!(state_of_repair(&db).await.as_str(), "compensation-failed");
-    assert_eq!(keys(folder.path()).len(), 1);
+    assert_eq!(keys(dir.path()).len(), 1);
 
     let mut connection = db.connect().await;
     let refused = sqlx::query("UPDATE whizbang_operator.repairs SET state = 'failed'")
@@ -58,7 +58,7 @@ async fn a_compensation_stays_failed_until_an_operator_finishes_it() {
         .await;
     compensate(&db, &failing, &id, &[]).expect_status(0);
     assert_eq!(state_of_repair(&db).await.as_str(), "done");
-    assert_eq!(keys(folder.path()).len(), 1);
+    assert_eq!(keys(dir.path()).len(), 1);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.findings WHERE state = 'open'")
             .await,
@@ -91,10 +91,10 @@ async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
 #[tokio::test]
 async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
     let (db, id) = paid("PAID").await;
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     compensate(
         &db,
-        &config("settle = \"1ms\"", &script(folder.path(), "exit 4")),
+        &config("settle = \"1ms\"", &script(dir.path(), "exit 4")),
         &id,
         &[],
     )
@@ -147,27 +147,27 @@ async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
 #[tokio::test]
 async fn an_interrupted_command_is_unknown_and_never_repeated_automatically() {
     let (db, id) = paid("PAID").await;
-    let folder = tempfile::tempdir().unwrap();
-    let config = config("settle = \"1h\"", &script(folder.path(), "sleep 30"));
+    let dir = tempfile::tempdir().unwrap();
+    let config = config("settle = \"1h\"", &script(dir.path(), "sleep 30"));
     let program = Whizbang::new(&db).config(&config);
     let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
 
     let running = program.spawn();
-    begun(folder.path()).await;
+    begun(dir.path()).await;
     running.signal(Signal::SIGKILL);
     running.wait();
     assert_eq!(state_of_repair(&db).await, "started");
 
     let output = compensate(&db, &config, &id, &[]).expect_status(3);
     assert_eq!(code(&output), json!("unknown"));
-    assert_eq!(keys(folder.path()).len(), 1);
+    assert_eq!(keys(dir.path()).len(), 1);
 
     // Only the participants can confirm that it took effect after all.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'COMPENSATED'")
         .await;
     compensate(&db, &config, &id, &[]).expect_status(0);
     assert_eq!(state_of_repair(&db).await.as_str(), "done");
-    assert_eq!(keys(folder.path()).len(), 1);
+    assert_eq!(keys(dir.path()).len(), 1);
 }
 
 #[tokio::test]

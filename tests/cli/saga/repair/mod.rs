@@ -28,7 +28,7 @@ pub const COMPLETE: &str = "[saga.checkout.complete]\n\
                             sql = \"UPDATE checkouts SET state = 'COMPLETED', version = version + \
                             1 WHERE id = $1::uuid\"\n";
 
-/// The configuration with these keys for the checkout and a compensation.
+/// Builds a configuration with extra `keys` for the checkout saga, and this compensation.
 pub fn config(keys: &str, compensate: &str) -> String {
     let config = CONFIG.replace(
         "messages = \"stream\"",
@@ -45,8 +45,8 @@ pub fn by_sql() -> String {
 
 /// An external compensation script that logs its key and then runs `more`. It is inline because a
 /// newly written file cannot be executed while another thread spawns a process.
-pub fn script(folder: &Path, more: &str) -> String {
-    let script = format!("echo \"$2\" >> '{}'\n{more}", folder.join("keys").display());
+pub fn script(dir: &Path, more: &str) -> String {
+    let script = format!("echo \"$2\" >> '{}'\n{more}", dir.join("keys").display());
     format!(
         "command = {}",
         json!(["sh", "-c", script, "undo", "{saga_id}", "{repair_key}"])
@@ -54,15 +54,15 @@ pub fn script(folder: &Path, more: &str) -> String {
 }
 
 /// The keys that the script was run with.
-pub fn keys(folder: &Path) -> Vec<String> {
-    let text = std::fs::read_to_string(folder.join("keys")).unwrap_or_default();
+pub fn keys(dir: &Path) -> Vec<String> {
+    let text = std::fs::read_to_string(dir.join("keys")).unwrap_or_default();
     text.lines().map(str::to_owned).collect()
 }
 
 /// Waits until the script was run.
-pub async fn begun(folder: &Path) {
+pub async fn begun(dir: &Path) {
     for _ in 0..1_000 {
-        if !keys(folder).is_empty() {
+        if !keys(dir).is_empty() {
             return;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -70,7 +70,7 @@ pub async fn begun(folder: &Path) {
     panic!("the script was never run");
 }
 
-/// A database with a paid checkout, and its id.
+/// Creates a database with a paid checkout. Returns the database and the checkout's id.
 pub async fn paid(state: &str) -> (TestDatabase, String) {
     let db = database().await;
     prepare(&db).await;
@@ -84,7 +84,7 @@ pub async fn prepare(db: &TestDatabase) {
         .await;
 }
 
-/// A checkout with a capture, long past its deadline.
+/// Inserts a checkout that has a captured payment and is long past its deadline.
 pub async fn captured(db: &TestDatabase, n: u32, state: &str) -> String {
     let checkout = checkout(n, state)
         .times("-3h", "-2h")
@@ -98,7 +98,7 @@ pub async fn captured(db: &TestDatabase, n: u32, state: &str) -> String {
     id
 }
 
-fn compensate(db: &TestDatabase, config: &str, id: &str, more: &[&str]) -> Output {
+fn compensate(db: &TestDatabase, config: &str, id: &str, extra_args: &[&str]) -> Output {
     let args = [
         "compensate",
         id,
@@ -108,10 +108,10 @@ fn compensate(db: &TestDatabase, config: &str, id: &str, more: &[&str]) -> Outpu
         "-o",
         "json",
     ];
-    saga_with(db, config, &[&args, more].concat())
+    saga_with(db, config, &[&args, extra_args].concat())
 }
 
-/// The code of the one item; null for one that is done.
+/// Returns the code of the report's only item, which is null if the item is done.
 fn code(output: &Output) -> Value {
     rows(output)[0]["code"].clone()
 }
@@ -145,7 +145,7 @@ fn slow_config(seconds: f32) -> String {
 
 /// Kills a compensation that holds its messages and has not begun its effect. Returns the held
 /// message.
-pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, more: &[&str]) -> Uuid {
+pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, extra_args: &[&str]) -> Uuid {
     let row = db
         .insert(Row::outbox().stream(id.parse().unwrap()).at("-1h"))
         .await;
@@ -155,7 +155,7 @@ pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, more: &[&str]) -
     let program = Whizbang::new(db).config(&config);
     let program = program
         .args(["saga", "compensate", id, "--reason", "r", "--yes"])
-        .args(more);
+        .args(extra_args);
     let running = program.spawn();
     db.until("SELECT EXISTS (SELECT FROM wh_dead_letters)")
         .await;

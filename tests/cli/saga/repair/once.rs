@@ -27,7 +27,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
     let key = after["repair_key"].as_str().unwrap();
     assert_eq!(db.scalar::<String>("SELECT key FROM refunds").await, key);
 
-    // The record names the saga, the invariant, who it was and what was asked.
+    // The audit record names the saga, the invariant, the actor and the request.
     let record: Value = db
         .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
         .await;
@@ -104,13 +104,13 @@ async fn concurrent_repairs_run_once() {
 #[tokio::test]
 async fn a_repeated_repair_uses_the_same_key() {
     let (db, id) = paid("PAID").await;
-    let folder = tempfile::tempdir().unwrap();
-    let config = config("settle = \"1ms\"", &script(folder.path(), "exit 4"));
+    let dir = tempfile::tempdir().unwrap();
+    let config = config("settle = \"1ms\"", &script(dir.path(), "exit 4"));
 
     compensate(&db, &config, &id, &[]).expect_status(1);
     compensate(&db, &config, &id, &["--again"]).expect_status(1);
 
-    let keys = keys(folder.path());
+    let keys = keys(dir.path());
     assert_eq!(keys.len(), 2);
     assert_eq!(keys[0], keys[1]);
 }
