@@ -1,8 +1,9 @@
 //! The shared repository layer: the only place that knows SQL.
 //!
-//! [`Store`] owns the connection and has two entry points: [`Store::read`] gives a [`ReadTx`]
-//! (server-side READ ONLY, always rolled back), [`Store::mutate`] gives an [`AuditedTx`], the only
-//! type that the writing functions accept. Nothing else gives access to the connection.
+//! [`Store`] owns the connection and has two entry points. [`Store::read`] provides a [`ReadTx`],
+//! which the server keeps read-only and which is always rolled back. [`Store::mutate`] provides an
+//! [`AuditedTx`], the only type that the writing functions accept. Nothing else gives access to the
+//! connection.
 //!
 //! It has three layers, each of which uses only those before it: `postgres` for connections and
 //! transactions, `service` for the service's `wh_*` tables, and `operator` for our own
@@ -10,8 +11,8 @@
 //!
 //! # Writing a statement
 //!
-//! Declare it once with `queries!`, in the module that sends it. Write a few lines in place. Put
-//! anything longer in a `.sql` file, in a folder named after that module, and include it with a
+//! Declare it once with `queries!`, in the module that sends it. Write short SQL inline. Put
+//! anything longer in a `.sql` file, in a directory named after that module, and include it with a
 //! relative `include_str!`. A test prepares every declared query on every schema that has what it
 //! needs.
 //!
@@ -31,8 +32,11 @@
 //! Values are always parameters.
 //!
 //! A statement whose arguments are all ids, numbers, times or `&'static str` takes one round trip,
-//! which `tx.batch` and `tx.prefetch` share among several. Any `String` or JSON, or a long array,
-//! makes it two. Pass the service's name as `tx.service()`.
+//! which `tx.batch` and `tx.prefetch` share among several statements. Any `String`, JSON or long
+//! array makes it take two. Pass the service's name as `tx.service()`.
+//!
+//! Every method that runs a statement takes an error context, such as "look for purged streams"
+//! above. If the statement fails, the error message is "could not" followed by that context.
 //!
 //! Write for the newest schema of the service. `service::schema::shapes` makes older schemas look
 //! like the newest, and is the only module that knows how the work tables differ between them. Read
@@ -44,7 +48,7 @@
 //!   state. Both have `is_unstored`.
 //! - `stateful_inbox`, `stateless_inbox`: the two kinds of `inbox_rows` in a split inbox, for query
 //!   plans that need them apart.
-//! - `outbox_part`, `dead_letters_part`: the rows of the table up to the statement's cut, if it has
+//! - `outbox_part`, `dead_letters_part`: the table's rows up to the scan cutoff, if there is
 //!   one (see `service::partial_reads`).
 //! - `recorded_items`, `recorded_operations`: the audit log, or no rows before `migrate run`.
 //! - `dated_operations`, `plan_applications`: operations with when and by whom they ran, and the
@@ -57,9 +61,9 @@
 //! - `purge_markers`, `stream_lifecycle` and others: the rows of a newer table, or none if the
 //!   schema or the role's grants lack it.
 //!
-//! A shape has only the columns that the statement names. So a statement names a work table itself,
-//! or gets its name as `{table}`, if it takes the image of whole rows, and also if it locks or
-//! writes one. A test lists those that name one.
+//! A shape has only the columns that the statement mentions. A statement that locks or writes rows,
+//! or takes their images (whole rows as JSON), must therefore name the work table directly or
+//! through `{table}`. A test lists the statements that name a work table directly.
 //!
 //! In other tables, a column that some schemas lack is named without its table, inside of
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such

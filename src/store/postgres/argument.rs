@@ -1,8 +1,8 @@
 //! Decides which values may be written into SQL text.
 //!
-//! Only the type decides. Ids, numbers, booleans, times and our own `&'static str` have a literal.
-//! A `String` or JSON may have come from a user or from the database, so it has none and is always
-//! bound as a parameter.
+//! The decision depends only on the value's type. Ids, numbers, booleans, times and our own
+//! `&'static str` have a literal. A `String` or JSON may have come from a user or from the
+//! database, so it has none and is always bound as a parameter.
 
 use serde_json::Value;
 use sqlx::postgres::types::PgInterval;
@@ -15,14 +15,14 @@ use crate::base::instant::Instant;
 /// Longer arrays are bound, because the server reads them faster in binary.
 const MAX_LITERAL_ARRAY_LEN: usize = 256;
 
-/// A value that a statement can take.
+/// A value that can be passed to a statement.
 pub(in crate::store) trait Argument {
-    /// The value as an SQL expression without its type, or `None` if it has to be bound.
+    /// Formats the value as an untyped SQL expression, or returns `None` if it has to be bound.
     fn literal(&self) -> Option<String>;
 }
 
-/// The name of the transaction's service. It comes from the catalog, so its literal only refers to
-/// a setting.
+/// The name of the transaction's service. The name comes from the catalog and is not trusted, so
+/// its literal reads a setting instead of containing it.
 #[derive(Clone, Debug, sqlx::Type)]
 #[sqlx(transparent, no_pg_array)]
 pub(in crate::store) struct ServiceName(pub(super) String);
@@ -33,7 +33,7 @@ impl Argument for ServiceName {
     }
 }
 
-/// A string constant that works regardless of `standard_conforming_strings`.
+/// Quotes `text` as a string constant that works regardless of `standard_conforming_strings`.
 pub(super) fn constant(text: &str) -> String {
     format!("E'{}'", text.replace('\\', r"\\").replace('\'', "''"))
 }

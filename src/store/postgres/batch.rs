@@ -12,15 +12,16 @@ use super::read::ReadTx;
 use super::statement::{BoundStatement, Statement, WireStatement};
 use crate::error::Result;
 
-/// Settings, savepoints and notifications that have not been sent yet. They go with the next
-/// statement that travels as text.
+/// Settings, savepoints and notifications that have not been sent yet. They are sent together with
+/// the next statement that has no bound parameters.
 ///
-/// Nothing that can fail belongs here, because its error would be blamed on another statement.
+/// A command that can fail must not be queued, because its error would be attributed to another
+/// statement.
 #[derive(Default)]
 pub(in crate::store) struct CommandQueue {
     commands: Vec<String>,
-    /// Whether a command has to run before the next statement, even if that takes a trip of its
-    /// own.
+    /// Whether a command has to run before the next statement, even if that takes an extra round
+    /// trip.
     is_urgent: bool,
 }
 
@@ -38,8 +39,8 @@ impl CommandQueue {
         self.is_urgent = true;
     }
 
-    /// Queues a command that bound statements may overtake, and that a commit or rollback makes
-    /// unnecessary.
+    /// Queues a command that need not run promptly: bound statements may run before it, and a
+    /// commit or rollback makes it unnecessary.
     pub fn push_for_later(&mut self, command: String) {
         self.commands.push(command);
     }
@@ -53,60 +54,67 @@ pub(super) struct StatementReply {
 }
 
 impl ReadTx<'_> {
-    /// Runs statements in order and returns the rows of each. Those that go as text share one round
-    /// trip.
+    /// Runs statements in order and returns the rows of each. Statements without bound parameters
+    /// share one round trip.
     pub(in crate::store) async fn batch<const N: usize>(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statements: [Statement; N],
     ) -> Result<[Vec<PgRow>; N]> {
-        let mut replies = self.run(doing, statements.into()).await?.into_iter();
+        let mut replies = self
+            .run(error_context, statements.into())
+            .await?
+            .into_iter();
         Ok(std::array::from_fn(|_| {
             replies.next().unwrap_or_default().rows
         }))
     }
 
-    /// Returns one reply for each statement, from the prefetched results if they are all there.
+    /// Runs statements and returns one reply for each. Uses the prefetched results if all of the
+    /// statements were prefetched.
     pub(super) async fn run(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statements: Vec<Statement>,
     ) -> Result<Vec<StatementReply>> {
-        if let Some(replies) = self.take_prefetched(doing, &statements) {
+        if let Some(replies) = self.take_prefetched(error_context, &statements) {
             return replies;
         }
 
-        let descriptions: Vec<&str> = statements
+        let error_contexts: Vec<&str> = statements
             .iter()
-            .map(|statement| statement.doing.unwrap_or(doing))
+            .map(|statement| statement.error_context.unwrap_or(error_context))
             .collect();
         let wires = statements
             .into_iter()
             .map(|statement| self.wire(statement))
             .collect();
 
-        let started = Instant::now();
-        let (replies, failed) = self.send(wires).await;
-        if let Some(error) = failed {
-            return Err(self.abort_with(descriptions.get(replies.len()).unwrap_or(&doing), error));
+        let started_at = Instant::now();
+        let (replies, failure) = self.send(wires).await;
+        if let Some(error) = failure {
+            return Err(self.abort_with(
+                error_contexts.get(replies.len()).unwrap_or(&error_context),
+                error,
+            ));
         }
 
         let rows: u64 = replies.iter().map(|reply| reply.changed).sum();
-        debug!(rows, elapsed = ?started.elapsed(), "{doing}");
+        debug!(rows, elapsed = ?started_at.elapsed(), "{error_context}");
         Ok(replies)
     }
 
-    /// Runs a statement that can't fail and whose result is not needed. If it goes as text, it
-    /// waits for the next one.
+    /// Schedules a statement that can't fail and whose result is not needed. It is sent with the
+    /// next statement, or immediately if it has bound parameters.
     pub(in crate::store) async fn enqueue(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<()> {
         match self.wire(statement.clone()) {
             WireStatement::Text(text) => self.queue.push(text),
             WireStatement::Bound(_) => {
-                self.run(doing, vec![statement]).await?;
+                self.run(error_context, vec![statement]).await?;
             }
         }
         Ok(())
@@ -116,14 +124,15 @@ impl ReadTx<'_> {
         statement.into_wire(self.fit, &self.capabilities)
     }
 
-    /// Returns the replies to the statements that completed, and the error of the next, if any.
+    /// Sends statements until one fails. Returns the replies to those that completed, and the error
+    /// of the one that failed, if any.
     pub(super) async fn send(
         &mut self,
         wires: Vec<WireStatement>,
     ) -> (Vec<StatementReply>, Option<sqlx::Error>) {
         let mut replies = Vec::new();
-        let failed = self.send_until_failure(wires, &mut replies).await.err();
-        (replies, failed)
+        let failure = self.send_until_failure(wires, &mut replies).await.err();
+        (replies, failure)
     }
 
     async fn send_until_failure(
@@ -166,7 +175,8 @@ impl ReadTx<'_> {
             let results = self
                 .connection
                 .fetch_many(sqlx::raw_sql(AssertSqlSafe(message)));
-            outcome = receive(results, &mut received).await;
+            outcome = collect_replies(results, &mut received).await;
+            // The replies to the queued commands come first and are not needed.
             received.drain(..queued.len().min(received.len()));
         }
 
@@ -186,43 +196,58 @@ impl ReadTx<'_> {
     async fn send_bound(&mut self, bound: BoundStatement) -> sqlx::Result<StatementReply> {
         let mut received = Vec::new();
         let results = self.connection.fetch_many(bound.into_query()?);
-        receive(results, &mut received).await?;
+        collect_replies(results, &mut received).await?;
         Ok(received.pop().unwrap_or_default())
     }
 
-    /// Sends what has to run before the next statement.
-    pub(in crate::store) async fn flush(&mut self, doing: &str) -> Result<()> {
-        self.send_or_abort(doing, Vec::new()).await
+    /// Sends the queued commands if any of them has to run before the next statement.
+    pub(in crate::store) async fn flush(&mut self, error_context: &str) -> Result<()> {
+        self.send_or_abort(error_context, Vec::new()).await
     }
 
     /// Runs transaction control commands.
-    pub(in crate::store) async fn control(&mut self, doing: &str, commands: &str) -> Result<()> {
+    pub(in crate::store) async fn control(
+        &mut self,
+        error_context: &str,
+        commands: &str,
+    ) -> Result<()> {
         // Rolling back to a savepoint makes the transaction usable again.
         self.broken = false;
-        self.send_or_abort(doing, vec![WireStatement::Text(commands.to_owned())])
-            .await
+        self.send_or_abort(
+            error_context,
+            vec![WireStatement::Text(commands.to_owned())],
+        )
+        .await
     }
 
-    async fn send_or_abort(&mut self, doing: &str, wires: Vec<WireStatement>) -> Result<()> {
-        let (_, failed) = self.send(wires).await;
-        match failed {
-            Some(error) => Err(self.abort_with(doing, error)),
+    async fn send_or_abort(
+        &mut self,
+        error_context: &str,
+        wires: Vec<WireStatement>,
+    ) -> Result<()> {
+        let (_, failure) = self.send(wires).await;
+        match failure {
+            Some(error) => Err(self.abort_with(error_context, error)),
             None => Ok(()),
         }
     }
 }
 
-type Results<'c> = BoxStream<'c, sqlx::Result<Either<PgQueryResult, PgRow>>>;
+type ResultStream<'c> = BoxStream<'c, sqlx::Result<Either<PgQueryResult, PgRow>>>;
 
-async fn receive(mut results: Results<'_>, replies: &mut Vec<StatementReply>) -> sqlx::Result<()> {
+/// Groups a stream of rows and completion messages into one reply for each statement.
+async fn collect_replies(
+    mut results: ResultStream<'_>,
+    replies: &mut Vec<StatementReply>,
+) -> sqlx::Result<()> {
     let mut rows = Vec::new();
     while let Some(result) = results.try_next().await? {
         match result {
             Either::Right(row) => rows.push(row),
-            Either::Left(done) => {
+            Either::Left(completion) => {
                 replies.push(StatementReply {
                     rows: std::mem::take(&mut rows),
-                    changed: done.rows_affected(),
+                    changed: completion.rows_affected(),
                 });
             }
         }

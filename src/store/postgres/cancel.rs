@@ -21,16 +21,21 @@ queries! {
 /// Cancels the statements of `backends` over a new connection.
 ///
 /// A backend is cancelled only if it is still in our transaction, because behind a pooler it may
-/// serve another client by now. This is best effort: if the server is unreachable, it notices the
-/// closed connection by itself.
-pub async fn cancel(progress: &ConnectionProgress, limit: Duration, backends: &[Backend]) {
+/// serve another client by now. This is best effort: if the server is unreachable, it
+/// eventually notices the closed connection.
+pub async fn cancel(
+    progress: &ConnectionProgress,
+    connect_timeout: Duration,
+    backends: &[Backend],
+) {
     let Some(server) = progress.server() else {
         return;
     };
     if backends.is_empty() {
         return;
     }
-    let Ok(connect::OpenConnection { mut connection, .. }) = connect::open(&server, limit).await
+    let Ok(connect::OpenConnection { mut connection, .. }) =
+        connect::open(&server, connect_timeout).await
     else {
         return;
     };

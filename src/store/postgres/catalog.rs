@@ -2,19 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What one service's schema has, as the first statement of a transaction found it.
+/// The tables, functions and grants of one service's schema, as detected at the start of a
+/// transaction.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Capabilities {
     /// The service's schema.
     pub service: String,
     /// Every schema of the database that has wh_outbox.
     pub services: Vec<String>,
-    /// Unqualified table names, with their columns for those tables where whizbang adapts to them.
+    /// Unqualified table names. Columns are listed only for tables whose columns whizbang adapts
+    /// to.
     pub tables: BTreeMap<String, BTreeSet<String>>,
-    /// The rows of each table according to the statistics, which may be old.
+    /// The row count of each table according to the statistics, which may be outdated.
     pub estimated_rows: BTreeMap<String, i64>,
-    /// Triggers and columns with defaults that affect inserts into the service's tables and that
-    /// this program does not know.
+    /// Unrecognized triggers and columns with defaults, which may affect inserts into the service's
+    /// tables.
     pub unknown: Vec<String>,
     /// Era B: the dead letters are in `public`, shared by all services of the database.
     pub dead_letters_in_public: bool,

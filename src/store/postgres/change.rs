@@ -12,16 +12,16 @@ use super::statement::Statement;
 use crate::domain::change::{Actor, ChangeAction};
 use crate::error::{ExitStatus, Result};
 
-/// Whether a change is kept.
+/// Whether a transaction's changes are committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommitMode {
-    /// Committed, with its record.
+    /// Commit the changes and their audit record.
     Apply,
-    /// The same statements, rolled back; no record.
+    /// Run the same statements, then roll back without recording anything.
     DryRun,
 }
 
-/// What is recorded about an operation besides its items.
+/// The description of an operation in the audit log, apart from its items.
 #[derive(Clone, Debug)]
 pub struct OperationSpec {
     /// A UUIDv7, so that operations sort by time.
@@ -30,9 +30,9 @@ pub struct OperationSpec {
     pub actor: Actor,
     pub reason: String,
     pub ticket: Option<String>,
-    /// What was selected: ids or filter.
+    /// The ids or filter that selected the items.
     pub selection: Value,
-    /// The options that change what is done.
+    /// The options that affect the change.
     pub parameters: Value,
     /// The command line after redaction.
     pub argv: Vec<String>,
@@ -53,15 +53,15 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) read: ReadTx<'c>,
     operation_id: Uuid,
     parameters: Value,
-    /// Whether this transaction has recorded the parameters as they are now.
+    /// Whether this transaction has recorded the current value of `parameters`.
     pub(in crate::store) parameters_recorded: bool,
     /// How many savepoints [`attempt`](Self::attempt) has set.
-    attempts: u32,
+    savepoint_count: u32,
     pub(in crate::store) mode: CommitMode,
     /// The ordinal of the first item of this transaction's chunk, which identifies the chunk.
     chunk: Option<i32>,
     /// The ordinals of items that are already fully recorded.
-    recorded: BTreeSet<i32>,
+    recorded_ordinals: BTreeSet<i32>,
     /// The server's transaction id, used to look up the result of a lost commit. Set once there is
     /// something to commit.
     pub(in crate::store) xid: Option<String>,
@@ -83,22 +83,18 @@ impl<'c> DerefMut for AuditedTx<'c> {
 }
 
 impl<'c> AuditedTx<'c> {
-    /// Pass `CommitMode::Apply` also if the caller manages the transaction and commits it with the
-    /// record.
-    pub(in crate::store) fn new(
-        read: ReadTx<'c>,
-        request: &OperationSpec,
-        mode: CommitMode,
-    ) -> Self {
+    /// Wraps `read` for the operation `spec`. A caller that commits the transaction and its record
+    /// itself also passes `CommitMode::Apply`.
+    pub(in crate::store) fn new(read: ReadTx<'c>, spec: &OperationSpec, mode: CommitMode) -> Self {
         Self {
             read,
-            operation_id: request.operation_id,
-            parameters: request.parameters.clone(),
+            operation_id: spec.operation_id,
+            parameters: spec.parameters.clone(),
             parameters_recorded: false,
-            attempts: 0,
+            savepoint_count: 0,
             mode,
             chunk: None,
-            recorded: BTreeSet::new(),
+            recorded_ordinals: BTreeSet::new(),
             xid: None,
             trust: SchemaTrust::default(),
         }
@@ -119,9 +115,9 @@ impl<'c> AuditedTx<'c> {
         &self.parameters
     }
 
-    /// Marks this transaction as the chunk that starts at item `first`.
-    pub fn begin_chunk(&mut self, first: i32) {
-        self.chunk = Some(first);
+    /// Marks this transaction as the chunk that starts at item `first_ordinal`.
+    pub fn begin_chunk(&mut self, first_ordinal: i32) {
+        self.chunk = Some(first_ordinal);
     }
 
     /// The first item of the chunk, if this transaction performs only part of an operation.
@@ -131,11 +127,11 @@ impl<'c> AuditedTx<'c> {
 
     /// Marks these items as fully recorded.
     pub(in crate::store) fn mark_recorded(&mut self, ordinals: impl IntoIterator<Item = i32>) {
-        self.recorded.extend(ordinals);
+        self.recorded_ordinals.extend(ordinals);
     }
 
     pub(in crate::store) fn is_recorded(&self, ordinal: i32) -> bool {
-        self.recorded.contains(&ordinal)
+        self.recorded_ordinals.contains(&ordinal)
     }
 
     /// Whether the transaction will be rolled back, in which case the ids it generates refer to
@@ -144,7 +140,7 @@ impl<'c> AuditedTx<'c> {
         self.mode == CommitMode::DryRun
     }
 
-    /// Says what an error in this transaction undoes. Earlier chunks of its operation stay done.
+    /// Describes what an error in this transaction rolls back. Earlier chunks stay committed.
     pub fn rollback_summary(&self) -> &'static str {
         if self.chunk().is_some() {
             "the current chunk was not applied"
@@ -161,27 +157,27 @@ impl<'c> AuditedTx<'c> {
     /// Runs a statement and returns the number of rows it changed.
     pub(in crate::store) async fn execute(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<u64> {
-        let replies = self.read.run(doing, vec![statement]).await?;
+        let replies = self.read.run(error_context, vec![statement]).await?;
         Ok(replies.iter().map(|reply| reply.changed).sum())
     }
 
     /// Runs `work` in a savepoint.
     ///
-    /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the inner
-    /// error says why. Any other failure is returned as the outer error.
+    /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the
+    /// refusal is returned as the inner error. Any other failure is returned as the outer error.
     pub async fn attempt<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut Self) -> Result<T>,
     ) -> Result<Result<T>> {
-        let recorded = self.recorded.clone();
+        let recorded_ordinals = self.recorded_ordinals.clone();
 
         // The name is unique, so that a savepoint that was never set can't be mistaken for an outer
         // one.
-        self.attempts += 1;
-        let savepoint = format!("SAVEPOINT attempt_{}", self.attempts);
+        self.savepoint_count += 1;
+        let savepoint = format!("SAVEPOINT attempt_{}", self.savepoint_count);
         self.read.queue.push(savepoint.clone());
         self.forget_prefetched();
 
@@ -193,7 +189,7 @@ impl<'c> AuditedTx<'c> {
                 Ok(Ok(value))
             }
             Err(error) if error.status() == ExitStatus::Failed => {
-                self.recorded = recorded;
+                self.recorded_ordinals = recorded_ordinals;
                 let rollback = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
                 self.read
                     .control("roll back to the savepoint", &rollback)

@@ -1,5 +1,5 @@
-//! How much of a very large table a store reads, and what it has left out.
-//! `service::partial_reads` chooses the parts.
+//! Limits on how much of a very large table is read, and a record of what was omitted.
+//! `service::partial_reads` chooses which part to read.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::notes::SharedNotes;
 
+/// How much of a very large table to read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ReadDepth {
     #[default]
@@ -15,13 +16,13 @@ pub enum ReadDepth {
     Bounded(i32),
 }
 
-/// The depth of a store. Each transaction gets a copy with cuts of its own.
+/// The scan limits of a store. Each transaction gets a copy and sets its own cutoffs.
 #[derive(Clone, Debug, Default)]
 pub(in crate::store) struct ScanBounds {
     pub depth: ReadDepth,
     /// Where scans stop, by column.
     pub cuts: BTreeMap<&'static str, ScanCutoff>,
-    left_out: SharedNotes,
+    omissions: SharedNotes,
 }
 
 impl ScanBounds {
@@ -32,17 +33,17 @@ impl ScanBounds {
         }
     }
 
-    pub fn leave_out(&self, what: String) {
-        self.left_out.insert(what);
+    pub fn leave_out(&self, omission: String) {
+        self.omissions.insert(omission);
     }
 
     pub fn left_out(&self) -> Vec<String> {
-        self.left_out.to_vec()
+        self.omissions.to_vec()
     }
 }
 
-/// Restricts a scan to the ids on one side of an edge. Look-ups in the same statement still see the
-/// whole table.
+/// Restricts a scan to the rows for which `column operator edge` holds. Lookups in the same
+/// statement still see the whole table.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::store) struct ScanCutoff {
     pub column: &'static str,

@@ -8,54 +8,55 @@ use crate::invocation::suggest::command;
 /// The service's function that tells whether an instance is alive (facts §1.7).
 pub const LIVENESS_FUNCTION: &str = "wh_instance_is_live";
 
+/// The SQLSTATE that our schema raises for a change that has not been approved.
 const NEEDS_APPROVER: &str = "WB001";
 
-/// Turns an error of the driver into one for the user. `doing` completes "could not ..".
-pub fn failure(doing: &str, error: sqlx::Error) -> Error {
-    let Some(database) = error
+/// Converts a driver error into a user-facing one, whose message is "could not `error_context`".
+pub fn failure(error_context: &str, error: sqlx::Error) -> Error {
+    let Some(db_error) = error
         .as_database_error()
         .and_then(|error| error.try_downcast_ref::<PgDatabaseError>())
     else {
-        return driver_failure(doing, error);
+        return convert_driver_error(error_context, error);
     };
 
-    // This function is called inside other queries, whose descriptions would hide that the liveness
-    // check failed.
-    let failed_in_liveness_check = database.message().contains(LIVENESS_FUNCTION)
-        || database
+    // The liveness function is called inside other queries, whose error contexts would hide that
+    // the liveness check failed.
+    let failed_in_liveness_check = db_error.message().contains(LIVENESS_FUNCTION)
+        || db_error
             .r#where()
             .is_some_and(|context| context.contains(LIVENESS_FUNCTION));
-    let doing = if failed_in_liveness_check {
+    let error_context = if failed_in_liveness_check {
         "call the service's wh_instance_is_live function to find live instances"
     } else {
-        doing
+        error_context
     };
 
-    let (status, hint) = classify(database.code());
-    let mut failure = Error::new(status, format!("could not {doing}"));
+    let (status, hint) = classify(db_error.code());
+    let mut failure = Error::new(status, format!("could not {error_context}"));
     if let Some(hint) = hint {
         failure = failure.hint(hint);
     }
-    failure = with_privilege_hints(failure, database);
+    failure = with_privilege_hints(failure, db_error);
     if status == ExitStatus::Schema {
         let doctor = command!("doctor");
         failure = failure.hint(format!(
             "the schema is not what this command expects; run {doctor}"
         ));
     }
-    if let Some(hint) = database.hint() {
+    if let Some(hint) = db_error.hint() {
         failure = failure.hint(format!("PostgreSQL suggests: {hint}"));
     }
 
     failure.because(ServerError {
-        code: database.code().to_owned(),
-        message: database.message().to_owned(),
+        code: db_error.code().to_owned(),
+        message: db_error.message().to_owned(),
     })
 }
 
-fn with_privilege_hints(failure: Error, database: &PgDatabaseError) -> Error {
+fn with_privilege_hints(failure: Error, db_error: &PgDatabaseError) -> Error {
     // The routine identifies this error in every language of the server.
-    if database.routine() == Some("check_enable_rls") {
+    if db_error.routine() == Some("check_enable_rls") {
         return failure
             .hint(
                 "row-level security would hide rows; use a role with BYPASSRLS, or the table's \
@@ -67,7 +68,7 @@ fn with_privilege_hints(failure: Error, database: &PgDatabaseError) -> Error {
             );
     }
 
-    if database
+    if db_error
         .r#where()
         .is_some_and(|context| context.contains("require_full_view"))
     {
@@ -79,7 +80,7 @@ fn with_privilege_hints(failure: Error, database: &PgDatabaseError) -> Error {
             .hint("if the tables have row-level security, it also needs BYPASSRLS");
     }
 
-    if database.code() == "42501" {
+    if db_error.code() == "42501" {
         let grants = command!("migrate grants --role NAME");
         return failure.hint(format!("request the privileges listed by {grants}"));
     }
@@ -98,11 +99,12 @@ pub struct ServerError {
 
 /// Whether our schema refused a change because it needs an approver.
 pub fn needs_approver(error: &Error) -> bool {
-    let refusal =
+    let server_error =
         std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<ServerError>());
-    refusal.is_some_and(|refusal| refusal.code == NEEDS_APPROVER)
+    server_error.is_some_and(|server_error| server_error.code == NEEDS_APPROVER)
 }
 
+/// Maps a SQLSTATE to an exit status and a hint.
 fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     match sqlstate {
         "55P03" => (
@@ -125,7 +127,7 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
                  backslash",
             ),
         ),
-        // These three are our own (migration 0008).
+        // The WB codes are raised by our own schema (migration 0008).
         NEEDS_APPROVER => (ExitStatus::Declined, None),
         "WB002" => (ExitStatus::Conflict, None),
         "WB003" => (
@@ -158,19 +160,19 @@ pub(in crate::store) fn is_invalid_text(error: &Error) -> bool {
     causes.any(|cause| {
         let code = cause
             .downcast_ref::<ServerError>()
-            .map(|refusal| refusal.code.as_str());
+            .map(|server_error| server_error.code.as_str());
         code == Some(CHARACTER_NOT_IN_REPERTOIRE) || cause.is::<std::str::Utf8Error>()
     })
 }
 
-fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
+fn convert_driver_error(error_context: &str, error: sqlx::Error) -> Error {
     match error {
         sqlx::Error::Io(_)
         | sqlx::Error::Tls(_)
         | sqlx::Error::WorkerCrashed
         | sqlx::Error::PoolClosed => Error::new(
             ExitStatus::Unavailable,
-            format!("could not {doing}: the connection to the server was lost"),
+            format!("could not {error_context}: the connection to the server was lost"),
         )
         .hint(format!(
             "try again when the server is back; {} shows whether a change was recorded",
@@ -182,10 +184,12 @@ fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
         {
             Error::new(
                 ExitStatus::Failed,
-                format!("could not {doing}: a value is not valid UTF-8 or nests too deeply"),
+                format!(
+                    "could not {error_context}: a value is not valid UTF-8 or nests too deeply"
+                ),
             )
             .because(error)
         }
-        error => Error::bug(format!("could not {doing}")).because(error),
+        error => Error::bug(format!("could not {error_context}")).because(error),
     }
 }

@@ -1,8 +1,8 @@
 //! Reads and writes `timestamptz` as [`Instant`], using the raw number, because chrono panics on
 //! infinity and on distant years.
 //!
-//! Only the type's OID is taken from chrono. sqlx has that one built in, and would ask the server
-//! for a type that is given by name.
+//! Only the type's OID is taken from chrono. sqlx has that OID built in, whereas it would query the
+//! server for a type that is given by name.
 
 use chrono::{DateTime, Utc};
 use serde_json::Value;
@@ -61,7 +61,7 @@ pub fn image(at: Instant) -> Value {
     text.trim_start_matches('+').into()
 }
 
-/// Reads what the server writes in the style that a transaction sets: ISO dates, in UTC.
+/// Parses a `timestamptz` in the format that every transaction sets: ISO dates, in UTC.
 fn parse(text: &str) -> Option<Instant> {
     match text {
         "infinity" => return Some(Instant::Infinity),
@@ -69,7 +69,7 @@ fn parse(text: &str) -> Option<Instant> {
         _ => {}
     }
 
-    let (text, before_christ) = match text.strip_suffix(" BC") {
+    let (text, is_bc) = match text.strip_suffix(" BC") {
         Some(text) => (text, true),
         None => (text, false),
     };
@@ -79,7 +79,7 @@ fn parse(text: &str) -> Option<Instant> {
     let year: i64 = year.parse().ok()?;
 
     // The year before 1 is 1 BC.
-    let year = if before_christ { 1 - year } else { year };
+    let year = if is_bc { 1 - year } else { year };
     Instant::from_date(
         year,
         month.parse().ok()?,

@@ -1,7 +1,7 @@
-//! Decoders for values that are only shown or searched, so that one odd value can't fail a whole
-//! statement.
+//! Decoders for values that are only shown or searched, so that one malformed value can't fail a
+//! whole statement.
 //!
-//! They lose information. Never write their result back.
+//! These decoders lose information. Never write their results back.
 
 use std::collections::BTreeMap;
 
@@ -25,8 +25,8 @@ impl Type<Postgres> for LossyText {
         <String as Type<Postgres>>::type_info()
     }
 
-    fn compatible(found: &PgTypeInfo) -> bool {
-        <String as Type<Postgres>>::compatible(found)
+    fn compatible(type_info: &PgTypeInfo) -> bool {
+        <String as Type<Postgres>>::compatible(type_info)
     }
 }
 
@@ -61,8 +61,8 @@ impl Type<Postgres> for DeepJson {
         <Value as Type<Postgres>>::type_info()
     }
 
-    fn compatible(found: &PgTypeInfo) -> bool {
-        <Value as Type<Postgres>>::compatible(found)
+    fn compatible(type_info: &PgTypeInfo) -> bool {
+        <Value as Type<Postgres>>::compatible(type_info)
     }
 }
 
@@ -74,14 +74,16 @@ impl Decode<'_, Postgres> for DeepJson {
         let start = if has_version { 1 } else { 0 };
         let text = String::from_utf8_lossy(value.as_bytes()?.get(start..).unwrap_or_default());
 
-        let json = serde_json::from_str(&text).or_else(|_| top_levels(&text, PARSED_LEVELS))?;
+        let json =
+            serde_json::from_str(&text).or_else(|_| parse_top_levels(&text, PARSED_LEVELS))?;
         Ok(Self(json))
     }
 }
 
-/// Parses one level at a time. The parser skips a `RawValue` without recursion, however deep it is.
-fn top_levels(json: &str, levels: usize) -> serde_json::Result<Value> {
-    let parse_child = |raw: &RawValue| top_levels(raw.get(), levels - 1);
+/// Parses the first `levels` levels of `json`, and keeps deeper ones as strings. This works because
+/// the parser skips a `RawValue` without recursion, however deep it is.
+fn parse_top_levels(json: &str, levels: usize) -> serde_json::Result<Value> {
+    let parse_child = |raw: &RawValue| parse_top_levels(raw.get(), levels - 1);
     match json.trim_start().chars().next() {
         Some('{' | '[') if levels == 0 => Ok(Value::String(json.to_owned())),
         Some('{') => {

@@ -1,4 +1,4 @@
-//! Connections, transactions and the decoding of rows. Names no table.
+//! Connections, transactions and the decoding of rows. This layer knows no tables.
 
 pub(super) mod argument;
 pub(super) mod batch;

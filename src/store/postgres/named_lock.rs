@@ -39,12 +39,13 @@ queries! {
 /// How long a live server may take to answer a ping.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Holds its locks until it is dropped.
+/// A set of acquired locks, which are released when it is dropped.
 #[must_use = "the locks end with it"]
 pub struct NamedLock {
     connection: PgConnection,
 }
 
+/// The result of [`Store::try_lock`].
 pub enum LockAttempt {
     Held(NamedLock),
     /// Another process holds the lock with this name, so no lock was acquired.
@@ -57,23 +58,24 @@ impl Store {
     /// Names are per database and shared by all of our processes. If the target has several
     /// servers, the store sticks to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<LockAttempt> {
-        let lock_failure = |error| failure("acquire the named lock", error);
+        let lock_error = |error| failure("acquire the named lock", error);
         let connect::OpenConnection {
             mut connection,
             target,
         } = connect::open(self.target(), self.limits().connect).await?;
         self.pin_to_server(target);
 
-        // The level is explicit because a default of repeatable read would hold a snapshot.
+        // The isolation level is explicit because a default of repeatable read would hold a
+        // snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
         sqlx::raw_sql(begin)
             .execute(&mut connection)
             .await
-            .map_err(lock_failure)?;
+            .map_err(lock_error)?;
         bare(DISABLE_TIMEOUTS)
             .execute(&mut connection)
             .await
-            .map_err(lock_failure)?;
+            .map_err(lock_error)?;
 
         let mut names = names.to_vec();
         names.sort();
@@ -84,9 +86,9 @@ impl Store {
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
-                .map_err(lock_failure)?;
-            let held: bool = row.try_get("held").map_err(lock_failure)?;
-            if !held {
+                .map_err(lock_error)?;
+            let is_acquired: bool = row.try_get("held").map_err(lock_error)?;
+            if !is_acquired {
                 return Ok(LockAttempt::Taken(name));
             }
         }
@@ -96,7 +98,8 @@ impl Store {
 }
 
 impl NamedLock {
-    /// Fails with unavailable (8) if the connection was lost, and the locks with it.
+    /// Checks that the locks are still held. Fails with unavailable (8) if their connection was
+    /// lost.
     pub async fn still_held(&mut self) -> Result<()> {
         let ping = bare(PING).execute(&mut self.connection);
         match tokio::time::timeout(PING_TIMEOUT, ping).await {

@@ -1,9 +1,9 @@
-//! Notes that transactions leave for the end of the command.
+//! Notes that transactions collect and that are reported at the end of the command.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// A set of texts. Clones share it.
+/// A set of notes. All clones share the same set.
 #[derive(Clone, Debug, Default)]
 pub(in crate::store) struct SharedNotes(Arc<Mutex<BTreeSet<String>>>);
 

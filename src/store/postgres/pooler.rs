@@ -21,32 +21,32 @@ impl Store {
     /// Opens a session with a custom start-up setting. A server keeps it, while a pooler refuses or
     /// drops it. A pooler in session mode that forwards all start-up settings cannot be detected.
     pub async fn is_direct(&mut self) -> Result<bool> {
-        let limit = self.limits().connect;
+        let timeout = self.limits().connect;
         // Connect first, to decide which of several servers is meant.
         self.connection().await?;
         let target = self.target().clone();
 
         let options = connect::options(&target).options([("whizbang.direct", "yes")]);
-        let attempt = tokio::time::timeout(limit, PgConnection::connect_with(&options)).await;
+        let attempt = tokio::time::timeout(timeout, PgConnection::connect_with(&options)).await;
         let mut connection = match attempt {
             Ok(Ok(connection)) => connection,
-            Ok(Err(error)) if refuses_settings(&error) => return Ok(false),
-            // Let the ordinary way of connecting explain any other failure.
-            _ => connect::open(&target, limit).await?.connection,
+            Ok(Err(error)) if is_setting_refused(&error) => return Ok(false),
+            // Reconnect without the setting, so that any other failure gets its usual explanation.
+            _ => connect::open(&target, timeout).await?.connection,
         };
 
-        let doing = "detect a connection pooler";
+        let error_context = "detect a connection pooler";
         let row = bare(DIRECT)
             .fetch_one(&mut connection)
             .await
-            .map_err(|error| failure(doing, error))?;
-        let direct: Option<bool> = row
+            .map_err(|error| failure(error_context, error))?;
+        let is_direct: Option<bool> = row
             .try_get("direct")
-            .map_err(|error| failure(doing, error))?;
+            .map_err(|error| failure(error_context, error))?;
 
         // A failure to close the connection is harmless.
         let _ = connection.close().await;
-        Ok(direct.unwrap_or(false))
+        Ok(is_direct.unwrap_or(false))
     }
 
     /// Whether our connection is encrypted. We cannot ask the server, because behind a pooler it
@@ -91,8 +91,9 @@ impl Store {
     }
 }
 
-/// PgBouncer answers a start-up setting that it does not know with a protocol violation.
-fn refuses_settings(error: &sqlx::Error) -> bool {
+/// Whether a pooler refused the start-up setting. PgBouncer reports an unknown setting as a
+/// protocol violation.
+fn is_setting_refused(error: &sqlx::Error) -> bool {
     error
         .as_database_error()
         .and_then(|error| error.try_downcast_ref::<PgDatabaseError>())

@@ -1,8 +1,8 @@
 //! Prefetching: sends many queries in one message before their results are needed. On a slow link
 //! the number of round trips matters far more than their size.
 //!
-//! Code that runs one of these queries later in the transaction transparently gets the stored
-//! result, once.
+//! The first later run of a prefetched query in the same transaction transparently uses the stored
+//! result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,7 +18,8 @@ use crate::error::{ExitStatus, Result};
 /// The timeout for queries whose result is useful but optional.
 pub(in crate::store) const OPTIONAL_QUERY_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Ends the savepoint `within`, and with it the timeouts and failures since it was set.
+/// Rolls back and releases the savepoint `within`, which discards the timeouts and failures since
+/// it was set.
 pub(in crate::store) const LEAVE_SAVEPOINT: &str =
     "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
 
@@ -37,7 +38,7 @@ impl ReadTx<'_> {
         let mut to_send = Vec::new();
         let mut texts = Vec::new();
         for statement in statements {
-            if let Some(text) = self.text_of(&statement)
+            if let Some(text) = self.inlined_sql(&statement)
                 && (statement.changes_setting() || seen.insert(text.clone()))
             {
                 to_send.push(statement);
@@ -53,13 +54,13 @@ impl ReadTx<'_> {
         }
     }
 
-    /// Drops the prefetched results. What was read before a lock or a change says nothing about the
-    /// time after it.
+    /// Drops the prefetched results, because a lock or a change can make them stale.
     pub(in crate::store) fn forget_prefetched(&mut self) {
         self.prefetched.0.clear();
     }
 
-    fn text_of(&self, statement: &Statement) -> Option<String> {
+    /// The statement's SQL with its arguments inlined, or `None` if they have to be bound.
+    fn inlined_sql(&self, statement: &Statement) -> Option<String> {
         self.wire(statement.clone()).text().map(str::to_owned)
     }
 
@@ -71,7 +72,7 @@ impl ReadTx<'_> {
 
         let texts: Vec<String> = statements
             .iter()
-            .map(|statement| self.text_of(statement))
+            .map(|statement| self.inlined_sql(statement))
             .collect::<Option<_>>()?;
         let all_prefetched = statements.iter().zip(&texts).all(|(statement, text)| {
             !statement.returns_result() || self.prefetched.0.contains_key(text)
@@ -92,10 +93,11 @@ impl ReadTx<'_> {
         Some(results)
     }
 
-    /// Like [`take_results`](Self::take_results), but the first failure fails all.
+    /// Like [`take_results`](Self::take_results), but returns only the first error if any statement
+    /// failed.
     pub(super) fn take_prefetched(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statements: &[Statement],
     ) -> Option<Result<Vec<StatementReply>>> {
         let replies = self
@@ -103,31 +105,33 @@ impl ReadTx<'_> {
             .into_iter()
             .zip(statements)
             .map(|(result, statement)| {
-                result.map_err(|error| failure(statement.doing.unwrap_or(doing), error))
+                result.map_err(|error| {
+                    failure(statement.error_context.unwrap_or(error_context), error)
+                })
             })
             .collect();
         Some(replies)
     }
 
-    /// Runs statements with a timeout for each (half a second by default). One that times out
-    /// yields `None`.
+    /// Runs statements with a timeout for each, which defaults to [`OPTIONAL_QUERY_TIMEOUT`]. A
+    /// statement that times out yields `None`.
     pub(in crate::store) async fn batch_within<const N: usize>(
         &mut self,
-        doing: &str,
-        limit: Option<Duration>,
+        error_context: &str,
+        timeout: Option<Duration>,
         statements: [Statement; N],
     ) -> Result<[Option<Vec<PgRow>>; N]> {
         let results = match self.take_results(&statements) {
             Some(results) => results,
             None => {
-                self.run_isolated(&statements, Some(limit.unwrap_or(OPTIONAL_QUERY_TIMEOUT)))
+                self.run_isolated(&statements, Some(timeout.unwrap_or(OPTIONAL_QUERY_TIMEOUT)))
                     .await
             }
         };
 
         let mut rows = std::array::from_fn(|_| None);
         for (rows, result) in rows.iter_mut().zip(results) {
-            *rows = match result.map_err(|error| failure(doing, error)) {
+            *rows = match result.map_err(|error| failure(error_context, error)) {
                 Ok(reply) => Some(reply.rows),
                 Err(error) if error.status() == ExitStatus::Timeout => None,
                 Err(error) => return Err(error),
@@ -143,7 +147,7 @@ impl ReadTx<'_> {
     async fn run_isolated(
         &mut self,
         statements: &[Statement],
-        limit: Option<Duration>,
+        timeout: Option<Duration>,
     ) -> Vec<StatementResult> {
         if !statements.iter().any(Statement::returns_result) {
             return statements
@@ -153,41 +157,53 @@ impl ReadTx<'_> {
         }
 
         let mut results: Vec<StatementResult> = Vec::new();
-        let mut begin = "SAVEPOINT within";
+        let mut savepoint_command = "SAVEPOINT within";
         loop {
-            let (done, pending) = statements.split_at(results.len());
+            let (completed, pending) = statements.split_at(results.len());
 
-            let mut message = vec![WireStatement::Text(begin.to_owned())];
-            if let Some(limit) = limit {
-                message.push(self.wire(Statement::set_timeout(limit)));
+            let mut message = vec![WireStatement::Text(savepoint_command.to_owned())];
+            if let Some(timeout) = timeout {
+                message.push(self.wire(Statement::set_timeout(timeout)));
             }
             // Rolling back to the savepoint discarded the earlier settings.
-            for setting in done.iter().filter(|statement| statement.changes_setting()) {
+            for setting in completed
+                .iter()
+                .filter(|statement| statement.changes_setting())
+            {
                 message.push(self.wire(setting.clone()));
             }
 
-            let first = message.len();
+            let first_pending = message.len();
             message.extend(pending.iter().map(|statement| self.wire(statement.clone())));
             message.push(WireStatement::Text(LEAVE_SAVEPOINT.to_owned()));
 
-            let (replies, failed) = self.send(message).await;
+            let (replies, send_error) = self.send(message).await;
             // A failure outside the statements aborts the transaction, and so does a lost
             // connection.
-            let failed_in_statement = (first..first + pending.len()).contains(&replies.len());
-            results.extend(replies.into_iter().skip(first).take(pending.len()).map(Ok));
-            let Some(error) = failed else { return results };
+            let failed_in_statement =
+                (first_pending..first_pending + pending.len()).contains(&replies.len());
+            results.extend(
+                replies
+                    .into_iter()
+                    .skip(first_pending)
+                    .take(pending.len())
+                    .map(Ok),
+            );
+            let Some(error) = send_error else {
+                return results;
+            };
 
-            let aborted = !failed_in_statement || error.as_database_error().is_none();
+            let is_aborted = !failed_in_statement || error.as_database_error().is_none();
             if results.len() < statements.len() {
                 results.push(Err(error));
             }
 
-            if aborted {
+            if is_aborted {
                 self.broken = true;
                 return results;
             }
 
-            begin = "ROLLBACK TO SAVEPOINT within";
+            savepoint_command = "ROLLBACK TO SAVEPOINT within";
         }
     }
 }

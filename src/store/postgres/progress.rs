@@ -11,9 +11,9 @@ pub enum TxPhase {
     /// No transaction.
     #[default]
     Idle,
-    /// A transaction that can be given up at any time.
+    /// A transaction that can safely be abandoned at any time.
     Open,
-    /// COMMIT is on its way: giving up now would leave the outcome unknown.
+    /// COMMIT has been sent, so abandoning the transaction would leave its outcome unknown.
     Committing,
 }
 
@@ -43,7 +43,8 @@ struct ProgressState {
     others: Vec<ConnectionProgress>,
 }
 
-/// Identifies a backend's transaction, so that a pooler cannot make us cancel somebody else's.
+/// Identifies a backend's transaction, so that we never cancel another client's statement behind a
+/// pooler.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backend {
     pub pid: i32,
@@ -52,48 +53,49 @@ pub struct Backend {
 }
 
 impl ConnectionProgress {
-    fn with<T>(&self, change: impl FnOnce(&mut ProgressState) -> T) -> T {
+    fn with_state<T>(&self, change: impl FnOnce(&mut ProgressState) -> T) -> T {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     pub(in crate::store) fn server(&self) -> Option<ConnectTarget> {
-        self.with(|state| state.server.clone())
+        self.with_state(|state| state.server.clone())
     }
 
     pub(in crate::store) fn connected(&self, server: ConnectTarget) {
-        self.with(|state| state.server = Some(server));
+        self.with_state(|state| state.server = Some(server));
     }
 
     pub fn phase(&self) -> TxPhase {
-        self.with(|state| state.phase)
+        self.with_state(|state| state.phase)
     }
 
     /// The operation of the running change.
     pub fn operation(&self) -> Option<Uuid> {
-        self.with(|state| state.operation)
+        self.with_state(|state| state.operation)
     }
 
     /// The work in progress. It stays set between transactions.
     pub fn unfinished(&self) -> Option<UnfinishedWork> {
-        self.with(|state| state.unfinished)
+        self.with_state(|state| state.unfinished)
     }
 
     pub fn set_unfinished(&self, unfinished: Option<UnfinishedWork>) {
-        self.with(|state| state.unfinished = unfinished);
+        self.with_state(|state| state.unfinished = unfinished);
     }
 
     /// Registers another connection, to be interrupted together with this one.
     pub(in crate::store) fn register_another(&self) -> Self {
         let another = Self::default();
-        self.with(|state| state.others.push(another.clone()));
+        self.with_state(|state| state.others.push(another.clone()));
         another
     }
 
     /// The backends to cancel: this connection's, and those of other open transactions that are not
     /// committing.
     pub fn backends(&self) -> Vec<Backend> {
-        let (own, others) = self.with(|state| (state.backend.clone(), state.others.clone()));
-        let mut backends = Vec::from_iter(own);
+        let (backend, others) =
+            self.with_state(|state| (state.backend.clone(), state.others.clone()));
+        let mut backends = Vec::from_iter(backend);
         for other in others {
             if other.phase() == TxPhase::Open {
                 backends.extend(other.backends());
@@ -103,7 +105,7 @@ impl ConnectionProgress {
     }
 
     pub(in crate::store) fn opened(&self, backend: Backend) {
-        self.with(|state| {
+        self.with_state(|state| {
             state.phase = TxPhase::Open;
             state.backend = Some(backend);
             state.operation = None;
@@ -111,15 +113,15 @@ impl ConnectionProgress {
     }
 
     pub(in crate::store) fn changing(&self, operation: Uuid) {
-        self.with(|state| state.operation = Some(operation));
+        self.with_state(|state| state.operation = Some(operation));
     }
 
     pub(in crate::store) fn committing(&self) {
-        self.with(|state| state.phase = TxPhase::Committing);
+        self.with_state(|state| state.phase = TxPhase::Committing);
     }
 
     pub(in crate::store) fn closed(&self) {
-        self.with(|state| {
+        self.with_state(|state| {
             state.phase = TxPhase::Idle;
             state.backend = None;
             state.operation = None;

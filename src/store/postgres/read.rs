@@ -30,7 +30,7 @@ use crate::error::{Error, Result};
 /// # }
 /// ```
 ///
-/// and no repository function that changes rows takes it:
+/// No repository function that changes rows accepts it:
 ///
 /// ```compile_fail
 /// # async fn change(tx: &mut whizbang::testing::ReadTx<'_>) {
@@ -44,17 +44,19 @@ pub struct ReadTx<'c> {
     pub(in crate::store) fit: SqlRewriter,
     pub(in crate::store) now: Instant,
     pub(in crate::store) queue: CommandQueue,
-    /// Prefetched results.
     pub(in crate::store) prefetched: PrefetchedResults,
-    /// A failure aborted the transaction.
+    /// Whether a failure aborted the transaction.
     pub(in crate::store) broken: bool,
     pub(in crate::store) bounds: ScanBounds,
     /// The tables and functions that optional checks were not allowed to use.
     pub(in crate::store) denied: SharedNotes,
 }
 
-/// Reads a domain type from the columns of the same names; the domain itself does not know the
+/// Implements `FromRow` for a domain type, so that the domain layer need not depend on the
 /// database.
+///
+/// The field names must match the SQL column names. Each field is read from the column of the same
+/// name, so renaming only one of them still compiles but fails at run time.
 macro_rules! columns {
     ($type:ty { $($column:ident),+ $(,)? }) => {
         impl sqlx::FromRow<'_, sqlx::postgres::PgRow> for $type {
@@ -70,22 +72,22 @@ pub(in crate::store) use columns;
 #[derive(Clone, Debug)]
 pub enum DecodedRow<T> {
     Read(T),
-    /// Only its id could be read.
+    /// A row of which only the id could be decoded.
     Unreadable(UnreadableRow),
 }
 
-/// A row that cannot be read.
+/// A row that cannot be decoded.
 #[derive(Clone, Debug)]
 pub struct UnreadableRow {
     pub id: Uuid,
-    /// The column and what is wrong with it.
+    /// The decoding error, which names the column.
     pub why: String,
 }
 
 impl<T> DecodedRow<T> {
-    pub fn map<U>(self, change: impl FnOnce(T) -> U) -> DecodedRow<U> {
+    pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> DecodedRow<U> {
         match self {
-            Self::Read(value) => DecodedRow::Read(change(value)),
+            Self::Read(value) => DecodedRow::Read(convert(value)),
             Self::Unreadable(unreadable) => DecodedRow::Unreadable(unreadable),
         }
     }
@@ -104,7 +106,7 @@ impl<T> DecodedRow<T> {
         }
     }
 
-    /// The rows that could be read, and what is wrong with the others.
+    /// Separates the decoded rows from the unreadable ones.
     pub fn split(rows: Vec<Self>) -> (Vec<T>, Vec<UnreadableRow>) {
         let mut values = Vec::new();
         let mut unreadable = Vec::new();
@@ -122,59 +124,67 @@ impl<T> DecodedRow<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
-    /// Fails only if not even the id can be read.
-    fn from_row(row: &PgRow, id: &str) -> Result<Self, sqlx::Error> {
+    /// Decodes a row. Fails only if not even the id can be decoded.
+    fn from_row(row: &PgRow, id_column: &str) -> Result<Self, sqlx::Error> {
         match T::from_row(row) {
             Ok(value) => Ok(Self::Read(value)),
             Err(error) => Ok(Self::Unreadable(UnreadableRow {
-                id: row.try_get(id)?,
+                id: row.try_get(id_column)?,
                 why: error.to_string(),
             })),
         }
     }
 }
 
-/// `row 0198.. could not be read: ..`
 impl fmt::Display for UnreadableRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "row {} could not be read: {}", self.id, self.why)
     }
 }
 
-pub(in crate::store) fn read<T>(doing: &str, rows: &[PgRow]) -> Result<Vec<T>>
+/// Decodes rows, and fails if any of them cannot be decoded.
+pub(in crate::store) fn read<T>(error_context: &str, rows: &[PgRow]) -> Result<Vec<T>>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
     rows.iter()
-        .map(|row| T::from_row(row).map_err(|error| failure(doing, error)))
+        .map(|row| T::from_row(row).map_err(|error| failure(error_context, error)))
         .collect()
 }
 
-/// The ids in the first column of rows.
-pub(in crate::store) fn read_ids<C: FromIterator<Uuid>>(doing: &str, rows: &[PgRow]) -> Result<C> {
+/// Decodes the ids in the first column of `rows`.
+pub(in crate::store) fn read_ids<C: FromIterator<Uuid>>(
+    error_context: &str,
+    rows: &[PgRow],
+) -> Result<C> {
     rows.iter()
-        .map(|row| row.try_get(0).map_err(|error| failure(doing, error)))
+        .map(|row| {
+            row.try_get(0)
+                .map_err(|error| failure(error_context, error))
+        })
         .collect()
 }
 
-/// Decodes rows, with a placeholder for each that cannot be read. `id` names the id column.
+/// Decodes rows, with a placeholder for each that cannot be decoded.
 pub(in crate::store) fn read_each<T>(
-    doing: &str,
-    id: &str,
+    error_context: &str,
+    id_column: &str,
     rows: &[PgRow],
 ) -> Result<Vec<DecodedRow<T>>>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
     rows.iter()
-        .map(|row| DecodedRow::from_row(row, id).map_err(|error| failure(doing, error)))
+        .map(|row| {
+            DecodedRow::from_row(row, id_column).map_err(|error| failure(error_context, error))
+        })
         .collect()
 }
 
 /// Like [`read_each`], but pairs each row with a key that can always be read.
 pub(in crate::store) fn read_keyed<K, T>(
-    doing: &str,
-    id: &str,
+    error_context: &str,
+    id_column: &str,
     rows: &[PgRow],
 ) -> Result<Vec<(K, DecodedRow<T>)>>
 where
@@ -182,9 +192,9 @@ where
     T: for<'r> FromRow<'r, PgRow>,
 {
     rows.iter()
-        .map(|row| Ok((K::from_row(row)?, DecodedRow::from_row(row, id)?)))
+        .map(|row| Ok((K::from_row(row)?, DecodedRow::from_row(row, id_column)?)))
         .collect::<Result<_, sqlx::Error>>()
-        .map_err(|error| failure(doing, error))
+        .map_err(|error| failure(error_context, error))
 }
 
 impl ReadTx<'_> {
@@ -208,165 +218,184 @@ impl ReadTx<'_> {
     }
 
     /// Converts a driver error and marks the transaction as aborted.
-    pub(super) fn abort_with(&mut self, doing: &str, error: sqlx::Error) -> Error {
+    pub(super) fn abort_with(&mut self, error_context: &str, error: sqlx::Error) -> Error {
         self.broken = true;
         self.queue = CommandQueue::default();
-        failure(doing, error)
+        failure(error_context, error)
     }
 
     /// Sets the timeout for each later statement.
-    pub async fn set_timeout(&mut self, limit: Duration) -> Result<()> {
-        self.batch("set a timeout", [Statement::set_timeout(limit)])
+    pub async fn set_timeout(&mut self, timeout: Duration) -> Result<()> {
+        self.batch("set a timeout", [Statement::set_timeout(timeout)])
             .await
             .map(drop)
     }
 
     /// Queues the settings again after the transaction has ended, because the next batch runs as
     /// its own transaction.
-    pub(in crate::store) fn requeue_settings(&mut self, limits: StoreTimeouts) {
-        self.queue = settings(&self.capabilities, limits);
+    pub(in crate::store) fn requeue_settings(&mut self, timeouts: StoreTimeouts) {
+        self.queue = settings(&self.capabilities, timeouts);
     }
 
-    /// All rows of a statement. `doing` completes "could not ..".
+    /// Runs a statement and decodes all of its rows.
     pub(in crate::store) async fn rows<T>(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<Vec<T>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        read(doing, &self.raw_rows(doing, statement).await?)
+        read(
+            error_context,
+            &self.raw_rows(error_context, statement).await?,
+        )
     }
 
-    /// Collects the ids in the first column.
+    /// Runs a statement and collects the ids in its first column.
     pub(in crate::store) async fn ids<C: FromIterator<Uuid>>(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<C> {
-        read_ids(doing, &self.raw_rows(doing, statement).await?)
+        read_ids(
+            error_context,
+            &self.raw_rows(error_context, statement).await?,
+        )
     }
 
-    /// Streams rows to `take`, so that they are never all in memory. They come in binary, which is
-    /// faster to read.
+    /// Streams a statement's rows to `on_row`, so that they are never all in memory. The rows are
+    /// transferred in binary format, which is faster to decode.
     pub(in crate::store) async fn each<T>(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
-        mut take: impl FnMut(T),
+        mut on_row: impl FnMut(T),
     ) -> Result<()>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.flush(doing).await?;
+        self.flush(error_context).await?;
         let query = statement
             .into_bound(self.fit, &self.capabilities)
             .into_query()
-            .map_err(|error| failure(doing, error))?;
+            .map_err(|error| failure(error_context, error))?;
 
         let mut rows = query.fetch(&mut *self.connection);
         // This is `abort_with`, which can't be called while the stream borrows the connection.
         let mut abort = |error| {
             self.broken = true;
             self.queue = CommandQueue::default();
-            failure(doing, error)
+            failure(error_context, error)
         };
         while let Some(row) = rows.try_next().await.map_err(&mut abort)? {
-            take(T::from_row(&row).map_err(|error| failure(doing, error))?);
+            on_row(T::from_row(&row).map_err(|error| failure(error_context, error))?);
         }
 
         Ok(())
     }
 
-    /// Returns all rows of a statement, with a placeholder for each that cannot be read. `id` names
-    /// the id column.
+    /// Runs a statement and decodes its rows, with a placeholder for each that cannot be decoded.
     pub(in crate::store) async fn decoded<T>(
         &mut self,
-        doing: &str,
-        id: &str,
+        error_context: &str,
+        id_column: &str,
         statement: Statement,
     ) -> Result<Vec<DecodedRow<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        read_each(doing, id, &self.raw_rows(doing, statement).await?)
+        read_each(
+            error_context,
+            id_column,
+            &self.raw_rows(error_context, statement).await?,
+        )
     }
 
     /// Like [`decoded`](Self::decoded), but pairs each row with a key that always decodes, such as
     /// its sort position.
     pub(in crate::store) async fn keyed<K, T>(
         &mut self,
-        doing: &str,
-        id: &str,
+        error_context: &str,
+        id_column: &str,
         statement: Statement,
     ) -> Result<Vec<(K, DecodedRow<T>)>>
     where
         K: for<'r> FromRow<'r, PgRow>,
         T: for<'r> FromRow<'r, PgRow>,
     {
-        read_keyed(doing, id, &self.raw_rows(doing, statement).await?)
+        read_keyed(
+            error_context,
+            id_column,
+            &self.raw_rows(error_context, statement).await?,
+        )
     }
 
-    /// The one row of a statement that always has one.
-    pub(in crate::store) async fn row<T>(&mut self, doing: &str, statement: Statement) -> Result<T>
+    /// Runs a statement that always returns one row, and decodes that row.
+    pub(in crate::store) async fn row<T>(
+        &mut self,
+        error_context: &str,
+        statement: Statement,
+    ) -> Result<T>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.optional(doing, statement)
+        self.optional(error_context, statement)
             .await?
-            .ok_or_else(|| failure(doing, sqlx::Error::RowNotFound))
+            .ok_or_else(|| failure(error_context, sqlx::Error::RowNotFound))
     }
 
-    /// The first row of a statement, if any.
+    /// Runs a statement and decodes its first row, if any.
     pub(in crate::store) async fn optional<T>(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<Option<T>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        let rows = self.raw_rows(doing, statement).await?;
+        let rows = self.raw_rows(error_context, statement).await?;
         rows.first()
-            .map(|row| T::from_row(row).map_err(|error| failure(doing, error)))
+            .map(|row| T::from_row(row).map_err(|error| failure(error_context, error)))
             .transpose()
     }
 
-    /// Like [`rows`](Self::rows), but returns `None` after half a second. Use it for optional
-    /// information.
+    /// Like [`rows`](Self::rows), but gives up and returns `None` after half a second. Use it for
+    /// optional information.
     pub(in crate::store) async fn rows_in_time<T>(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<Option<Vec<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.rows_within(None, doing, statement).await
+        self.rows_within(None, error_context, statement).await
     }
 
-    /// Like [`rows_in_time`](Self::rows_in_time), with a custom limit.
+    /// Like [`rows_in_time`](Self::rows_in_time), with a custom timeout.
     pub(in crate::store) async fn rows_within<T>(
         &mut self,
-        limit: Option<Duration>,
-        doing: &str,
+        timeout: Option<Duration>,
+        error_context: &str,
         statement: Statement,
     ) -> Result<Option<Vec<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        let [rows] = self.batch_within(doing, limit, [statement]).await?;
-        rows.map(|rows| read(doing, &rows)).transpose()
+        let [rows] = self
+            .batch_within(error_context, timeout, [statement])
+            .await?;
+        rows.map(|rows| read(error_context, &rows)).transpose()
     }
 
-    /// Returns undecoded rows.
+    /// Runs a statement and returns its rows without decoding them.
     pub(in crate::store) async fn raw_rows(
         &mut self,
-        doing: &str,
+        error_context: &str,
         statement: Statement,
     ) -> Result<Vec<PgRow>> {
-        let [rows] = self.batch(doing, [statement]).await?;
+        let [rows] = self.batch(error_context, [statement]).await?;
         Ok(rows)
     }
 }

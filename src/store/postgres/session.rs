@@ -1,4 +1,4 @@
-//! The store: one connection, its limits, and the start and end of its transactions.
+//! The store: one connection, its timeouts, and the start and end of its transactions.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -64,6 +64,7 @@ pub(in crate::store) type SqlRewriter = fn(&str, &Capabilities, Option<ScanCutof
 pub(in crate::store) struct SchemaProbe {
     /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
     pub query: Query,
+    /// Chooses the service from the catalog rows and returns its capabilities.
     pub choose: fn(&[PgRow], WantedService<'_>) -> Result<Capabilities, sqlx::Error>,
     pub fit: SqlRewriter,
 }
@@ -75,12 +76,12 @@ pub(in crate::store) struct WantedService<'w> {
     pub search_path: &'w [String],
 }
 
-/// The connection to one database, opened at the first use.
+/// The connection to one database, which is opened on first use.
 pub struct Store {
     target: ConnectTarget,
     /// The target narrowed to the connected server.
     server: Option<ConnectTarget>,
-    limits: StoreTimeouts,
+    timeouts: StoreTimeouts,
     scope: ServiceScope,
     probe: SchemaProbe,
     progress: ConnectionProgress,
@@ -89,20 +90,22 @@ pub struct Store {
     trust: SchemaTrust,
     bounds: ScanBounds,
     /// The unknown schema objects that transactions have found so far.
-    unknown: BTreeSet<String>,
-    denied: SharedNotes,
+    unknown_objects: BTreeSet<String>,
+    /// The tables and functions that optional checks were not allowed to use.
+    denied_objects: SharedNotes,
     partial_view: bool,
     on_standby: bool,
 }
 
-/// What a transaction may do.
+/// The access mode and isolation level of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::store) enum TxAccess {
-    /// One snapshot, and the server refuses changes.
+    /// Read-only, with one snapshot.
     Read,
-    /// Read committed, so that what is read after a lock is what the lock protects.
+    /// Read committed, so that rows read after locking them are current.
     Write,
-    /// One snapshot. Changing a row that another session has changed since then fails.
+    /// Writable, with one snapshot. Changing a row that another session has changed since the
+    /// snapshot fails.
     Fenced,
 }
 
@@ -110,14 +113,14 @@ impl Store {
     /// Creates a store that connects on first use and detects capabilities with `probe`.
     pub(in crate::store) fn with_probe(
         target: ConnectTarget,
-        limits: StoreTimeouts,
+        timeouts: StoreTimeouts,
         scope: ServiceScope,
         probe: SchemaProbe,
     ) -> Self {
         Self {
             target,
             server: None,
-            limits,
+            timeouts,
             scope,
             probe,
             progress: ConnectionProgress::default(),
@@ -125,23 +128,23 @@ impl Store {
             server_now: None,
             trust: SchemaTrust::default(),
             bounds: ScanBounds::default(),
-            unknown: BTreeSet::new(),
-            denied: SharedNotes::default(),
+            unknown_objects: BTreeSet::new(),
+            denied_objects: SharedNotes::default(),
             partial_view: false,
             on_standby: false,
         }
     }
 
-    /// Another connection to the same server.
+    /// Creates a store with its own connection to the same server.
     pub fn another(&self) -> Self {
         Self {
             trust: self.trust.clone(),
-            denied: self.denied.clone(),
+            denied_objects: self.denied_objects.clone(),
             partial_view: self.partial_view,
             progress: self.progress.register_another(),
             ..Self::with_probe(
                 self.target().clone(),
-                self.limits,
+                self.timeouts,
                 self.scope.clone(),
                 self.probe,
             )
@@ -166,15 +169,15 @@ impl Store {
         self.trust.clone()
     }
 
-    /// The objects that this program does not know in the schemas used so far.
+    /// The unrecognized objects in the schemas used so far.
     pub fn unknown(&self) -> &BTreeSet<String> {
-        &self.unknown
+        &self.unknown_objects
     }
 
     /// The tables and functions for which checks were skipped so far, because the role has no grant
     /// for them.
     pub fn denied(&self) -> Vec<String> {
-        self.denied.to_vec()
+        self.denied_objects.to_vec()
     }
 
     /// Lets row-level security hide rows from reads. Otherwise a read of a table with a policy
@@ -204,8 +207,7 @@ impl Store {
         self.on_standby
     }
 
-    /// Sets how much of very large tables is read from now on, and forgets what was left out
-    /// before.
+    /// Sets how much of very large tables is read from now on, and clears the earlier omissions.
     pub fn set_depth(&mut self, depth: ReadDepth) {
         self.bounds = ScanBounds::new(depth);
     }
@@ -214,7 +216,7 @@ impl Store {
         self.bounds.depth
     }
 
-    /// What bounded reads have left out so far.
+    /// Descriptions of what bounded reads have omitted so far.
     pub fn left_out(&self) -> Vec<String> {
         self.bounds.left_out()
     }
@@ -258,14 +260,16 @@ impl Store {
     }
 
     /// Sets the `statement_timeout` of all later transactions.
-    pub fn limit_statements(&mut self, limit: Duration) {
-        self.limits.statement = limit;
+    pub fn limit_statements(&mut self, timeout: Duration) {
+        self.timeouts.statement = timeout;
     }
 
     pub fn limits(&self) -> StoreTimeouts {
-        self.limits
+        self.timeouts
     }
 
+    /// Rolls back a read transaction and passes `result` through. After a success, it doesn't wait
+    /// for the server's response.
     pub(in crate::store) async fn end_read<T>(&mut self, result: Result<T>) -> Result<T> {
         if result.is_err() {
             let _ = self.rollback().await;
@@ -289,7 +293,7 @@ impl Store {
         let connection = match self.connection.take() {
             Some(connection) => connection,
             None => {
-                let opened = super::connect::open(&self.target, self.limits.connect).await?;
+                let opened = super::connect::open(&self.target, self.timeouts.connect).await?;
                 self.progress.connected(opened.target.clone());
                 self.server = Some(opened.target);
                 opened.connection
@@ -299,13 +303,13 @@ impl Store {
         Ok(self.connection.insert(connection))
     }
 
-    /// Begins a transaction and detects what the schema has.
+    /// Begins a transaction and detects the schema's capabilities.
     pub(in crate::store) async fn begin(
         &mut self,
         schema: Option<&str>,
         access: TxAccess,
     ) -> Result<ReadTx<'_>> {
-        let limits = self.limits;
+        let timeouts = self.timeouts;
         let bounds = if access == TxAccess::Read {
             self.bounds.clone()
         } else {
@@ -325,8 +329,8 @@ impl Store {
         let Self {
             connection: Some(connection),
             server_now,
-            unknown,
-            denied,
+            unknown_objects,
+            denied_objects,
             probe,
             ..
         } = self
@@ -334,8 +338,8 @@ impl Store {
             return Err(Error::bug("the connection is gone"));
         };
 
-        unknown.extend(capabilities.unknown.iter().cloned());
-        let queue = settings(&capabilities, limits);
+        unknown_objects.extend(capabilities.unknown.iter().cloned());
+        let queue = settings(&capabilities, timeouts);
         let mut tx = ReadTx {
             queue,
             connection,
@@ -345,7 +349,7 @@ impl Store {
             prefetched: PrefetchedResults::default(),
             broken: false,
             bounds,
-            denied: denied.clone(),
+            denied: denied_objects.clone(),
         };
         if access == TxAccess::Write {
             tx.flush("begin a transaction").await?;
@@ -359,7 +363,8 @@ impl Store {
     /// Whether this role can only request changes. It takes one round trip, because it needs no
     /// transaction.
     pub async fn is_requester(&mut self) -> Result<bool> {
-        let (_, _, capabilities) = self.probe_or_reconnect("", None).await?;
+        let no_begin = "";
+        let (_, _, capabilities) = self.probe_or_reconnect(no_begin, None).await?;
         Ok(capabilities.is_requester)
     }
 
@@ -385,7 +390,7 @@ impl Store {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
                 tracing::debug!("reconnect: {}", error.with_causes());
                 self.connection = None;
-                let opened = super::connect::open(self.target(), self.limits.connect).await?;
+                let opened = super::connect::open(self.target(), self.timeouts.connect).await?;
                 let connection = self.connection.insert(opened.connection);
                 probe_schema(connection, begin, probe, wanted).await
             }
@@ -407,7 +412,7 @@ impl Store {
         Ok(())
     }
 
-    /// Gives up the connection, for example after it was lost.
+    /// Drops the connection, for example after it was lost.
     pub fn forget_connection(&mut self) {
         self.progress.closed();
         self.connection = None;
@@ -424,27 +429,28 @@ impl Store {
     }
 }
 
-/// Sends `begin`, which may be empty, and the probe. Returns the transaction's start time, its
-/// backend and the chosen service's capabilities.
+/// Sends `begin`, which may be empty, and the probe in one round trip.
+///
+/// Returns the transaction's start time, its backend and the chosen service's capabilities.
 pub(in crate::store) async fn probe_schema(
     connection: &mut PgConnection,
     begin: &str,
     probe: SchemaProbe,
     wanted: WantedService<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
-    let doing = "begin a transaction";
+    let error_context = "begin a transaction";
     let sql = format!("{begin}{}", without_comments(&probe.query.text()));
     let rows = sqlx::raw_sql(AssertSqlSafe(sql))
         .fetch_all(connection)
         .await
-        .map_err(|error| failure(doing, error))?;
+        .map_err(|error| failure(error_context, error))?;
     let Some((first, relations)) = rows.split_first() else {
         return Err(Error::bug("the transaction has no start time"));
     };
 
-    let start = TransactionStart::from_row(first).map_err(|error| failure(doing, error))?;
+    let start = TransactionStart::from_row(first).map_err(|error| failure(error_context, error))?;
     let mut capabilities =
-        (probe.choose)(relations, wanted).map_err(|error| failure(doing, error))?;
+        (probe.choose)(relations, wanted).map_err(|error| failure(error_context, error))?;
     capabilities.standby = start.standby;
 
     let now = Instant::from_unix_micros(start.now);
@@ -455,7 +461,7 @@ pub(in crate::store) async fn probe_schema(
     Ok((now, backend, capabilities))
 }
 
-/// Where unqualified names are found: the service's schema, then public for what era B left there.
+/// Builds the `search_path`: the service's schema, then `public` if the dead letters are there.
 pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
     let mut path = "pg_catalog".to_owned();
     if !capabilities.service.is_empty() {
@@ -475,7 +481,7 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 /// would add two round trips to every transaction.
 pub(in crate::store) fn settings(
     capabilities: &Capabilities,
-    limits: StoreTimeouts,
+    timeouts: StoreTimeouts,
 ) -> CommandQueue {
     let row_security = if capabilities.partial_view {
         "on"
@@ -484,8 +490,8 @@ pub(in crate::store) fn settings(
     };
     let values: [&str; 5] = [
         &search_path(capabilities),
-        &timeout_setting(limits.statement),
-        &timeout_setting(limits.lock),
+        &timeout_setting(timeouts.statement),
+        &timeout_setting(timeouts.lock),
         &capabilities.service,
         row_security,
     ];
@@ -494,9 +500,9 @@ pub(in crate::store) fn settings(
     CommandQueue::starting_with(with_literals(&SETTINGS.text(), &literals))
 }
 
-fn timeout_setting(limit: Duration) -> String {
+fn timeout_setting(timeout: Duration) -> String {
     // 0 would mean "no limit"; a limit below a millisecond is one millisecond.
-    limit.as_millis().max(1).to_string()
+    timeout.as_millis().max(1).to_string()
 }
 
 #[derive(FromRow)]

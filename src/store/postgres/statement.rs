@@ -1,8 +1,10 @@
-//! A query with its arguments, and the form in which it travels.
+//! A SQL statement and its arguments. If possible, the arguments are inlined as literals to save a
+//! round trip.
 //!
-//! Bound parameters cost two round trips. Text costs one, and can share it with other statements. A
-//! statement therefore goes as text if all of its arguments have a literal (see [`Argument`]).
-//! Neither form leaves anything in the session, so both work behind a pooler in transaction mode.
+//! Bound parameters cost two round trips. Plain text costs one, which it can share with other
+//! statements. A statement is therefore sent as text if all of its arguments have a literal (see
+//! [`Argument`]). Neither form leaves anything in the session, so both work behind a pooler in
+//! transaction mode.
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -18,33 +20,35 @@ use super::session::SqlRewriter;
 
 queries! {
     // $1 milliseconds
-    LIMIT = ["SELECT set_config('statement_timeout', $1::text, true)"];
+    SET_TIMEOUT = ["SELECT set_config('statement_timeout', $1::text, true)"];
 }
 
-/// What the driver sends with bound parameters.
+/// A driver query with bound parameters.
 type BoundQuery = sqlx::query::Query<'static, Postgres, PgArguments>;
 
-/// A statement that a transaction fits to the service's schema and sends.
+/// A statement that a transaction rewrites for the service's schema and sends.
 #[derive(Clone)]
 pub struct Statement {
-    /// `None` for SQL from the configuration.
+    /// The declared query, or `None` for SQL from the configuration.
     query: Option<Query>,
     sql: Cow<'static, str>,
     arguments: Result<PgArguments, String>,
     /// The arguments as SQL, unless one of them has to be bound.
     literals: Option<Vec<String>>,
-    cut: Option<ScanCutoff>,
-    pub(super) doing: Option<&'static str>,
+    scan_cutoff: Option<ScanCutoff>,
+    /// Overrides the error context of the batch that the statement is sent in.
+    pub(super) error_context: Option<&'static str>,
 }
 
+/// Creates a statement from a declared query, with no arguments yet.
 pub(in crate::store) fn statement(query: Query) -> Statement {
     Statement {
         query: Some(query),
         sql: query.text(),
         arguments: Ok(PgArguments::default()),
         literals: Some(Vec::new()),
-        cut: None,
-        doing: None,
+        scan_cutoff: None,
+        error_context: None,
     }
 }
 
@@ -53,14 +57,15 @@ pub(in crate::store) fn statement_if(condition: bool, query: Query) -> Statement
     statement(if condition { query } else { NOTHING })
 }
 
-/// Begins a statement for a bare connection, which knows no schema.
+/// Creates a driver query to run directly on a connection, without rewriting it for a schema.
 pub(in crate::store) fn bare(query: Query) -> BoundQuery {
     sqlx::query(AssertSqlSafe(without_comments(&query.text()))).persistent(false)
 }
 
 impl Statement {
-    /// Begins a statement with SQL of the user. It is not fitted, because the user's tables may be
-    /// named like shapes. It never goes as text, so the server accepts only a single statement.
+    /// Creates a statement from SQL in the configuration. It is not rewritten, because the user's
+    /// tables may be named like shapes. It is never sent as text, so the server accepts only a
+    /// single statement.
     pub(in crate::store) fn configured(sql: String) -> Self {
         Self {
             query: None,
@@ -70,9 +75,9 @@ impl Statement {
         }
     }
 
-    /// Sets the timeout for each later statement of the transaction.
-    pub(in crate::store) fn set_timeout(limit: Duration) -> Self {
-        statement(LIMIT).bind(i64::try_from(limit.as_millis().max(1)).unwrap_or(i64::MAX))
+    /// Creates a statement that sets the timeout for each later statement of the transaction.
+    pub(in crate::store) fn set_timeout(timeout: Duration) -> Self {
+        statement(SET_TIMEOUT).bind(i64::try_from(timeout.as_millis().max(1)).unwrap_or(i64::MAX))
     }
 
     /// Adds the next argument. If it cannot be encoded, sending the statement fails.
@@ -93,16 +98,19 @@ impl Statement {
         self
     }
 
-    /// Stops the statement's scan of `outbox_part` or `dead_letters_part` at `cut`.
-    pub(in crate::store) fn up_to(self, cut: Option<ScanCutoff>) -> Self {
-        Self { cut, ..self }
+    /// Stops the statement's scan of `outbox_part` or `dead_letters_part` at `scan_cutoff`.
+    pub(in crate::store) fn up_to(self, scan_cutoff: Option<ScanCutoff>) -> Self {
+        Self {
+            scan_cutoff,
+            ..self
+        }
     }
 
-    /// Completes "could not .." for this statement, in a batch whose other statements do something
+    /// Gives the statement its own error context, for a batch whose other statements do something
     /// else.
-    pub(in crate::store) fn doing(self, doing: &'static str) -> Self {
+    pub(in crate::store) fn doing(self, error_context: &'static str) -> Self {
         Self {
-            doing: Some(doing),
+            error_context: Some(error_context),
             ..self
         }
     }
@@ -136,9 +144,15 @@ impl Statement {
         self.sql.ends_with(part)
     }
 
+    /// Whether the SQL is ours rather than from the configuration.
+    fn is_built_in(&self) -> bool {
+        self.query.is_some()
+    }
+
     /// Whether the statement changes a setting of the transaction.
     pub(super) fn changes_setting(&self) -> bool {
-        self.query.is_some_and(|query| query.name == LIMIT.name)
+        self.query
+            .is_some_and(|query| query.name == SET_TIMEOUT.name)
     }
 
     /// Whether the statement is run for its result.
@@ -146,32 +160,32 @@ impl Statement {
         !self.changes_setting() && !self.sql.is_empty()
     }
 
-    /// The SQL for a schema, with its parameters still open.
-    pub(in crate::store) fn fitted(&self, fit: SqlRewriter, schema: &Capabilities) -> String {
-        if self.query.is_some() {
-            fit(&self.sql, schema, self.cut)
+    /// Returns the SQL for a schema, with its `$n` parameters still in place.
+    pub(in crate::store) fn fitted(&self, rewrite: SqlRewriter, schema: &Capabilities) -> String {
+        if self.is_built_in() {
+            rewrite(&self.sql, schema, self.scan_cutoff)
         } else {
             self.sql.to_string()
         }
     }
 
-    /// The cheapest form in which the statement can be sent.
-    pub(super) fn into_wire(self, fit: SqlRewriter, schema: &Capabilities) -> WireStatement {
-        if self.query.is_some() && self.sql.is_empty() {
+    /// Converts the statement to the cheapest form in which it can be sent.
+    pub(super) fn into_wire(self, rewrite: SqlRewriter, schema: &Capabilities) -> WireStatement {
+        if self.is_built_in() && self.sql.is_empty() {
             return WireStatement::Text(String::new());
         }
 
         match &self.literals {
             Some(literals) => {
-                WireStatement::Text(with_literals(&self.fitted(fit, schema), literals))
+                WireStatement::Text(with_literals(&self.fitted(rewrite, schema), literals))
             }
-            None => WireStatement::Bound(self.into_bound(fit, schema)),
+            None => WireStatement::Bound(self.into_bound(rewrite, schema)),
         }
     }
 
-    pub(super) fn into_bound(self, fit: SqlRewriter, schema: &Capabilities) -> BoundStatement {
-        let mut sql = self.fitted(fit, schema);
-        if self.query.is_some() {
+    pub(super) fn into_bound(self, rewrite: SqlRewriter, schema: &Capabilities) -> BoundStatement {
+        let mut sql = self.fitted(rewrite, schema);
+        if self.is_built_in() {
             sql = without_comments(&sql);
         }
 
@@ -182,7 +196,7 @@ impl Statement {
     }
 }
 
-/// A statement as it is sent.
+/// A statement in the form in which it is sent.
 #[derive(Clone)]
 pub(super) enum WireStatement {
     Text(String),
@@ -213,7 +227,7 @@ impl BoundStatement {
     }
 }
 
-/// Comments are never sent, because the database's encoding may lack their characters.
+/// Strips the comments from `sql`, because the database's encoding may lack their characters.
 pub(super) fn without_comments(sql: &str) -> String {
     with_literals(sql, &[])
 }
@@ -223,29 +237,32 @@ pub(super) fn without_comments(sql: &str) -> String {
 pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
     let mut text = String::with_capacity(sql.len());
     let mut rest = sql;
-    while let Some(at) = rest.find(['\'', '"', '-', '$']) {
-        text.push_str(&rest[..at]);
-        let (mark, after) = rest[at..].split_at(1);
-        let length = match mark {
-            "-" if after.starts_with('-') => after.find('\n').unwrap_or(after.len()),
+    while let Some(start) = rest.find(['\'', '"', '-', '$']) {
+        text.push_str(&rest[..start]);
+        let (delimiter, tail) = rest[start..].split_at(1);
+        // The delimiter starts a comment, a minus sign, a parameter or quoted text.
+        let body_length = match delimiter {
+            "-" if tail.starts_with('-') => tail.find('\n').unwrap_or(tail.len()),
             "-" => 0,
-            "$" => after.bytes().take_while(u8::is_ascii_digit).count(),
-            quote => after.find(quote).map_or(after.len(), |end| end + 1),
+            "$" => tail.bytes().take_while(u8::is_ascii_digit).count(),
+            quote => tail.find(quote).map_or(tail.len(), |end| end + 1),
         };
-        let token = &after[..length];
+        let body = &tail[..body_length];
 
-        let parameter = if mark == "$" {
-            token.parse::<usize>().ok()
+        let parameter = if delimiter == "$" {
+            body.parse::<usize>().ok()
         } else {
             None
         };
         match parameter.and_then(|number| literals.get(number.checked_sub(1)?)) {
             Some(literal) => text.push_str(literal),
-            None if mark == "-" && !token.is_empty() => {}
-            None => text.extend([mark, token]),
+            // Drop a comment.
+            None if delimiter == "-" && !body.is_empty() => {}
+            // Copy anything else.
+            None => text.extend([delimiter, body]),
         }
 
-        rest = &after[length..];
+        rest = &tail[body_length..];
     }
 
     text + rest
@@ -255,7 +272,7 @@ pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
 mod tests {
     use super::*;
 
-    fn wire(statement: Statement) -> WireStatement {
+    fn to_wire(statement: Statement) -> WireStatement {
         statement.into_wire(|sql, _, _| sql.to_owned(), &Capabilities::default())
     }
 
@@ -274,23 +291,23 @@ mod tests {
         })
         .bind(-4_i32);
         assert_eq!(
-            wire(select.clone().bind("o'b\\c")).text(),
+            to_wire(select.clone().bind("o'b\\c")).text(),
             Some(r"SELECT (E'-4'::INT4), (E'o''b\\c'::TEXT)")
         );
-        assert_eq!(wire(select.bind("typed".to_owned())).text(), None);
+        assert_eq!(to_wire(select.bind("typed".to_owned())).text(), None);
     }
 
     /// Only ASCII exists in every server encoding.
     #[test]
     fn our_sql_is_ascii() {
-        fn files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
-            let paths = std::fs::read_dir(folder)
+        fn list_files(dir: &std::path::Path) -> Vec<std::path::PathBuf> {
+            let paths = std::fs::read_dir(dir)
                 .unwrap()
                 .map(|entry| entry.unwrap().path());
             paths
                 .flat_map(|path| {
                     if path.is_dir() {
-                        files(&path)
+                        list_files(&path)
                     } else {
                         vec![path]
                     }
@@ -303,7 +320,7 @@ mod tests {
         }
 
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-        for path in files(&root.join("src/store"))
+        for path in list_files(&root.join("src/store"))
             .iter()
             .filter(|path| path.extension().unwrap() == "sql")
         {
@@ -314,7 +331,7 @@ mod tests {
         }
 
         // Migrations are sent with their comments.
-        for path in files(&root.join("migrations/operator")) {
+        for path in list_files(&root.join("migrations/operator")) {
             assert!(
                 std::fs::read_to_string(&path).unwrap().is_ascii(),
                 "{path:?}"
@@ -325,7 +342,7 @@ mod tests {
     #[test]
     fn configured_sql_never_goes_as_text() {
         assert_eq!(
-            wire(Statement::configured("SELECT 1; SELECT 2".to_owned())).text(),
+            to_wire(Statement::configured("SELECT 1; SELECT 2".to_owned())).text(),
             None
         );
     }

@@ -1,5 +1,5 @@
-//! Runs the operators' own SQL from the configuration file, which uses tables that only their
-//! service has.
+//! Runs the operators' own SQL from the configuration file, which may use their service's own
+//! tables.
 //!
 //! This is the only SQL that we do not declare. Each query is a single statement in a read-only
 //! transaction with its own timeout, and errors are attributed to that query. Only the effect of a
@@ -51,28 +51,28 @@ struct ColumnsRow {
     columns: Json<ConfiguredRow>,
 }
 
-/// Runs a query and returns its rows in order. `doing` completes "could not ..".
+/// Runs a query and returns its rows in order.
 ///
 /// An error aborts the transaction, so give each query its own.
 pub async fn rows(
     tx: &mut ReadTx<'_>,
-    doing: &str,
+    error_context: &str,
     query: ConfiguredQuery<'_>,
 ) -> Result<Vec<ConfiguredRow>> {
     let mut rows = Vec::new();
-    each(tx, doing, query, |row| rows.push(row)).await?;
+    each(tx, error_context, query, |row| rows.push(row)).await?;
     Ok(rows)
 }
 
-/// Like [`rows`], but streams each row to `take` instead of collecting them.
+/// Like [`rows`], but streams each row to `on_row` instead of collecting them.
 pub async fn each(
     tx: &mut ReadTx<'_>,
-    doing: &str,
+    error_context: &str,
     query: ConfiguredQuery<'_>,
-    mut take: impl FnMut(ConfiguredRow),
+    mut on_row: impl FnMut(ConfiguredRow),
 ) -> Result<()> {
-    if let Some(limit) = query.timeout {
-        tx.set_timeout(limit).await?;
+    if let Some(timeout) = query.timeout {
+        tx.set_timeout(timeout).await?;
     }
 
     let sql = format!("{} LIMIT {}", wrap_query(ROWS, query.sql), query.limit);
@@ -81,19 +81,21 @@ pub async fn each(
         statement = statement.bind((*argument).to_owned());
     }
 
-    tx.each(doing, statement, |row: ColumnsRow| take(row.columns.0))
-        .await
+    tx.each(error_context, statement, |row: ColumnsRow| {
+        on_row(row.columns.0)
+    })
+    .await
 }
 
 /// Builds the error for a change that depends on a failed query. An invalid query is a
 /// configuration error.
 ///
-/// `unknown` completes "it is not known ..", and `section` locates the query, such as
+/// `undetermined` completes "cannot determine ..", and `section` locates the query, such as
 /// `[saga.checkout]`.
-pub fn query_failure(error: Error, unknown: &str, section: &str) -> Error {
+pub fn query_failure(error: Error, undetermined: &str, section: &str) -> Error {
     // Earlier chunks of a bulk change may be committed, so the message makes no claim about what
     // changed.
-    let message = format!("cannot determine {unknown}");
+    let message = format!("cannot determine {undetermined}");
     if is_invalid_query(&error) {
         return Error::config(message)
             .because(error)
@@ -120,22 +122,24 @@ fn is_invalid_query(error: &Error) -> bool {
     if error.status() == ExitStatus::Config {
         return true;
     }
-    let Some(refusal) = error
+    let Some(server_error) = error
         .source()
         .and_then(|cause| cause.downcast_ref::<ServerError>())
     else {
         return false;
     };
 
-    match refusal.code.as_str() {
+    match server_error.code.as_str() {
         READ_ONLY_TRANSACTION => true,
         INSUFFICIENT_PRIVILEGE => false,
+        // Unsupported feature, cardinality violation, data exception, and syntax error or unknown
+        // name.
         code => matches!(code.get(..2), Some("0A" | "21" | "22" | "42")),
     }
 }
 
 /// Runs a repair statement and returns the number of affected rows. The arguments are bound as
-/// text, up to the highest one that it refers to.
+/// text, up to the highest parameter that the statement refers to.
 pub(in crate::store) async fn run_repair(
     tx: &mut AuditedTx<'_>,
     sql: &str,

@@ -9,19 +9,19 @@ pub const NEEDS_DECISION: &str = include_str!("fragments/needs_decision.sql");
 /// Follows [`PASSING`], and defines `matching`: what a change selects. The query's own parameters
 /// start at $23.
 pub const MATCHING: &str = include_str!("fragments/matching_dead_letters.sql");
-/// The messages that some dead letter ids or message ids refer to.
+/// Selects the messages that the given dead letter ids or message ids refer to.
 pub const ASKED: &str = include_str!("fragments/asked.sql");
 /// The rows that a replay requeues.
 pub const TO_REPLAY: &str = include_str!("fragments/replayed.sql");
-/// New dead letters and the rows that they were made of.
+/// Pairs new dead letters with the work rows that they were promoted from.
 pub const PROMOTED: &str = include_str!("fragments/promoted.sql");
 
 pub const UNPROCESSED_OUTBOX: &str = include_str!("fragments/unprocessed_outbox.sql");
 pub const UNPROCESSED_INBOX: &str = include_str!("fragments/unprocessed_inbox.sql");
 pub const UNPROCESSED_PERSPECTIVE: &str = include_str!("fragments/unprocessed_perspective.sql");
 
-/// Runs `query` on the rows of each work table that pass a filter, which it reads as `passing`. Its
-/// own parameters start at $18.
+/// Builds the parts of a statement that runs `query` on each work table. `query` reads the rows
+/// that pass a filter as `passing`, and its own parameters start at $18.
 pub const fn on_work_rows(query: &'static str) -> [&'static str; 15] {
     around_work_rows("", query, "")
 }

@@ -1,8 +1,8 @@
 //! Reads only a part of a very large table, if the store's depth is bounded.
 //!
-//! A part is a range of an index. [`narrow`] finds its edge and notes what lies beyond it, and
-//! statements then stop at the [`cut`]. Without an edge they read everything, so old statistics
-//! never make a complete answer look partial.
+//! A part is a range of an index. [`narrow`] finds the id at its edge and notes what is omitted,
+//! and statements then stop at that [`cut`]. If the table ends before the edge, they read
+//! everything, so outdated statistics never make a complete result look partial.
 
 use uuid::Uuid;
 
@@ -44,16 +44,17 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-const DOING: &str = "choose which part of a large table to read";
+const ERROR_CONTEXT: &str = "choose which part of a large table to read";
 /// Rows that are scattered over the table, or whose error texts are read, cost about this many
 /// times as much.
 const COST_FACTOR: i32 = 10;
 
+/// The part of a very large table that a scan is restricted to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TablePart {
     /// Outbox rows, by default the oldest.
     Outbox,
-    /// The same, unless so few have failed that their index finds all of them quickly.
+    /// Like `Outbox`, unless so few rows have failed that their index finds all of them quickly.
     Failed,
     /// The scheduled outbox rows of the first streams. Streams stay whole, so their heads are the
     /// true ones.
@@ -72,9 +73,10 @@ impl TablePart {
     }
 }
 
-/// The store's bound, if it has one and the statistics say that the part's table is very large.
+/// Returns the store's row limit, if it has one and the statistics say that the part's table is
+/// very large.
 pub fn bound(tx: &ReadTx<'_>, part: TablePart) -> Option<i32> {
-    let ReadDepth::Bounded(rows) = tx.bounds.depth else {
+    let ReadDepth::Bounded(row_limit) = tx.bounds.depth else {
         return None;
     };
 
@@ -84,14 +86,14 @@ pub fn bound(tx: &ReadTx<'_>, part: TablePart) -> Option<i32> {
         ("wh_outbox", 10)
     };
     let estimate = *tx.capabilities().estimated_rows.get(table)?;
-    (estimate > i64::from(rows) * factor).then_some(rows)
+    (estimate > i64::from(row_limit) * factor).then_some(row_limit)
 }
 
-/// Narrows the transaction's scans to `part` if its table is very large. Returns whether that
-/// leaves something out.
+/// Narrows the transaction's scans to `part` if its table is very large. Returns whether any rows
+/// are omitted.
 ///
-/// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is
-/// wrong.
+/// A failure narrows nothing and keeps the transaction usable. The scan itself then reports the
+/// problem.
 pub async fn narrow(tx: &mut ReadTx<'_>, part: TablePart) -> bool {
     let end = if part == TablePart::DeadLetters {
         TimeOrder::Newest
@@ -107,42 +109,49 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: TablePart, end: TimeO
         return false;
     };
 
-    let costly_rows = bound / COST_FACTOR;
-    let half = bound / 2;
-    let newest = end == TimeOrder::Newest;
+    let costly_row_limit = bound / COST_FACTOR;
+    let dead_letter_limit = bound / 2;
+    let is_newest_first = end == TimeOrder::Newest;
     let query = match part {
-        TablePart::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
-        TablePart::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(costly_rows),
-        TablePart::Scheduled => statement(SCHEDULED).bind(costly_rows),
+        TablePart::Outbox => statement(OUTBOX)
+            .bind(bound)
+            .bind(is_newest_first)
+            .bind(None::<i32>),
+        TablePart::Failed => statement(OUTBOX)
+            .bind(bound)
+            .bind(is_newest_first)
+            .bind(costly_row_limit),
+        TablePart::Scheduled => statement(SCHEDULED).bind(costly_row_limit),
         TablePart::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
             .up_to(None)
-            .bind(half)
-            .bind(newest),
+            .bind(dead_letter_limit)
+            .bind(is_newest_first),
     };
 
     // Prefetching keeps a failure from aborting the transaction.
     tx.prefetch(vec![query.clone()]).await;
-    let mut edges: Vec<Uuid> = tx.ids(DOING, query).await.unwrap_or_default();
+    let mut edges: Vec<Uuid> = tx.ids(ERROR_CONTEXT, query).await.unwrap_or_default();
     let Some(edge) = edges.pop() else {
         return false;
     };
 
-    stop_at(tx, part, end, edge);
-    let beyond = match part {
-        TablePart::Outbox | TablePart::Failed => all_but(end, bound, "outbox messages"),
+    set_cutoff(tx, part, end, edge);
+    let omission = match part {
+        TablePart::Outbox | TablePart::Failed => describe_omission(end, bound, "outbox messages"),
         TablePart::Scheduled => {
             format!(
-                "outbox streams beyond the first {costly_rows} scheduled messages, and messages \
+                "outbox streams beyond the first {costly_row_limit} scheduled messages, and messages \
                  that have no stream,"
             )
         }
-        TablePart::DeadLetters => all_but(end, half, "dead letters"),
+        TablePart::DeadLetters => describe_omission(end, dead_letter_limit, "dead letters"),
     };
-    leave_out(tx, &beyond);
+    leave_out(tx, &omission);
     true
 }
 
-/// Like [`narrow`], to the newest dead letters that may pass the filter.
+/// Like [`narrow`], to the newest dead letters that may pass the filter. Returns whether any are
+/// omitted.
 pub(super) async fn narrow_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -150,18 +159,19 @@ pub(super) async fn narrow_dead_letters(
     let Some(bound) = bound(tx, TablePart::DeadLetters) else {
         return Ok(false);
     };
-    let Some(beyond) = stop_after(tx, filter, TimeOrder::Newest, bound / COST_FACTOR).await? else {
+    let Some(omission) = stop_after(tx, filter, TimeOrder::Newest, bound / COST_FACTOR).await?
+    else {
         return Ok(false);
     };
 
-    leave_out(tx, &beyond);
+    leave_out(tx, &omission);
     Ok(true)
 }
 
-/// Narrows a list that has to look into each dead letter.
+/// Narrows a list whose filter has to inspect the content of each dead letter.
 ///
-/// Returns what lies beyond the part instead of noting it, because a page that fills up earlier
-/// leaves nothing out.
+/// Returns a description of the omitted rows instead of noting it, because a page that fills up
+/// before the cutoff omits nothing.
 pub(super) async fn narrow_search(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -176,46 +186,46 @@ pub(super) async fn narrow_search(
     }
 }
 
-/// Stops scans after `rows` dead letters that meet the cheap conditions of the filter, and
-/// describes the rest, if any.
+/// Stops scans after `row_limit` dead letters that meet the cheap conditions of the filter, and
+/// describes the omitted ones, if any.
 ///
-/// The other conditions choose among these. If they counted too, a search that matches nothing
-/// would read everything.
+/// The expensive conditions are applied only to these. If they counted towards the limit, a search
+/// that matches nothing would read everything.
 async fn stop_after(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     end: TimeOrder,
-    rows: i32,
+    row_limit: i32,
 ) -> Result<Option<String>> {
     tx.bounds.cuts.remove(TablePart::DeadLetters.column());
-    let cheap = DeadLetterFilter {
+    let cheap_filter = DeadLetterFilter {
         messages: filter.messages.without_searches(),
         ..filter.clone()
     };
 
     let query = filters::dead_letters(
         DEAD_LETTERS,
-        &cheap,
+        &cheap_filter,
         &AdmittedCases::ANY,
         FilterContext::from_tx(tx),
     )
-    .bind(rows)
+    .bind(row_limit)
     .bind(end == TimeOrder::Newest);
-    let mut edges: Vec<Uuid> = tx.ids(DOING, query).await?;
+    let mut edges: Vec<Uuid> = tx.ids(ERROR_CONTEXT, query).await?;
     let Some(edge) = edges.pop() else {
         return Ok(None);
     };
 
-    stop_at(tx, TablePart::DeadLetters, end, edge);
-    let noun = if cheap.narrows() {
+    set_cutoff(tx, TablePart::DeadLetters, end, edge);
+    let noun = if cheap_filter.narrows() {
         "dead letters that may match"
     } else {
         "dead letters"
     };
-    Ok(Some(all_but(end, rows, noun)))
+    Ok(Some(describe_omission(end, row_limit, noun)))
 }
 
-fn stop_at(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder, edge: Uuid) {
+fn set_cutoff(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder, edge: Uuid) {
     let operator = match (part, end) {
         (TablePart::Scheduled, _) => "<=",
         (_, TimeOrder::Oldest) => "<",
@@ -223,30 +233,30 @@ fn stop_at(tx: &mut ReadTx<'_>, part: TablePart, end: TimeOrder, edge: Uuid) {
     };
 
     let column = part.column();
-    let cut = ScanCutoff {
+    let cutoff = ScanCutoff {
         column,
         operator,
         edge,
     };
-    tx.bounds.cuts.insert(column, cut);
+    tx.bounds.cuts.insert(column, cutoff);
 }
 
-fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {
+fn describe_omission(end: TimeOrder, count: i32, noun: &str) -> String {
     let end = if end == TimeOrder::Newest {
         "newest"
     } else {
         "oldest"
     };
-    format!("all but the {end} {count} {rows}")
+    format!("all but the {end} {count} {noun}")
 }
 
 /// Notes something that a complete read would have included.
-pub(super) fn leave_out(tx: &ReadTx<'_>, what: &str) {
+pub(super) fn leave_out(tx: &ReadTx<'_>, omission: &str) {
     tx.bounds
-        .leave_out(format!("{what} in {}", tx.capabilities().service));
+        .leave_out(format!("{omission} in {}", tx.capabilities().service));
 }
 
-/// Where scans stop, if the transaction was narrowed to `part`.
+/// The scan cutoff, if the transaction was narrowed to `part`.
 pub(super) fn cut(tx: &ReadTx<'_>, part: TablePart) -> Option<ScanCutoff> {
     tx.bounds.cuts.get(&part.column()).copied()
 }

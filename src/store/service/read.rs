@@ -68,7 +68,7 @@ impl Store {
         schemas.dedup();
 
         if schemas.is_empty() {
-            return Err(no_service());
+            return Err(no_service_error());
         }
 
         let mut results = Vec::with_capacity(schemas.len());
@@ -136,7 +136,7 @@ pub(in crate::store) fn require_service(
     }
 
     if capabilities.services.is_empty() {
-        return Err(no_service());
+        return Err(no_service_error());
     }
 
     let services = capabilities.services.join(", ");
@@ -150,7 +150,7 @@ pub(in crate::store) fn require_service(
     }
 }
 
-fn no_service() -> Error {
+fn no_service_error() -> Error {
     Error::new(
         ExitStatus::Schema,
         "no schema in this database has a wh_outbox table that this role can see",
@@ -165,8 +165,8 @@ fn no_service() -> Error {
     ))
 }
 
-/// Chooses among the schemas with wh_outbox. The service's relations include those that era B left
-/// in public.
+/// Chooses the service among the schemas that have wh_outbox, and returns its capabilities. Its
+/// relations include those that era B left in public.
 fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) -> Capabilities {
     let services: BTreeSet<&str> = relations
         .iter()
@@ -191,7 +191,7 @@ fn choose_service(relations: Vec<CatalogRelation>, wanted: WantedService<'_>) ->
     capabilities
 }
 
-/// What our own schema has, and what this role may do in it.
+/// Determines which objects our own schema has, and what this role may do in it.
 fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
     let find = |name: &str| {
         relations
@@ -211,7 +211,7 @@ fn operator_capabilities(relations: &[CatalogRelation]) -> Capabilities {
         operations_readable: may_use("operations") && may_use("items"),
         requests_readable: may_use("requests"),
         is_requester: may_use("submit_request()")
-            && find("operations").is_some_and(|operations| !operations.insertable),
+            && find("operations").is_some_and(|operations| !operations.is_insertable),
         ..Capabilities::default()
     }
 }
@@ -248,7 +248,7 @@ fn add_relation_details(
 ) {
     for relation in relations {
         let is_own = relation.schema == service;
-        if is_own && !relation.usable {
+        if is_own && !relation.is_usable {
             capabilities.locked_out = true;
         }
         if is_own && relation.is_granted() {
@@ -259,10 +259,10 @@ fn add_relation_details(
             && relation.schema == "public"
             && relation.relation == DEAD_LETTERS;
         if is_own || is_shared_dead_letters {
-            capabilities.unknown.extend(relation.unknown());
+            capabilities.unknown.extend(relation.unknown_objects());
             capabilities
                 .estimated_rows
-                .insert(relation.relation.clone(), relation.rows);
+                .insert(relation.relation.clone(), relation.estimated_rows);
         }
     }
 }
@@ -283,29 +283,29 @@ const OPERATOR_SCHEMA: &str = "whizbang_operator";
 struct CatalogRelation {
     schema: String,
     relation: String,
-    usable: bool,
-    readable: bool,
-    insertable: bool,
+    is_usable: bool,
+    is_readable: bool,
+    is_insertable: bool,
     columns: BTreeSet<String>,
     /// The columns that have a default or are NOT NULL.
-    filled: BTreeSet<String>,
+    non_null_or_defaulted: BTreeSet<String>,
     triggers: Vec<String>,
-    /// An estimate.
-    rows: i64,
+    /// The estimated row count.
+    estimated_rows: i64,
 }
 
 impl CatalogRelation {
     fn is_granted(&self) -> bool {
-        self.usable && self.readable
+        self.is_usable && self.is_readable
     }
 
     /// Lists unknown columns and triggers that could affect inserted rows.
-    fn unknown(&self) -> Vec<String> {
+    fn unknown_objects(&self) -> Vec<String> {
         let Self {
             schema, relation, ..
         } = self;
         let columns = self
-            .filled
+            .non_null_or_defaulted
             .iter()
             .filter(|column| !columns::is_known(relation, column));
         let triggers = self
@@ -328,27 +328,31 @@ impl FromRow<'_, PgRow> for CatalogRelation {
             .strip_prefix('"')
             .and_then(|rest| rest.strip_suffix('"'));
         // Each column has a one-character prefix, which is `!` if it has a default or is NOT NULL.
-        let marked: Vec<String> = row.try_get::<Option<_>, _>("columns")?.unwrap_or_default();
+        let prefixed_columns: Vec<String> =
+            row.try_get::<Option<_>, _>("columns")?.unwrap_or_default();
 
         Ok(Self {
-            filled: marked
+            non_null_or_defaulted: prefixed_columns
                 .iter()
                 .filter_map(|column| column.strip_prefix('!'))
                 .map(str::to_owned)
                 .collect(),
-            columns: marked.iter().map(|column| column[1..].to_owned()).collect(),
+            columns: prefixed_columns
+                .iter()
+                .map(|column| column[1..].to_owned())
+                .collect(),
             triggers: row.try_get::<Option<_>, _>("triggers")?.unwrap_or_default(),
             schema: unquoted.map_or_else(
                 || schema.to_owned(),
                 |unquoted| unquoted.replace("\"\"", "\""),
             ),
             relation: row.try_get("relation")?,
-            rows: row
+            estimated_rows: row
                 .try_get::<Option<f32>, _>("reltuples")?
                 .unwrap_or_default() as i64,
-            usable: row.try_get("usable")?,
-            readable: row.try_get("readable")?,
-            insertable: row.try_get("insertable")?,
+            is_usable: row.try_get("usable")?,
+            is_readable: row.try_get("readable")?,
+            is_insertable: row.try_get("insertable")?,
         })
     }
 }
@@ -369,13 +373,13 @@ mod tests {
         CatalogRelation {
             schema: schema.to_owned(),
             relation: relation.to_owned(),
-            usable: true,
-            readable: false,
-            insertable: false,
+            is_usable: true,
+            is_readable: false,
+            is_insertable: false,
             columns: BTreeSet::new(),
-            filled: BTreeSet::new(),
+            non_null_or_defaulted: BTreeSet::new(),
             triggers: Vec::new(),
-            rows: 0,
+            estimated_rows: 0,
         }
     }
 
@@ -414,9 +418,9 @@ mod tests {
             ]
         };
         let own = choose_service(relations(), named("o"));
-        assert!(
-            !own.dead_letters_in_public && own.dead_letters() && own.dead_letters_left_in_public
-        );
+        assert!(!own.dead_letters_in_public);
+        assert!(own.dead_letters());
+        assert!(own.dead_letters_left_in_public);
         assert_eq!(choose_service(relations(), named("x")).service, "");
     }
 

@@ -18,22 +18,22 @@ queries! {
 const SECONDS_PER_DAY: u64 = 86_400;
 const INBOX_RETENTION: &str = "stuck_inbox_retention_days";
 /// The service's default (facts §6.11).
-const STUCK_INBOX_RETENTION_DAYS: u64 = 7;
+const DEFAULT_INBOX_RETENTION_DAYS: u64 = 7;
 
 #[derive(FromRow)]
 struct SettingValueRow {
     value: String,
 }
 
-/// How long after receipt maintenance deletes an unleased inbox row, even an unprocessed one. A
-/// setting that is not a number of days is a configuration error.
+/// Reads how long after receipt the service's maintenance deletes an unleased inbox row, even an
+/// unprocessed one. A setting that is not a number of days is a configuration error.
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(SECONDS_PER_DAY));
     let setting: Option<SettingValueRow> = tx
         .optional("read the service's settings", inbox_retention_query(tx))
         .await?;
     let Some(SettingValueRow { value }) = setting else {
-        return Ok(days(STUCK_INBOX_RETENTION_DAYS));
+        return Ok(days(DEFAULT_INBOX_RETENTION_DAYS));
     };
 
     value.trim().parse().map(days).map_err(|_| {

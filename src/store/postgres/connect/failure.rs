@@ -27,10 +27,10 @@ pub(super) fn is_final(cause: &SqlxError) -> bool {
     }
 }
 
-/// The server did not answer in time.
-pub(super) fn no_response(target: &ConnectTarget, limit: Duration) -> Error {
-    let limit = humantime::format_duration(limit);
-    unavailable(target, &format!("no response within {limit}"))
+/// Builds the error for a server that did not respond in time.
+pub(super) fn no_response(target: &ConnectTarget, timeout: Duration) -> Error {
+    let timeout = humantime::format_duration(timeout);
+    unavailable(target, &format!("no response within {timeout}"))
         .hint("check the host, and whether a firewall is dropping the connection")
         .hint("if the server is slow, raise --connect-timeout")
 }
@@ -44,7 +44,7 @@ pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Err
         ))
 }
 
-/// The server answered, but does not match `target_session_attrs`.
+/// Builds the error for a server that does not match `target_session_attrs`.
 pub(super) fn wrong_role(
     target: &ConnectTarget,
     role: &str,
@@ -87,17 +87,17 @@ fn unavailable(target: &ConnectTarget, problem: &str) -> Error {
     )
 }
 
-/// Builds an error with exit code 8 and a hint. Its message names the target, and its cause is the
-/// server's or the system's own message.
+/// Converts a connection failure into an error with a hint. Its message names the target, and its
+/// cause is the server's or the system's own message.
 pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
     let explained = match &cause {
         SqlxError::Database(error) => match error.try_downcast_ref::<PgDatabaseError>() {
-            Some(error) => from_server(target, error.code(), error.message()),
+            Some(error) => explain_server_error(target, error.code(), error.message()),
             None => explanation("the server refused the connection"),
         },
-        SqlxError::Io(error) => from_system(target, error),
-        SqlxError::Tls(error) => from_tls(target, &error.to_string()),
-        // The cause names a character of the password.
+        SqlxError::Io(error) => explain_io_error(target, error),
+        SqlxError::Tls(error) => explain_tls_error(target, &error.to_string()),
+        // The cause is omitted, because it quotes a character of the password.
         SqlxError::Configuration(error) if error.to_string().contains("saslprep") => {
             return Error::config(format!(
                 "cannot connect to {target}: the password contains a character that is not allowed \
@@ -156,7 +156,7 @@ fn explanation(problem: impl Into<String>) -> Explanation {
     }
 }
 
-fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explanation {
+fn explain_server_error(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explanation {
     let user = &target.user;
     match sqlstate {
         "28P01" => wrong_password(target),
@@ -167,6 +167,7 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
             explanation("the server requires a client certificate")
                 .hint("set sslcert and sslkey to the certificate and its private key")
         }
+        // The first letter is left out so that either case matches.
         "28000" if message.contains("eer authentication") => explanation(format!(
             "user {} does not match the current OS user (peer authentication)",
             user.value
@@ -198,7 +199,7 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
         "55000" => explanation("the database does not accept connections")
             .hint("check that it is not a template"),
         // PgBouncer uses this code for all of its refusals.
-        "08P01" => from_pooler(target, message),
+        "08P01" => explain_pooler_error(target, message),
         code if code.starts_with("22") || code == "42704" => {
             explanation("the server rejected a session setting")
                 .hint("check `options` in the URL and PGOPTIONS")
@@ -217,7 +218,7 @@ fn rejected_by_hba(target: &ConnectTarget) -> Explanation {
     explanation("the server's pg_hba.conf does not allow this login").hint(hint)
 }
 
-fn from_pooler(target: &ConnectTarget, message: &str) -> Explanation {
+fn explain_pooler_error(target: &ConnectTarget, message: &str) -> Explanation {
     if message.contains("no such database") {
         let origin = &target.database.origin;
         explanation("the pooler does not recognize the database")
@@ -255,9 +256,9 @@ fn wrong_password(target: &ConnectTarget) -> Explanation {
     explained
 }
 
-fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
+fn explain_io_error(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
     let host = &target.server.host;
-    let check_host = || match (&host.origin, &target.server.port.origin) {
+    let host_hint = || match (&host.origin, &target.server.port.origin) {
         (Origin::Default, Origin::Default) => {
             "no database was specified; use --database-url, --profile or WHIZBANG_DATABASE_URL"
                 .to_owned()
@@ -267,18 +268,18 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
     };
 
     match (error.kind(), &host.value) {
-        (ErrorKind::InvalidData, _) => from_tls(target, &error.to_string()),
-        (ErrorKind::NotFound, Host::Socket(folder)) => {
-            explanation(format!("there is no socket in {}", folder.display())).hint(check_host())
+        (ErrorKind::InvalidData, _) => explain_tls_error(target, &error.to_string()),
+        (ErrorKind::NotFound, Host::Socket(dir)) => {
+            explanation(format!("there is no socket in {}", dir.display())).hint(host_hint())
         }
         (ErrorKind::PermissionDenied, Host::Socket(_)) => {
             explanation("permission denied for the socket")
                 .hint("run as a user with access to it, or connect over TCP")
         }
         (ErrorKind::ConnectionRefused, _) => explanation("nothing is listening at that address")
-            .hint(check_host())
+            .hint(host_hint())
             .hint("check that the server is running"),
-        (ErrorKind::TimedOut, _) => explanation("the connection timed out").hint(check_host()),
+        (ErrorKind::TimedOut, _) => explanation("the connection timed out").hint(host_hint()),
         (
             ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown,
             _,
@@ -292,7 +293,7 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
             _,
         ) => explanation("the connection was closed during login")
             .hint("check that PostgreSQL is listening at that address, and check its log"),
-        _ => explanation("the connection failed").hint(check_host()),
+        _ => explanation("the connection failed").hint(host_hint()),
     }
 }
 
@@ -322,7 +323,7 @@ fn with_certificate_hints(target: &ConnectTarget, explained: Explanation) -> Exp
         )
 }
 
-fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
+fn explain_tls_error(target: &ConnectTarget, message: &str) -> Explanation {
     let mode = target.effective_sslmode();
     if message.contains("does not support TLS") {
         return explanation(format!(
@@ -372,6 +373,7 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         return with_certificate_hints(target, explained);
     }
 
+    // The first letter is left out so that either case matches.
     if message.contains("xpired") || message.contains("NotValidYet") {
         return explanation("the server's certificate has expired or is not yet valid")
             .hint("renew it, or check this machine's clock");

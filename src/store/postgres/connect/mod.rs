@@ -29,8 +29,8 @@ queries! {
 /// The name of our sessions in `pg_stat_activity`.
 pub const APPLICATION_NAME: &str = "whizbang-cli";
 
-/// Converts the target's first server to sqlx's options. If the host has no address yet, sqlx looks
-/// it up.
+/// Converts the target's first server to sqlx's options. If the host has no address yet, sqlx
+/// resolves it.
 ///
 /// sqlx fills its options from the process's `PG*` variables and has no other constructor. Every
 /// field is overridden here, so that only the target counts. sqlx can't unset these:
@@ -57,7 +57,7 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         .statement_cache_capacity(0)
         // Poolers refuse start-up parameters that they do not know.
         .extra_float_digits(None)
-        // It would warn of every statement that takes a second, on the user's terminal.
+        // sqlx would otherwise print a warning for every statement that takes a second.
         .disable_statement_logging();
 
     if let Some(address) = &server.address {
@@ -67,7 +67,7 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         // The certificate must match this name, whatever the address.
         Host::Tcp(name) => options.host(name),
         // The host is unused with a socket, but appears in logs.
-        Host::Socket(folder) => options.host("localhost").socket(folder),
+        Host::Socket(dir) => options.host("localhost").socket(dir),
     };
 
     options = match target.root_certificates.as_ref().map(|roots| &roots.value) {
@@ -107,11 +107,11 @@ pub struct OpenConnection {
     pub target: ConnectTarget,
 }
 
-/// Connects and logs in to the first suitable server, waiting at most `limit` for each address.
+/// Connects and logs in to the first suitable server, waiting at most `timeout` for each address.
 ///
 /// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files
 /// are unusable. Messages never contain a password.
-pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<OpenConnection> {
+pub async fn open(target: &ConnectTarget, timeout: Duration) -> Result<OpenConnection> {
     let target = &target.with_fresh_password().await?;
     let mut servers: Vec<_> = target.servers().collect();
     if target.shuffled.value {
@@ -126,7 +126,7 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<OpenConnect
     let mut failures = Vec::new();
     let mut fallback = None;
     for server in servers {
-        let mut opened = match connect_to_server(&target.with_only_server(server), limit).await {
+        let mut opened = match connect_to_server(&target.with_only_server(server), timeout).await {
             Ok(opened) => opened,
             Err(ConnectFailure::Refused(error)) => return fallback.ok_or(error),
             Err(ConnectFailure::Unreachable(error)) => {
@@ -138,8 +138,8 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<OpenConnect
             return Ok(opened);
         }
 
-        match server_role(&mut opened, limit).await {
-            Ok(role) if role.suits(wanted.value) => return Ok(opened),
+        match fetch_server_role(&mut opened, timeout).await {
+            Ok(role) if role.satisfies(wanted.value) => return Ok(opened),
             Ok(_) if is_preference => fallback = fallback.or(Some(opened)),
             Ok(role) => {
                 failures.push(failure::wrong_role(
@@ -168,10 +168,10 @@ enum ConnectFailure {
 /// Tries the addresses of the target's only server one after the other.
 async fn connect_to_server(
     target: &ConnectTarget,
-    limit: Duration,
+    timeout: Duration,
 ) -> Result<OpenConnection, ConnectFailure> {
-    let timed_out = || ConnectFailure::Unreachable(failure::no_response(target, limit));
-    let mut resolved = tokio::time::timeout(limit, addresses(target))
+    let timed_out = || ConnectFailure::Unreachable(failure::no_response(target, timeout));
+    let mut resolved = tokio::time::timeout(timeout, resolve_addresses(target))
         .await
         .map_err(|_| timed_out())?
         .map_err(|cause| ConnectFailure::Unreachable(failure::unknown_host(target, cause)))?;
@@ -181,7 +181,7 @@ async fn connect_to_server(
 
     let mut last_failure = None;
     for target in resolved {
-        let unreachable = match tokio::time::timeout(limit, options(&target).connect()).await {
+        let unreachable = match tokio::time::timeout(timeout, options(&target).connect()).await {
             Ok(Ok(connection)) => return Ok(OpenConnection { connection, target }),
             Ok(Err(cause)) if failure::is_final(&cause) => {
                 return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
@@ -196,7 +196,7 @@ async fn connect_to_server(
 }
 
 /// Resolves the target's only server into one target per address.
-async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
+async fn resolve_addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
     let server = &target.server;
     let name = match &server.host.value {
         Host::Tcp(name) if server.address.is_none() => name,
@@ -206,13 +206,14 @@ async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
         return Ok(vec![target.clone().with_address(address)]);
     }
 
-    let found = tokio::net::lookup_host((name.as_str(), server.port.value)).await?;
-    Ok(found
+    let socket_addresses = tokio::net::lookup_host((name.as_str(), server.port.value)).await?;
+    Ok(socket_addresses
         .map(|address| target.clone().with_address(address.ip()))
         .collect())
 }
 
-/// Each `RandomState` has different keys, which is random enough to spread connections.
+/// Shuffles `items`. Each `RandomState` has different keys, which is random enough to spread
+/// connections.
 fn shuffle<T>(items: &mut [T]) {
     items.sort_by_cached_key(|_| RandomState::new().hash_one(()));
 }
@@ -224,7 +225,7 @@ struct ServerRole {
 }
 
 impl ServerRole {
-    fn suits(self, wanted: WantedServer) -> bool {
+    fn satisfies(self, wanted: WantedServer) -> bool {
         match wanted {
             WantedServer::Any => true,
             WantedServer::ReadWrite => !self.read_only,
@@ -245,11 +246,11 @@ impl ServerRole {
     }
 }
 
-async fn server_role(opened: &mut OpenConnection, limit: Duration) -> Result<ServerRole> {
+async fn fetch_server_role(opened: &mut OpenConnection, timeout: Duration) -> Result<ServerRole> {
     let query = sqlx::raw_sql(sqlx::AssertSqlSafe(SERVER_ROLE.text()));
-    tokio::time::timeout(limit, query.fetch_one(&mut opened.connection))
+    tokio::time::timeout(timeout, query.fetch_one(&mut opened.connection))
         .await
-        .map_err(|_| failure::no_response(&opened.target, limit))?
+        .map_err(|_| failure::no_response(&opened.target, timeout))?
         .and_then(|row| ServerRole::from_row(&row))
         .map_err(|error| super::failure::failure("check whether the server is the primary", error))
 }

@@ -19,9 +19,10 @@ fn target(url: &str) -> ConnectTarget {
         .target
 }
 
-async fn failure_of(url: &str, limit: Duration) -> Error {
+/// Expects connecting to `url` to fail with a hint, and without revealing the password.
+async fn expect_connect_error(url: &str, timeout: Duration) -> Error {
     let target = target(url);
-    let Err(error) = open(&target, limit).await else {
+    let Err(error) = open(&target, timeout).await else {
         panic!("{url} was opened")
     };
     assert!(
@@ -42,15 +43,15 @@ async fn failure_of(url: &str, limit: Duration) -> Error {
 }
 
 /// Accepts one connection and replies to its first message. Returns the port.
-async fn serve_once(answer: Vec<u8>) -> u16 {
+async fn serve_once(response: Vec<u8>) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
         let mut message = [0; 1024];
         let _ = stream.read(&mut message).await.unwrap();
-        stream.write_all(&answer).await.unwrap();
-        // Wait for the client to hang up, so that it gets to read the answer.
+        stream.write_all(&response).await.unwrap();
+        // Wait for the client to hang up, so that it can read the response first.
         let _ = stream.read(&mut message).await;
     });
     port
@@ -156,7 +157,7 @@ async fn each_kind_of_refusal_has_its_own_message_and_hint() {
     for (sqlstate, message, expected) in REFUSALS {
         let port = serve_once(error_response(sqlstate, message)).await;
         let url = format!("postgres://ann:s3cret@127.0.0.1:{port}/x?sslmode=disable");
-        let error = failure_of(&url, Duration::from_secs(5)).await;
+        let error = expect_connect_error(&url, Duration::from_secs(5)).await;
         assert_eq!(error.status(), ExitStatus::Unavailable);
         assert!(error.to_string().contains(expected), "{error}");
         assert!(
@@ -174,7 +175,7 @@ async fn each_kind_of_refusal_has_its_own_message_and_hint() {
 async fn a_missing_password_is_distinguished_from_a_wrong_one() {
     let port = serve_once(error_response("28P01", "password authentication failed")).await;
     let url = format!("postgres://127.0.0.1:{port}/x?sslmode=disable");
-    let error = failure_of(&url, Duration::from_secs(5)).await;
+    let error = expect_connect_error(&url, Duration::from_secs(5)).await;
     assert!(
         error
             .to_string()
@@ -187,20 +188,20 @@ async fn a_missing_password_is_distinguished_from_a_wrong_one() {
 #[tokio::test]
 async fn unreachable_and_non_postgres_servers_are_explained() {
     let timeout = Duration::from_secs(5);
-    let free = TcpListener::bind("127.0.0.1:0")
+    let unused_port = TcpListener::bind("127.0.0.1:0")
         .await
         .unwrap()
         .local_addr()
         .unwrap()
         .port();
 
-    let web = serve_once(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;
-    let plain = serve_once(b"N".to_vec()).await;
-    let silent = serve_once(Vec::new()).await;
+    let http_port = serve_once(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;
+    let no_tls_port = serve_once(b"N".to_vec()).await;
+    let silent_port = serve_once(Vec::new()).await;
 
     for (url, expected) in [
         (
-            format!("postgres://127.0.0.1:{free}/x"),
+            format!("postgres://127.0.0.1:{unused_port}/x"),
             "nothing is listening at that address",
         ),
         (
@@ -212,22 +213,22 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
             "name could not be resolved",
         ),
         (
-            format!("postgres://127.0.0.1:{web}/x"),
+            format!("postgres://127.0.0.1:{http_port}/x"),
             "the server is not PostgreSQL",
         ),
         (
-            format!("postgres://127.0.0.1:{plain}/x?sslmode=require"),
+            format!("postgres://127.0.0.1:{no_tls_port}/x?sslmode=require"),
             "doesn't support TLS, which is required by sslmode require",
         ),
     ] {
-        let error = failure_of(&url, timeout).await;
+        let error = expect_connect_error(&url, timeout).await;
         assert_eq!(error.status(), ExitStatus::Unavailable);
         assert!(error.to_string().contains(expected), "{error}");
     }
 
     let started = std::time::Instant::now();
-    let url = format!("postgres://127.0.0.1:{silent}/x?sslmode=disable");
-    let error = failure_of(&url, Duration::from_millis(200)).await;
+    let url = format!("postgres://127.0.0.1:{silent_port}/x?sslmode=disable");
+    let error = expect_connect_error(&url, Duration::from_millis(200)).await;
     assert!(
         error.to_string().contains("no response within 200ms"),
         "{error}"
@@ -250,24 +251,20 @@ fn sqlx_gets_the_target_and_nothing_else() {
     assert_eq!(options.get_options(), Some(r"-c search_path=a,\ b"));
 
     let debug = format!("{options:?}");
-    assert!(
-        debug.contains("statement_cache_capacity: 0") && debug.contains("extra_float_digits: None"),
-        "{debug}"
-    );
+    assert!(debug.contains("statement_cache_capacity: 0"), "{debug}");
+    assert!(debug.contains("extra_float_digits: None"), "{debug}");
 }
 
-/// Runs itself again with variables set that sqlx reads by itself.
+/// Reruns this test in a child process that has the variables which sqlx normally reads.
 #[test]
 fn pg_environment_variables_are_ignored() {
-    const CHILD: &str = "WHIZBANG_TEST_CHILD";
+    const CHILD_VARIABLE: &str = "WHIZBANG_TEST_CHILD";
 
-    if std::env::var_os(CHILD).is_some() {
+    if std::env::var_os(CHILD_VARIABLE).is_some() {
         let debug = format!("{:?}", options(&target("postgres://")));
         assert!(!debug.contains("evil"), "{debug}");
-        assert!(
-            debug.contains("port: 5432") && debug.contains("ssl_mode: Prefer"),
-            "{debug}"
-        );
+        assert!(debug.contains("port: 5432"), "{debug}");
+        assert!(debug.contains("ssl_mode: Prefer"), "{debug}");
         return;
     }
 
@@ -290,13 +287,11 @@ fn pg_environment_variables_are_ignored() {
         .envs([
             ("PGPORT", "666"),
             ("PGSSLMODE", "verify-full"),
-            (CHILD, "1"),
+            (CHILD_VARIABLE, "1"),
         ])
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
-    assert!(
-        output.status.success() && stdout.contains("1 passed"),
-        "{stdout}"
-    );
+    assert!(output.status.success(), "{stdout}");
+    assert!(stdout.contains("1 passed"), "{stdout}");
 }

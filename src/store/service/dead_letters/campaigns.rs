@@ -34,7 +34,7 @@ queries! {
         needs: ["wh_dlq_probe_campaigns"];
 }
 
-const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
+const CAMPAIGNS_TABLE: &str = "wh_dlq_probe_campaigns";
 /// How many characters of an error text to read.
 const ERROR_TEXT_LENGTH: i32 = 400;
 
@@ -69,7 +69,7 @@ impl FromRow<'_, PgRow> for HeldCohort {
 
 /// Whether the service has campaigns at all.
 pub fn are_supported(tx: &ReadTx<'_>) -> bool {
-    tx.capabilities().table(CAMPAIGNS)
+    tx.capabilities().table(CAMPAIGNS_TABLE)
 }
 
 /// Lists campaigns, latest first, along with errors that have held dead letters but no campaign.
@@ -90,13 +90,13 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<HeldCoho
         .map(Some)
 }
 
-struct LetterCampaign {
+struct DeadLetterCampaignRow {
     dead_letter_id: Uuid,
     probe: bool,
     cohort: HeldCohort,
 }
 
-impl FromRow<'_, PgRow> for LetterCampaign {
+impl FromRow<'_, PgRow> for DeadLetterCampaignRow {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
             dead_letter_id: row.try_get("dead_letter_id")?,
@@ -106,23 +106,26 @@ impl FromRow<'_, PgRow> for LetterCampaign {
     }
 }
 
-/// Finds the latest campaign for each dead letter's error, and whether the dead letter is one of
-/// its probes.
+/// Finds the latest campaign for each dead letter's error. The flag beside each cohort is whether
+/// the dead letter is one of the campaign's probes.
 ///
-/// With `counts`, all held dead letters with that error are counted, which is slow. Otherwise only
-/// the given one is.
+/// With `count_cohort`, all held dead letters with that error are counted, which is slow. Otherwise
+/// only the given dead letter is counted.
 pub async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
-    counts: bool,
+    count_cohort: bool,
 ) -> Result<BTreeMap<Uuid, (HeldCohort, bool)>> {
-    if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS) {
+    if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS_TABLE) {
         return Ok(BTreeMap::new());
     }
 
-    let find = statement(OF_DEAD_LETTERS).bind(ids.to_vec()).bind(counts);
-    let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
-    Ok(found
+    let find = statement(OF_DEAD_LETTERS)
+        .bind(ids.to_vec())
+        .bind(count_cohort);
+    let rows: Vec<DeadLetterCampaignRow> =
+        tx.rows("look for the service's campaigns", find).await?;
+    Ok(rows
         .into_iter()
         .map(|row| (row.dead_letter_id, (row.cohort, row.probe)))
         .collect())
@@ -151,6 +154,6 @@ fn release_unsupported(service: &str) -> Error {
 
 /// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.
 pub async fn any(tx: &mut ReadTx<'_>) -> Result<bool> {
-    let (found,): (bool,) = tx.row("look for campaigns", statement(ANY)).await?;
-    Ok(found)
+    let (has_any,): (bool,) = tx.row("look for campaigns", statement(ANY)).await?;
+    Ok(has_any)
 }

@@ -31,7 +31,8 @@ queries! {
         needs: ["wh_dead_letters"];
 
     EXPORT = [PASSING, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
-    EXPORT_CSV = [PASSING, include_str!("copies/export_csv.sql")], needs: ["wh_dead_letters"];
+    EXPORT_CSV = [PASSING, include_str!("copies/export_csv.sql")],
+        needs: ["wh_dead_letters"];
     pub(in crate::store) IMPORT_LOOK = [include_str!("copies/import_check.sql")],
         needs: ["wh_dead_letters"];
 }
@@ -42,6 +43,9 @@ const MAX_PAGE_ROWS: i64 = 20_000;
 const FIRST_PAGE_ROWS: i64 = 1_000;
 /// The size limit of a page. The last dead letter may exceed it.
 const PAGE_BYTES: i64 = 8 * 1024 * 1024;
+
+/// The timeout for counting the dead letters of an export.
+const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CopyFormat {
@@ -101,11 +105,13 @@ pub struct DeadLetterColumn {
     pub is_time: bool,
 }
 
+/// Lists the columns of the dead letter table.
 pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<DeadLetterColumn>> {
     tx.capabilities().require_dead_letters()?;
     tx.rows("read the columns", statement(COLUMNS)).await
 }
 
+/// Appends one CSV record to `text`. `None` becomes an empty field, and an empty string is quoted.
 pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
     for (position, field) in fields.into_iter().enumerate() {
         if position > 0 {
@@ -141,29 +147,29 @@ struct CopyCountRow {
     count: i64,
 }
 
-/// Counts the dead letters that [`page`] will return over a whole export. Times out after two
-/// seconds.
+/// Counts the dead letters that [`page`] will return over a whole export. Times out after
+/// [`COUNT_TIMEOUT`].
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    only: Option<&[Uuid]>,
+    only_ids: Option<&[Uuid]>,
     admitted: &AdmittedCases,
 ) -> Result<u64> {
     tx.capabilities().require_dead_letters()?;
-    tx.set_timeout(Duration::from_secs(2)).await?;
+    tx.set_timeout(COUNT_TIMEOUT).await?;
 
     let query = filters::dead_letters(COUNT, filter, admitted, FilterContext::from_tx(tx))
-        .bind(only.map(<[Uuid]>::to_vec));
+        .bind(only_ids.map(<[Uuid]>::to_vec));
     let row: CopyCountRow = tx.row("count the dead letters", query).await?;
     Ok(row.count.unsigned_abs())
 }
 
-/// Reads one page of matching dead letters from `cursor` on, oldest first. `only` restricts them by
-/// id, and `admitted` comes from [`admitted`].
+/// Reads one page of matching dead letters from `cursor` on, oldest first. `only_ids` restricts
+/// them by id, and `admitted` comes from [`admitted`].
 pub async fn page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    only: Option<&[Uuid]>,
+    only_ids: Option<&[Uuid]>,
     admitted: &AdmittedCases,
     format: CopyFormat,
     cursor: ExportCursor,
@@ -174,20 +180,20 @@ pub async fn page(
         CopyFormat::Ndjson => EXPORT,
         CopyFormat::Csv => EXPORT_CSV,
     };
-    let rows = filters::dead_letters(sql, filter, admitted, FilterContext::from_tx(tx))
+    let query = filters::dead_letters(sql, filter, admitted, FilterContext::from_tx(tx))
         .bind(cursor.after)
         .bind(cursor.limit)
         .bind(PAGE_BYTES)
-        .bind(only.map(<[Uuid]>::to_vec));
+        .bind(only_ids.map(<[Uuid]>::to_vec));
 
     let mut page = ExportPage::default();
     let mut bytes = 0;
     let mut last = None;
-    let doing = "read the dead letters";
+    let error_context = "read the dead letters";
 
     match format {
         CopyFormat::Ndjson => {
-            tx.each(doing, rows, |row: JsonLineRow| {
+            tx.each(error_context, query, |row: JsonLineRow| {
                 page.count += 1;
                 last = Some(row.id);
                 bytes += row.line.len();
@@ -197,7 +203,7 @@ pub async fn page(
             .await?;
         }
         CopyFormat::Csv => {
-            tx.each(doing, rows, |row: CsvFieldsRow| {
+            tx.each(error_context, query, |row: CsvFieldsRow| {
                 page.count += 1;
                 last = Some(row.id);
                 bytes += row.fields.iter().flatten().map(String::len).sum::<usize>();
@@ -217,10 +223,10 @@ pub async fn page(
 
 /// Estimates the next page's row limit from this page's row sizes. It asks for only a few more than
 /// fit, because the server serializes every requested row.
-fn next_limit(seen: i64, bytes: usize) -> i64 {
-    let size = i64::try_from(bytes).unwrap_or(i64::MAX) / seen.max(1);
-    let room = PAGE_BYTES / size.max(1);
-    (room + room / 32 + 1).min(MAX_PAGE_ROWS)
+fn next_limit(row_count: i64, bytes: usize) -> i64 {
+    let row_size = i64::try_from(bytes).unwrap_or(i64::MAX) / row_count.max(1);
+    let fitting_rows = PAGE_BYTES / row_size.max(1);
+    (fitting_rows + fitting_rows / 32 + 1).min(MAX_PAGE_ROWS)
 }
 
 /// A dead letter to import, compared with the table's contents.
@@ -230,9 +236,9 @@ pub struct ImportCandidate {
     pub source_table: String,
     pub source_id: Uuid,
     pub stream_id: Option<Uuid>,
-    /// Neither recovered nor given up.
+    /// Whether it is neither recovered nor given up.
     pub open: bool,
-    /// The service would recover it by itself.
+    /// Whether the service would recover it automatically.
     pub due: bool,
     pub recovered: bool,
     pub collective_event: Option<Uuid>,
@@ -249,17 +255,17 @@ pub async fn import_candidates(
     lines: &[String],
 ) -> Result<Vec<std::result::Result<ImportCandidate, String>>> {
     tx.capabilities().require_dead_letters()?;
-    if let Some(all) = try_import_candidates(tx, lines).await? {
-        return Ok(all.into_iter().map(Ok).collect());
+    if let Some(candidates) = try_import_candidates(tx, lines).await? {
+        return Ok(candidates.into_iter().map(Ok).collect());
     }
 
     // The server does not say which line is invalid, so try them one at a time.
     let mut results = Vec::with_capacity(lines.len());
     for line in lines {
-        let arrival = try_import_candidates(tx, std::slice::from_ref(line))
+        let candidate = try_import_candidates(tx, std::slice::from_ref(line))
             .await?
-            .and_then(|mut arrivals| arrivals.pop());
-        results.push(arrival.ok_or_else(|| "a value does not fit its column".to_owned()));
+            .and_then(|mut candidates| candidates.pop());
+        results.push(candidate.ok_or_else(|| "a value does not fit its column".to_owned()));
     }
     Ok(results)
 }
@@ -269,7 +275,7 @@ pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
     let parse = async |tx: &mut ReadTx<'_>| -> Result<CopyCountRow> {
         tx.row("check a value", statement(PARSE).bind(values)).await
     };
-    Ok(unless_invalid(tx, parse).await?.is_some())
+    Ok(read_if_valid(tx, parse).await?.is_some())
 }
 
 async fn try_import_candidates(
@@ -277,28 +283,29 @@ async fn try_import_candidates(
     lines: &[String],
 ) -> Result<Option<Vec<ImportCandidate>>> {
     let query = statement(IMPORT_LOOK).bind(lines.to_vec());
-    unless_invalid(tx, async |tx| {
+    read_if_valid(tx, async |tx| {
         tx.rows("compare with the existing dead letters", query)
             .await
     })
     .await
 }
 
-/// Returns `None` if the server cannot parse the input of `read`. The transaction stays usable.
-async fn unless_invalid<T>(
+/// Runs `read` in a savepoint. Returns `None` if the server cannot parse its input, and keeps the
+/// transaction usable.
+async fn read_if_valid<T>(
     tx: &mut ReadTx<'_>,
     read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Option<T>> {
-    let doing = "check the dead letters";
-    tx.control(doing, "SAVEPOINT lines").await?;
+    let error_context = "check the dead letters";
+    tx.control(error_context, "SAVEPOINT lines").await?;
     match read(tx).await {
-        Ok(found) => {
-            tx.control(doing, "RELEASE SAVEPOINT lines").await?;
-            Ok(Some(found))
+        Ok(value) => {
+            tx.control(error_context, "RELEASE SAVEPOINT lines").await?;
+            Ok(Some(value))
         }
         Err(error) if error.status() == ExitStatus::Failed => {
             tx.control(
-                doing,
+                error_context,
                 "ROLLBACK TO SAVEPOINT lines; RELEASE SAVEPOINT lines",
             )
             .await?;
@@ -324,11 +331,11 @@ mod tests {
 
     #[test]
     fn the_page_limit_is_just_above_what_fits_and_at_least_one() {
-        let room = PAGE_BYTES / 1_000;
+        let fitting_rows = PAGE_BYTES / 1_000;
         let limit = next_limit(5_000, 5_000 * 1_000);
         assert!(
-            limit > room && limit < room + room / 16,
-            "{limit} of {room}"
+            limit > fitting_rows && limit < fitting_rows + fitting_rows / 16,
+            "{limit} of {fitting_rows}"
         );
         assert_eq!(next_limit(1, 1_000_000_000), 1);
         assert_eq!(next_limit(10, 10), MAX_PAGE_ROWS);

@@ -26,7 +26,7 @@ pub enum DeadLetterCountBy {
     Type,
     /// recovery_status, as its number.
     Status,
-    /// Build of the service.
+    /// The build of the service.
     Generation,
     /// The age bucket, as numbered by `width_bucket`.
     Age,
@@ -54,8 +54,8 @@ pub struct DeadLetterCount {
     pub total: i64,
 }
 
-/// Counts the matching dead letters, streaming groups to `take` so that memory does not grow with
-/// the number of error texts.
+/// Counts the matching dead letters, streaming groups to `on_group` so that memory does not grow
+/// with the number of error texts.
 ///
 /// `limit` keeps the largest groups. Counting by error yields one group per error text and ignores
 /// the limit.
@@ -64,7 +64,7 @@ pub async fn count(
     filter: &DeadLetterFilter,
     by: DeadLetterCountBy,
     limit: Option<i64>,
-    take: impl FnMut(DeadLetterCount),
+    on_group: impl FnMut(DeadLetterCount),
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
@@ -78,5 +78,5 @@ pub async fn count(
         .bind(by_error)
         .bind(ERROR_TEXT_LENGTH)
         .bind(limit);
-    tx.each("count the dead letters", query, take).await
+    tx.each("count the dead letters", query, on_group).await
 }

@@ -1,4 +1,4 @@
-//! Dead letters that the service recovers by itself.
+//! Lists the dead letters that the service will recover automatically.
 
 use uuid::Uuid;
 
@@ -30,8 +30,11 @@ columns!(DuePosition {
     dead_letter_id
 });
 
-/// Lists the matching dead letters that the service will fetch by itself (facts §3.1), soonest
-/// first. The filter's signatures and verdicts are not applied.
+/// Lists the matching dead letters that the service will recover automatically (facts §3.1),
+/// soonest first. The filter's signatures and verdicts are not applied.
+///
+/// `after` is the position at which the previous page ended, and whether a row at that position is
+/// included.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -40,11 +43,14 @@ pub async fn list(
 ) -> Result<Vec<(DuePosition, DecodedRow<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
 
-    let mut open = filter.clone();
-    if open.statuses.is_empty() {
-        open.statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::RECOVERING];
+    // Only pending and recovering dead letters can be due. `DUE` checks that itself, so this
+    // stricter filter is used only to choose which part of a very large table to read.
+    let mut open_filter = filter.clone();
+    if open_filter.statuses.is_empty() {
+        open_filter.statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::RECOVERING];
     }
-    if partial_reads::narrow_dead_letters(tx, &open).await? {
+    let is_partial = partial_reads::narrow_dead_letters(tx, &open_filter).await?;
+    if is_partial {
         partial_reads::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
     }
 

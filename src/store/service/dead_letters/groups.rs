@@ -1,7 +1,7 @@
 //! Groups dead letters by error signature.
 //!
-//! Signatures are computed here, once per shape of text. The database does the rest, so we never
-//! hold all rows or all texts in memory.
+//! Signatures are computed here, and cached for texts that differ only in their values. The
+//! database does the rest, so we never hold all rows or all texts in memory.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -31,7 +31,8 @@ queries! {
         WHERE d.error_text IS NOT NULL"],
         needs: ["wh_dead_letters"];
 
-    FIRSTS = [PASSING, include_str!("groups/first_seen.sql")], needs: ["wh_dead_letters"];
+    FIRST_SEEN = [PASSING, include_str!("groups/first_seen.sql")],
+        needs: ["wh_dead_letters"];
     GENERATIONS = [include_str!("groups/generations.sql")], needs: ["wh_dead_letters"];
     GROUPS = [PASSING, NEEDS_DECISION, include_str!("groups/groups.sql")],
         needs: ["wh_dead_letters"];
@@ -63,7 +64,7 @@ pub struct SignatureGroup {
     pub verdicts: Vec<(Verdict, i64)>,
 }
 
-/// The fields of a [`SignatureGroup`] that take extra work.
+/// Selects which of the expensive fields of a [`SignatureGroup`] to fill in.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct GroupDetails {
     pub verdicts: bool,
@@ -119,6 +120,7 @@ struct GroupRow {
 
 /// The first appearance of a signature, ignoring the filter.
 struct FirstAppearance {
+    /// The number that stands for the signature in SQL.
     number: i32,
     first_at: Instant,
     new_in: String,
@@ -190,7 +192,7 @@ impl SignatureIndex {
 
 /// Returns LIKE patterns for the error types that pass the filter. `None` means that all texts must
 /// be read, because the filter is empty or an error names no type.
-async fn types_that_pass(
+async fn fetch_error_type_patterns(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     admitted: &AdmittedCases,
@@ -218,23 +220,24 @@ async fn types_that_pass(
     Ok(Some(patterns.into_iter().collect()))
 }
 
-/// Computes the signatures of the error texts, and finds the newest generation.
+/// Computes the signatures of the error texts, and returns them with the newest generation. With
+/// `only_matching`, dead letters outside the filter are not read.
 async fn index_signatures(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     admitted: &AdmittedCases,
-    only_passing: bool,
+    only_matching: bool,
 ) -> Result<(SignatureIndex, Option<String>)> {
     // The filter may exclude an error's first appearance, so search all dead letters that could
     // have the error.
-    let (query, types) = if only_passing {
+    let (query, types) = if only_matching {
         (
-            filters::dead_letters(FIRSTS, filter, admitted, FilterContext::from_tx(tx)),
+            filters::dead_letters(FIRST_SEEN, filter, admitted, FilterContext::from_tx(tx)),
             None,
         )
     } else {
-        let types = types_that_pass(tx, filter, admitted).await?;
-        (filters::unfiltered(FIRSTS, tx), types)
+        let types = fetch_error_type_patterns(tx, filter, admitted).await?;
+        (filters::unfiltered(FIRST_SEEN, tx), types)
     };
     let is_narrowed = types.is_some();
     let query = query.bind(ERROR_TEXT_LENGTH).bind(types);
@@ -250,7 +253,7 @@ async fn index_signatures(
     })
     .await?;
 
-    let newest = if is_narrowed {
+    let newest_generation = if is_narrowed {
         let row: Option<GenerationNameRow> = tx
             .optional("read the generations", statement(GENERATIONS))
             .await?;
@@ -258,7 +261,7 @@ async fn index_signatures(
     } else {
         index.newest_build()
     };
-    Ok((index, newest))
+    Ok((index, newest_generation))
 }
 
 /// Groups the matching dead letters by error signature and returns the `limit` largest groups.
@@ -269,19 +272,20 @@ pub async fn groups(
     details: GroupDetails,
 ) -> Result<SignatureGroups> {
     tx.capabilities().require_dead_letters()?;
-    let is_cut = partial_reads::narrow_dead_letters(tx, filter).await?;
+    let is_partial = partial_reads::narrow_dead_letters(tx, filter).await?;
 
-    // Finding where an error first appeared takes all dead letters, however few pass the filter.
-    let too_many =
-        is_cut || (filter.narrows() && partial_reads::bound(tx, TablePart::DeadLetters).is_some());
-    if too_many && details.first_appearance {
+    // Finding where an error first appeared requires reading all dead letters, however few pass the
+    // filter.
+    let is_too_large = is_partial
+        || (filter.narrows() && partial_reads::bound(tx, TablePart::DeadLetters).is_some());
+    if is_too_large && details.first_appearance {
         partial_reads::leave_out(tx, "which errors are new");
     }
 
-    let only_passing = too_many || !details.first_appearance;
+    let only_matching = is_too_large || !details.first_appearance;
     let (admitted, mut verdicts) =
         verdict_filter::dead_letters(tx, filter, details.verdicts).await?;
-    let (index, newest) = index_signatures(tx, filter, &admitted, only_passing).await?;
+    let (index, newest_generation) = index_signatures(tx, filter, &admitted, only_matching).await?;
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = index.numbers.iter().unzip();
     let query = filters::dead_letters(GROUPS, filter, &admitted, FilterContext::from_tx(tx))
@@ -292,28 +296,28 @@ pub async fn groups(
     let rows: Vec<GroupRow> = tx.rows("group the dead letters", query).await?;
 
     let signatures = index.signatures_by_number();
-    let mut found = SignatureGroups::default();
+    let mut result = SignatureGroups::default();
     for row in rows {
-        found.group_count = row.groups;
-        found.total = row.total;
+        result.group_count = row.groups;
+        result.total = row.total;
 
         let signature = row
             .number
             .and_then(|number| signatures.get(&number).copied());
-        let new_in = if only_passing {
+        let new_in = if only_matching {
             None
         } else {
             index.first_build(signature)
         };
 
-        found.groups.push(SignatureGroup {
+        result.groups.push(SignatureGroup {
             signature,
             count: row.count,
             needs_decision: row.needs_decision,
             streams: row.streams,
             oldest: row.oldest,
             newest: row.newest,
-            is_new: new_in.is_some() && new_in == newest,
+            is_new: new_in.is_some() && new_in == newest_generation,
             new_in,
             sample_id: row.sample_id,
             error: row.error,
@@ -322,7 +326,7 @@ pub async fn groups(
         });
     }
 
-    Ok(found)
+    Ok(result)
 }
 
 /// Returns the verdicts that pass the filter, most frequent first.

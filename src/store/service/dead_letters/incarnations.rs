@@ -1,5 +1,5 @@
-//! Dead letters in full: all incarnations of a message, their bodies, and the same ids in other
-//! schemas.
+//! Reads dead letters in full: all incarnations of a message, their bodies, and their copies in
+//! other schemas.
 
 use std::collections::BTreeMap;
 
@@ -41,18 +41,18 @@ queries! {
         ORDER BY l.position"],
         needs: ["wh_stack_links", "wh_stack_frames"];
 
-    HOMES = [include_str!("incarnations/other_schemas.sql")];
+    DEAD_LETTER_SCHEMAS = [include_str!("incarnations/other_schemas.sql")];
 
     // Switches the search_path to another schema for the rest of the transaction, or restores it.
     // $1 schema (null: take $2 as it is)  $2 search_path
-    SEARCH_SCHEMA = ["
+    SET_SEARCH_PATH = ["
         SELECT pg_catalog.set_config(
             'search_path', coalesce('pg_catalog, ' || pg_catalog.quote_ident($1), $2), true
         ) AS search_path"];
 
     // Finds copies of these dead letters in the schema on the search_path.
     // $1 dead letters
-    ELSEWHERE = ["
+    COPIES = ["
         SELECT d.dead_letter_id, d.recovered_at IS NOT NULL AS recovered
         FROM wh_dead_letters AS d
         WHERE d.dead_letter_id = ANY ($1)"],
@@ -74,6 +74,7 @@ pub async fn for_messages(
     tx.decoded(FIND, "dead_letter_id", find).await
 }
 
+/// The error context of [`incarnations_query`].
 pub(in crate::store) const FIND: &str = "find the dead letters";
 
 /// The query behind [`for_messages`], for batching. Empty if the service keeps no dead letters.
@@ -89,6 +90,7 @@ pub(in crate::store) fn incarnations_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Sta
         .bind(whole_errors)
 }
 
+/// Reads the bodies of these dead letters, by dead letter id.
 pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
     let find = statement(ENVELOPES).bind(ids.to_vec());
     let bodies: Vec<StoredBody> = tx.rows("read the bodies", find).await?;
@@ -139,41 +141,49 @@ struct CopyRow {
     recovered: bool,
 }
 
-/// Looks for the same dead letters in every other schema that has a dead letter table.
+/// Finds copies of these dead letters in every other schema that has a dead letter table.
 pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
-    let doing = "search the other schemas";
+    let error_context = "search the other schemas";
     let own_schema = tx.capabilities().dead_letter_home().to_owned();
-    let homes: Vec<DeadLetterSchema> = tx.rows(doing, statement(HOMES)).await?;
-    let mut elsewhere = OtherSchemaCopies::default();
-    let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else {
-        return Ok(elsewhere);
+    let schemas: Vec<DeadLetterSchema> = tx
+        .rows(error_context, statement(DEAD_LETTER_SCHEMAS))
+        .await?;
+    let mut result = OtherSchemaCopies::default();
+    let Some(original_path) = schemas.first().map(|other| other.search_path.clone()) else {
+        return Ok(result);
     };
 
-    let set_search_path =
-        |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
-    for home in homes.into_iter().filter(|home| home.schema != own_schema) {
-        if !home.readable {
-            elsewhere.unreadable.push(home.schema);
+    let set_search_path = |schema: Option<String>| {
+        statement(SET_SEARCH_PATH)
+            .bind(schema)
+            .bind(original_path.clone())
+    };
+    for other in schemas
+        .into_iter()
+        .filter(|other| other.schema != own_schema)
+    {
+        if !other.readable {
+            result.unreadable.push(other.schema);
             continue;
         }
 
-        tx.raw_rows(doing, set_search_path(Some(home.schema.clone())))
+        tx.raw_rows(error_context, set_search_path(Some(other.schema.clone())))
             .await?;
         let rows: Vec<CopyRow> = tx
-            .rows(doing, statement(ELSEWHERE).bind(ids.to_vec()))
+            .rows(error_context, statement(COPIES).bind(ids.to_vec()))
             .await?;
-        tx.raw_rows(doing, set_search_path(None)).await?;
+        tx.raw_rows(error_context, set_search_path(None)).await?;
 
         for row in rows {
-            let copies = elsewhere.copies.entry(row.dead_letter_id).or_default();
+            let copies = result.copies.entry(row.dead_letter_id).or_default();
             copies.push(OtherSchemaCopy {
-                schema: home.schema.clone(),
+                schema: other.schema.clone(),
                 recovered: row.recovered,
             });
         }
     }
 
-    Ok(elsewhere)
+    Ok(result)
 }
 
 impl FromRow<'_, PgRow> for Incarnation {

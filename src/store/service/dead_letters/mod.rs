@@ -1,4 +1,4 @@
-//! Dead letters: listing, finding and changing rows of wh_dead_letters.
+//! Lists, finds and locks the rows of wh_dead_letters.
 
 pub mod campaigns;
 pub mod copies;
@@ -70,7 +70,7 @@ struct ListedAt {
 /// Lists the matching dead letters by time. The filter's signatures and verdicts are not applied.
 ///
 /// `after` is the position at which the previous page ended, and whether a row at that position is
-/// still to be listed.
+/// included.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -79,10 +79,10 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<(DeadLetterPosition, DecodedRow<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
-    let beyond = partial_reads::narrow_search(tx, filter, order).await?;
+    let omission = partial_reads::narrow_search(tx, filter, order).await?;
 
     let previous = after.map(|(position, _)| position);
-    let by_id_alone = previous.is_some_and(|position| position.dead_lettered_at.is_none());
+    let is_ordered_by_id = previous.is_some_and(|position| position.dead_lettered_at.is_none());
     let previous_time = previous.and_then(|position| position.dead_lettered_at);
     let list = filters::dead_letters(
         LIST,
@@ -96,17 +96,18 @@ pub async fn list(
     .bind(limit)
     .bind(ERROR_TEXT_LENGTH)
     .bind(order == TimeOrder::Newest)
-    .bind(by_id_alone);
+    .bind(is_ordered_by_id);
     let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", ID_COLUMN, list).await?;
 
-    if let Some(beyond) = beyond
+    // A full page ended before the scan cutoff, so it omits nothing.
+    if let Some(omission) = omission
         && (rows.len() as i64) < limit
     {
-        partial_reads::leave_out(tx, &beyond);
+        partial_reads::leave_out(tx, &omission);
     }
 
     let position = |listed: ListedAt| DeadLetterPosition {
-        dead_lettered_at: if by_id_alone {
+        dead_lettered_at: if is_ordered_by_id {
             None
         } else {
             Some(listed.dead_lettered_at)
@@ -158,7 +159,7 @@ impl UnreadableLetter {
         }
     }
 
-    /// `0198.., which could not be read: ..`
+    /// Describes the dead letter as "ID, which could not be read: REASON".
     pub fn sentence(&self) -> String {
         format!(
             "{}, which could not be read: {}",
@@ -186,36 +187,37 @@ pub struct LetterMatches {
 pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
     tx.capabilities().require_dead_letters()?;
 
-    let mut named = BTreeMap::new();
+    let mut matches_by_id = BTreeMap::new();
     let by_dead_letter = by_id(ids.to_vec(), LookupBy::DeadLetters);
-    let found = tx
+    let rows = tx
         .keyed("find the dead letters", ID_COLUMN, by_dead_letter)
         .await?;
-    add_named(&mut named, found);
+    add_matches(&mut matches_by_id, rows);
 
     let messages: Vec<Uuid> = ids
         .iter()
         .copied()
-        .filter(|id| !named.contains_key(id))
+        .filter(|id| !matches_by_id.contains_key(id))
         .collect();
     if !messages.is_empty() {
         let by_message = by_id(messages, LookupBy::Messages);
-        let found = tx
+        let rows = tx
             .keyed("find the messages' dead letters", ID_COLUMN, by_message)
             .await?;
-        add_named(&mut named, found);
+        add_matches(&mut matches_by_id, rows);
     }
 
-    Ok(named)
+    Ok(matches_by_id)
 }
 
-/// What the ids of a lookup name.
+/// The kind of id that a lookup is given.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum LookupBy {
     DeadLetters,
     Messages,
 }
 
+/// Builds the query for the dead letters with these ids, or of these messages.
 pub(super) fn by_id(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
     statement(BY_ID)
         .bind(ids)
@@ -223,15 +225,15 @@ pub(super) fn by_id(ids: Vec<Uuid>, kind: LookupBy) -> Statement {
         .bind(kind == LookupBy::Messages)
 }
 
-fn add_named(
-    named: &mut BTreeMap<Uuid, LetterMatches>,
+fn add_matches(
+    matches_by_id: &mut BTreeMap<Uuid, LetterMatches>,
     rows: Vec<(RequestedSource, DecodedRow<ResolvedLetter>)>,
 ) {
     for (key, row) in rows {
-        let named = named.entry(key.named).or_default();
+        let matches = matches_by_id.entry(key.named).or_default();
         match row {
-            DecodedRow::Read(found) => named.found.push(found),
-            DecodedRow::Unreadable(row) => named
+            DecodedRow::Read(resolved) => matches.found.push(resolved),
+            DecodedRow::Unreadable(row) => matches
                 .unreadable
                 .push(UnreadableLetter::new(key.source, row)),
         }
@@ -293,7 +295,7 @@ pub fn state_queries(ids: &[Uuid]) -> [Statement; 2] {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RowInWork {
     Live,
-    /// What is left of an event that its stream refused (facts §4).
+    /// The leftover row of an event that its stream refused (facts §4).
     Refused,
 }
 
@@ -326,16 +328,16 @@ struct RequeuedLetterRow {
     in_work: bool,
 }
 
-/// For each dead letter that the service has requeued before, returns whether the message is still
-/// waiting or running. If not, it has probably run. This only works in schemas that link the work
-/// row to its dead letter.
+/// Finds the dead letters that the service has requeued before, each with whether its message is
+/// still waiting or running. Otherwise the message has probably run. This only works in schemas
+/// that link the work row to its dead letter.
 pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
     let find = statement(REQUEUED).bind(ids.to_vec());
-    let found: Vec<RequeuedLetterRow> = tx.rows("check the messages' outcomes", find).await?;
-    Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
+    let rows: Vec<RequeuedLetterRow> = tx.rows("check the messages' outcomes", find).await?;
+    Ok(rows.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
 /// Locks dead letters in stream order and returns the locked ids. With `wait`, it waits up to the
@@ -359,7 +361,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
     }
 }
 
-/// The ids of those dead letters that maintenance marked as recovered without running them.
+/// Finds the dead letters that maintenance marked as recovered without running them.
 pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
     let ids: Vec<Uuid> = letters
         .iter()

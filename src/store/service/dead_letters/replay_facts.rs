@@ -40,7 +40,7 @@ queries! {
     OUTBOX_NEIGHBOURS = [include_str!("replay_facts/outbox_neighbours.sql")],
         needs: ["wh_dead_letters"];
     LATER_ITEMS = [include_str!("replay_facts/later_items.sql")], needs: ["wh_dead_letters"];
-    HABITS = [include_str!("replay_facts/habits.sql")];
+    TYPICAL_COLUMNS = [include_str!("replay_facts/habits.sql")];
 
     // Which of these types are events, because projections follow them.
     // $1 message types
@@ -93,33 +93,35 @@ struct DetailsRow {
 }
 
 /// The query behind [`details`], for prefetching.
-pub fn details_query(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> Statement {
+pub fn details_query(tx: &ReadTx<'_>, candidates: &ReplayCandidates, ids: &[Uuid]) -> Statement {
     let (operations, ordinals): (Vec<Option<Uuid>>, Vec<Option<i32>>) = ids
         .iter()
-        .map(|id| found.images.get(id).copied().unzip())
+        .map(|id| candidates.images.get(id).copied().unzip())
         .unzip();
 
     statement(DETAILS)
         .bind(ids.to_vec())
         .bind(operations)
         .bind(ordinals)
-        .bind(event_ids(found, ids))
+        .bind(event_ids(candidates, ids))
         .bind(tx.capabilities().orders_by_version())
 }
 
 /// The event of each dead letter that is a projection item.
-fn event_ids(found: &ReplayCandidates, ids: &[Uuid]) -> Vec<Option<Uuid>> {
-    ids.iter().map(|id| found.events.get(id).copied()).collect()
+fn event_ids(candidates: &ReplayCandidates, ids: &[Uuid]) -> Vec<Option<Uuid>> {
+    ids.iter()
+        .map(|id| candidates.events.get(id).copied())
+        .collect()
 }
 
-/// Reads the details of these dead letters and related rows. Decoding failures are returned
-/// separately.
+/// Reads the details of these dead letters and related rows. Returns the details, and the decoding
+/// error of each unreadable row, both by dead letter id.
 pub async fn details(
     tx: &mut ReadTx<'_>,
-    found: &ReplayCandidates,
+    candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, ReplayDetails>, BTreeMap<Uuid, String>)> {
-    let query = details_query(tx, found, ids);
+    let query = details_query(tx, candidates, ids);
     let rows = tx
         .decoded::<DetailsRow>("read the dead letters", "dead_letter_id", query)
         .await?;
@@ -127,9 +129,9 @@ pub async fn details(
 
     let mut details = rows
         .into_iter()
-        .map(|row| (row.dead_letter_id, row.into_details(found)))
+        .map(|row| (row.dead_letter_id, row.into_details(candidates)))
         .collect();
-    find_missing_bodies(tx, found, &mut details).await?;
+    find_missing_bodies(tx, candidates, &mut details).await?;
 
     let unreadable = unreadable
         .into_iter()
@@ -139,12 +141,12 @@ pub async fn details(
 }
 
 impl DetailsRow {
-    fn before_image(&self, found: &ReplayCandidates) -> Option<BeforeImage> {
+    fn before_image(&self, candidates: &ReplayCandidates) -> Option<BeforeImage> {
         if self.before_is_made_up {
             return None;
         }
 
-        let &(operation_id, ordinal) = found.images.get(&self.dead_letter_id)?;
+        let &(operation_id, ordinal) = candidates.images.get(&self.dead_letter_id)?;
         Some(BeforeImage {
             operation_id,
             ordinal,
@@ -154,9 +156,9 @@ impl DetailsRow {
         })
     }
 
-    fn into_details(self, found: &ReplayCandidates) -> ReplayDetails {
-        let before = self.before_image(found);
-        let event_id = found.events.get(&self.dead_letter_id).copied();
+    fn into_details(self, candidates: &ReplayCandidates) -> ReplayDetails {
+        let before = self.before_image(candidates);
+        let event_id = candidates.events.get(&self.dead_letter_id).copied();
         let event = self
             .event_version
             .zip(self.event_created_at)
@@ -203,10 +205,10 @@ impl DetailsRow {
 /// Looks in the event store for bodies that the dead letters lack.
 async fn find_missing_bodies(
     tx: &mut ReadTx<'_>,
-    found: &ReplayCandidates,
+    candidates: &ReplayCandidates,
     details: &mut BTreeMap<Uuid, ReplayDetails>,
 ) -> Result<()> {
-    let lacking: BTreeMap<Uuid, Uuid> = found
+    let bodiless_by_message: BTreeMap<Uuid, Uuid> = candidates
         .candidates
         .iter()
         .map(|candidate| (candidate.letter.source_id, candidate.letter.dead_letter_id))
@@ -216,13 +218,16 @@ async fn find_missing_bodies(
             })
         })
         .collect();
-    if lacking.is_empty() {
+    if bodiless_by_message.is_empty() {
         return Ok(());
     }
 
-    let query = statement(EVENT_BODY).bind(lacking.keys().copied().collect::<Vec<_>>());
+    let query = statement(EVENT_BODY).bind(bodiless_by_message.keys().copied().collect::<Vec<_>>());
     for event in tx.ids::<Vec<_>>("look for the bodies", query).await? {
-        if let Some(details) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
+        if let Some(details) = bodiless_by_message
+            .get(&event)
+            .and_then(|id| details.get_mut(id))
+        {
             details.body = DeadLetterBody::InEventStore;
         }
     }
@@ -291,7 +296,7 @@ pub struct StreamNeighbours {
 }
 
 impl StreamNeighbours {
-    /// What is known about the messages that follow this dead letter's message.
+    /// Combines the facts about the messages that follow this dead letter's message.
     pub fn later_messages(&self, dead_letter: Uuid, details: &ReplayDetails) -> LaterMessages {
         LaterMessages {
             version: details.event.map(|event| event.version),
@@ -302,69 +307,73 @@ impl StreamNeighbours {
     }
 }
 
-/// Reads what waits before and behind these dead letters in their streams.
+/// Reads the messages that wait before and behind these dead letters in their streams.
 pub async fn surroundings(
     tx: &mut ReadTx<'_>,
-    found: &ReplayCandidates,
+    candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<StreamNeighbours> {
-    let doing = "read the streams";
-    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+    let error_context = "read the streams";
+    let live_instances: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
-    let mut surroundings = StreamNeighbours::default();
+    let mut neighbours = StreamNeighbours::default();
 
-    let outbox = letters_from(found, "wh_outbox", &requested);
+    let outbox = letters_from(candidates, "wh_outbox", &requested);
     if !outbox.is_empty() {
         let streams: BTreeSet<Uuid> = outbox
             .iter()
             .filter_map(|letter| letter.stream_id)
             .collect();
-        let scan = !tx.capabilities().outbox_stream_index();
+        let needs_scan = !tx.capabilities().outbox_stream_index();
         let query = statement(OUTBOX_NEIGHBOURS)
             .bind(dead_letter_ids(&outbox))
-            .bind(live.clone())
-            .bind(scan)
+            .bind(live_instances.clone())
+            .bind(needs_scan)
             .bind(Vec::from_iter(streams));
 
-        for row in tx.rows::<NeighboursRow>(doing, query).await? {
-            surroundings
+        for row in tx.rows::<NeighboursRow>(error_context, query).await? {
+            neighbours
                 .neighbours
                 .insert(row.dead_letter_id, row.neighbours());
-            surroundings
+            neighbours
                 .later
                 .insert(row.dead_letter_id, row.later_messages());
         }
     }
 
-    let projections = dead_letter_ids(&letters_from(found, "wh_perspective_events", &requested));
+    let projections = dead_letter_ids(&letters_from(
+        candidates,
+        "wh_perspective_events",
+        &requested,
+    ));
     if !projections.is_empty() {
-        let events = event_ids(found, &projections);
+        let events = event_ids(candidates, &projections);
         let query = statement(LATER_ITEMS)
             .bind(projections)
             .bind(events)
-            .bind(live)
+            .bind(live_instances)
             .bind(tx.capabilities().orders_by_version());
 
-        for row in tx.rows::<LaterRow>(doing, query).await? {
+        for row in tx.rows::<LaterRow>(error_context, query).await? {
             let later = LaterMessages {
                 leased: row.leased,
                 waits: row.waits,
                 ..LaterMessages::default()
             };
-            surroundings.later.insert(row.dead_letter_id, later);
+            neighbours.later.insert(row.dead_letter_id, later);
         }
     }
 
-    Ok(surroundings)
+    Ok(neighbours)
 }
 
 /// The `requested` dead letters that came from `table`.
 fn letters_from<'c>(
-    found: &'c ReplayCandidates,
+    candidates: &'c ReplayCandidates,
     table: &str,
     requested: &BTreeSet<Uuid>,
 ) -> Vec<&'c DeadLetter> {
-    found
+    candidates
         .candidates
         .iter()
         .map(|candidate| candidate.letter.as_ref())
@@ -377,13 +386,13 @@ fn dead_letter_ids(letters: &[&DeadLetter]) -> Vec<Uuid> {
 }
 
 #[derive(FromRow)]
-struct HabitsRow {
+struct TypicalColumnsRow {
     message_type: String,
     is_event: Option<bool>,
     flags: Option<i32>,
 }
 
-/// Learns what is usual for each of these inbox message types.
+/// Infers the typical column values of each of these inbox message types from existing rows.
 pub async fn habits(
     tx: &mut ReadTx<'_>,
     types: &BTreeSet<String>,
@@ -392,10 +401,11 @@ pub async fn habits(
         return Ok(BTreeMap::new());
     }
 
-    let query = statement(HABITS)
+    let query = statement(TYPICAL_COLUMNS)
         .bind(types.iter().cloned().collect::<Vec<_>>())
         .bind(SAMPLE_ROWS);
-    let mut rows: Vec<HabitsRow> = tx.rows("read existing rows of this type", query).await?;
+    let mut rows: Vec<TypicalColumnsRow> =
+        tx.rows("read existing rows of this type", query).await?;
 
     if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
         let unsampled: Vec<String> = types
@@ -404,39 +414,40 @@ pub async fn habits(
             .cloned()
             .collect();
         let query = statement(PROJECTED).bind(unsampled);
-        let projected: Vec<HabitsRow> = tx.rows("determine which types are events", query).await?;
+        let projected: Vec<TypicalColumnsRow> =
+            tx.rows("determine which types are events", query).await?;
         rows.extend(projected);
     }
 
     let mut by_type = BTreeMap::new();
     for row in rows {
-        let habits = TypicalColumns {
+        let typical = TypicalColumns {
             is_event: row.is_event,
             flags: row.flags,
         };
-        by_type.insert(row.message_type, habits);
+        by_type.insert(row.message_type, typical);
     }
     Ok(by_type)
 }
 
 #[derive(FromRow)]
-struct FormerDeathRow {
+struct DeletedDeadLetterRow {
     message_id: Uuid,
     source_table: Option<String>,
     generation: Option<String>,
     error_text: Option<String>,
 }
 
-/// Counts, for each of these dead letters, how often its message died with the same source table,
-/// signature and generation. This includes dead letters that we replayed and the service has since
-/// deleted.
+/// Counts, for each of these dead letters, how often its message was dead-lettered with the same
+/// source table, signature and generation. This includes dead letters that we replayed and the
+/// service has since deleted.
 pub async fn deaths(
     tx: &mut ReadTx<'_>,
-    found: &ReplayCandidates,
+    candidates: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<BTreeMap<Uuid, usize>> {
     let mut by_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
-    for candidate in &found.candidates {
+    for candidate in &candidates.candidates {
         if candidate.owner != DeadLetterOwner::Foreign {
             by_message
                 .entry(candidate.letter.source_id)
@@ -445,18 +456,19 @@ pub async fn deaths(
         }
     }
 
-    let mut former = former_deaths(tx, by_message.keys().copied().collect()).await?;
+    let mut deleted_by_message =
+        fetch_deleted_dead_letters(tx, by_message.keys().copied().collect()).await?;
     let to_compare: Vec<Uuid> = by_message
         .iter()
-        .filter(|(message, letters)| letters.len() > 1 || former.contains_key(message))
+        .filter(|(message, letters)| letters.len() > 1 || deleted_by_message.contains_key(message))
         .flat_map(|(_, letters)| dead_letter_ids(letters))
         .collect();
-    let signatures = error_signatures(tx, to_compare).await?;
+    let signatures = fetch_error_signatures(tx, to_compare).await?;
 
     let requested: BTreeSet<Uuid> = ids.iter().copied().collect();
     let mut counts = BTreeMap::new();
     for (message, letters) in by_message {
-        let deleted = former.remove(&message).unwrap_or_default();
+        let deleted = deleted_by_message.remove(&message).unwrap_or_default();
         for letter in &letters {
             if requested.contains(&letter.dead_letter_id) {
                 let repeats = count_repeats(letter, &letters, &deleted, &signatures);
@@ -468,11 +480,11 @@ pub async fn deaths(
 }
 
 /// Reads the deleted dead letters of these messages from the audit log.
-async fn former_deaths(
+async fn fetch_deleted_dead_letters(
     tx: &mut ReadTx<'_>,
     messages: Vec<Uuid>,
-) -> Result<BTreeMap<Uuid, Vec<FormerDeathRow>>> {
-    let mut by_message: BTreeMap<Uuid, Vec<FormerDeathRow>> = BTreeMap::new();
+) -> Result<BTreeMap<Uuid, Vec<DeletedDeadLetterRow>>> {
+    let mut by_message: BTreeMap<Uuid, Vec<DeletedDeadLetterRow>> = BTreeMap::new();
     if !tx.capabilities().operator_schema {
         return Ok(by_message);
     }
@@ -481,7 +493,7 @@ async fn former_deaths(
         .bind(messages)
         .bind(tx.service())
         .bind(ERROR_TEXT_LENGTH);
-    let rows: Vec<FormerDeathRow> = tx.rows("check for earlier dead letters", query).await?;
+    let rows: Vec<DeletedDeadLetterRow> = tx.rows("check for earlier dead letters", query).await?;
     for row in rows {
         by_message.entry(row.message_id).or_default().push(row);
     }
@@ -492,7 +504,7 @@ async fn former_deaths(
 fn count_repeats(
     letter: &DeadLetter,
     existing: &[&DeadLetter],
-    deleted: &[FormerDeathRow],
+    deleted: &[DeletedDeadLetterRow],
     signatures: &BTreeMap<Uuid, ErrorSignature>,
 ) -> usize {
     // An uninformative error, or a message removed before it failed, does not count as the same
@@ -507,10 +519,10 @@ fn count_repeats(
             && other.generation == letter.generation
             && signatures.get(&other.dead_letter_id) == Some(own_signature)
     });
-    let deleted = deleted.iter().filter(|death| {
-        death.source_table.as_deref() == Some(letter.source_table.as_str())
-            && death.generation.as_deref() == Some(letter.generation.as_str())
-            && death.error_text.as_deref().and_then(signature) == Some(*own_signature)
+    let deleted = deleted.iter().filter(|row| {
+        row.source_table.as_deref() == Some(letter.source_table.as_str())
+            && row.generation.as_deref() == Some(letter.generation.as_str())
+            && row.error_text.as_deref().and_then(signature) == Some(*own_signature)
     });
     existing.count() + deleted.count()
 }
@@ -524,15 +536,15 @@ struct LetterErrorRow {
 /// Reads the start of each dead letter's error text, omitting those without one.
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
     let query = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT_LENGTH);
-    let found: Vec<LetterErrorRow> = tx.rows("read the errors", query).await?;
-    Ok(found
+    let rows: Vec<LetterErrorRow> = tx.rows("read the errors", query).await?;
+    Ok(rows
         .into_iter()
         .filter_map(|row| Some((row.id, row.text?)))
         .collect())
 }
 
 /// Computes each dead letter's error signature, omitting those with no or an uninformative error.
-async fn error_signatures(
+async fn fetch_error_signatures(
     tx: &mut ReadTx<'_>,
     ids: Vec<Uuid>,
 ) -> Result<BTreeMap<Uuid, ErrorSignature>> {

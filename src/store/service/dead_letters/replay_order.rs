@@ -125,8 +125,8 @@ struct LaterEventsRow {
     follows_requeued: bool,
 }
 
-/// Looks for the events that follow received events which are not stored yet. Each dead letter
-/// comes with the time at which its message was received, if that is known.
+/// Finds the events that follow received events which are not stored yet. `letters` pairs each dead
+/// letter id with the time at which its message was received, if that is known.
 pub async fn later_events(
     tx: &mut ReadTx<'_>,
     letters: Vec<(Uuid, Option<Instant>)>,

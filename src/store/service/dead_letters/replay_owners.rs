@@ -31,7 +31,7 @@ queries! {
 
     ASSOCIATED = [include_str!("replay_owners/associated.sql")],
         needs: ["wh_message_associations", "wh_service_config", "wh_dead_letters"];
-    ELSEWHERE = [include_str!("replay_owners/elsewhere.sql")];
+    OTHER_SCHEMAS = [include_str!("replay_owners/elsewhere.sql")];
 
     // Points the search_path at one schema for the following statements, and returns the previous
     // path.
@@ -66,7 +66,7 @@ pub struct ReplayCandidates {
     pub unreadable: Vec<UnreadableLetter>,
     /// Message ids, by dead letter.
     messages: BTreeMap<Uuid, Uuid>,
-    /// The operation and item that hold our before-image, by dead letter.
+    /// The operation id and item ordinal of our before-image, by dead letter.
     pub(in crate::store) images: BTreeMap<Uuid, (Uuid, i32)>,
     /// The events of projection items, by dead letter.
     pub(super) events: BTreeMap<Uuid, Uuid>,
@@ -121,17 +121,17 @@ impl OwnershipRow {
 /// Finds dead letters by dead letter id or message id, and determines who owns them.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
     let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
-    let mut found = ReplayCandidates {
+    let mut result = ReplayCandidates {
         unreadable,
         ..ReplayCandidates::default()
     };
 
     if letters.is_empty() {
-        return Ok(found);
+        return Ok(result);
     }
 
-    let (mut evidence, others) = evidence_here(tx, &letters, &mut found).await?;
-    evidence_elsewhere(tx, &others, &letters, &found.events, &mut evidence).await?;
+    let (mut evidence, other_schemas) = gather_local_evidence(tx, &letters, &mut result).await?;
+    gather_foreign_evidence(tx, &other_schemas, &letters, &result.events, &mut evidence).await?;
 
     let service = tx.capabilities().service.clone();
     let has_trigger = tx.capabilities().recovery().follows_message;
@@ -148,10 +148,10 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
 
         let evidence = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
         let (owner, reason) = evidence.judge(&service);
-        found
+        result
             .messages
             .insert(letter.dead_letter_id, letter.source_id);
-        found.candidates.push(DeadLetterCandidate {
+        result.candidates.push(DeadLetterCandidate {
             letter: letter.into(),
             owner,
             evidence: reason,
@@ -160,20 +160,20 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         });
     }
 
-    found.candidates.sort_by_key(|candidate| {
+    result.candidates.sort_by_key(|candidate| {
         (
             candidate.letter.source_id,
             candidate.letter.chronological_key(),
         )
     });
 
-    Ok(found)
+    Ok(result)
 }
 
 type WorkRowKey = (Uuid, Option<WorkTable>);
 
-/// One id can be dead-lettered from the outbox and from the inbox, and those dead letters have
-/// nothing to do with each other (facts §6.24).
+/// Identifies the work row that a dead letter came from. One id can be dead-lettered from both the
+/// outbox and the inbox, and those dead letters are unrelated (facts §6.24).
 fn work_row_key(letter: &DeadLetter) -> WorkRowKey {
     (letter.source_id, replay_table(letter))
 }
@@ -190,47 +190,47 @@ fn newest_by_work_row(letters: &[DeadLetter]) -> BTreeMap<WorkRowKey, (Instant, 
     by_work_row
 }
 
-/// Gathers evidence of ownership from this service's schema, and lists the schemas that may have
-/// more.
-async fn evidence_here(
+/// Gathers evidence of ownership from this service's schema, and records before-images and events
+/// in `result`. Also returns the other schemas that may have more evidence.
+async fn gather_local_evidence(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
-    found: &mut ReplayCandidates,
+    result: &mut ReplayCandidates,
 ) -> Result<(BTreeMap<Uuid, OwnershipEvidence>, Vec<OtherSchema>)> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
-    let movers: BTreeSet<Uuid> = letters
+    let dead_lettering_instances: BTreeSet<Uuid> = letters
         .iter()
         .filter_map(|letter| letter.dead_lettered_by)
         .collect();
 
     let capabilities = tx.capabilities();
-    let evicts = capabilities.table("wh_instance_evictions");
-    let registers =
+    let has_evictions = capabilities.table("wh_instance_evictions");
+    let has_type_registry =
         capabilities.table("wh_message_associations") && capabilities.table("wh_service_config");
     let queries = [
         statement(EVIDENCE).bind(&ids),
-        statement_if(evicts, EVICTED).bind(Vec::from_iter(movers)),
-        statement_if(registers, ASSOCIATED).bind(&ids),
-        other_schemas_query(tx).doing(FIND_OTHERS),
+        statement_if(has_evictions, EVICTED).bind(Vec::from_iter(dead_lettering_instances)),
+        statement_if(has_type_registry, ASSOCIATED).bind(&ids),
+        other_schemas_query(tx).doing(OTHER_SCHEMAS_CONTEXT),
     ];
-    let doing = "determine which service owns the dead letters";
-    let [rows, evicted, associated, others] = tx.batch(doing, queries).await?;
+    let error_context = "determine which service owns the dead letters";
+    let [rows, evicted, associated, other_schemas] = tx.batch(error_context, queries).await?;
 
     let mut evidence: BTreeMap<Uuid, OwnershipEvidence> = BTreeMap::new();
-    for row in read::<OwnershipRow>(doing, &rows)? {
+    for row in read::<OwnershipRow>(error_context, &rows)? {
         if let (Some(operation), Some(ordinal)) = (row.operation_id, row.ordinal) {
-            found
+            result
                 .images
                 .insert(row.dead_letter_id, (operation, ordinal));
         }
         if let Some(event) = row.event_id {
-            found.events.insert(row.dead_letter_id, event);
+            result.events.insert(row.dead_letter_id, event);
         }
 
         evidence.insert(row.dead_letter_id, row.into_evidence());
     }
 
-    let evicted: BTreeSet<Uuid> = read_ids(doing, &evicted)?;
+    let evicted: BTreeSet<Uuid> = read_ids(error_context, &evicted)?;
     for letter in letters {
         if letter
             .dead_lettered_by
@@ -243,7 +243,7 @@ async fn evidence_here(
         }
     }
 
-    for letter in read_ids::<Vec<_>>(doing, &associated)? {
+    for letter in read_ids::<Vec<_>>(error_context, &associated)? {
         evidence
             .entry(letter)
             .or_default()
@@ -251,29 +251,29 @@ async fn evidence_here(
             .push("its type is registered for this service");
     }
 
-    Ok((evidence, read(FIND_OTHERS, &others)?))
+    Ok((evidence, read(OTHER_SCHEMAS_CONTEXT, &other_schemas)?))
 }
 
-const FIND_OTHERS: &str = "look for other services";
+const OTHER_SCHEMAS_CONTEXT: &str = "look for other services";
 
 /// Lists the other services, and `public` if a migration may have left dead letters there.
 fn other_schemas_query(tx: &ReadTx<'_>) -> Statement {
     let capabilities = tx.capabilities();
-    let own = &capabilities.service;
-    let others: Vec<String> = capabilities
+    let own_service = &capabilities.service;
+    let other_schemas: Vec<String> = capabilities
         .services
         .iter()
-        .filter(|service| *service != own)
+        .filter(|service| *service != own_service)
         .cloned()
         .collect();
 
-    let public_may_have_copies = !capabilities.dead_letters_in_public && own != "public";
-    if others.is_empty() && !public_may_have_copies {
+    let public_may_have_copies = !capabilities.dead_letters_in_public && own_service != "public";
+    if other_schemas.is_empty() && !public_may_have_copies {
         return statement(NOTHING);
     }
 
-    statement(ELSEWHERE)
-        .bind(others)
+    statement(OTHER_SCHEMAS)
+        .bind(other_schemas)
         .bind(public_may_have_copies)
 }
 
@@ -298,7 +298,7 @@ struct ForeignTracesRow {
 }
 
 /// Gathers evidence from other services, and from dead letters that a migration left in public.
-async fn evidence_elsewhere(
+async fn gather_foreign_evidence(
     tx: &mut ReadTx<'_>,
     schemas: &[OtherSchema],
     letters: &[DeadLetter],
@@ -312,15 +312,16 @@ async fn evidence_elsewhere(
         }
 
         let query = statement(ENTER_SCHEMA).bind(schema.schema.clone());
-        let before: SearchPathRow = tx.row("read another service", query).await?;
-        evidence_in_schema(tx, schema, letters, events, evidence).await?;
-        let query = statement(RESTORE_SEARCH_PATH).bind(before.path);
+        let previous: SearchPathRow = tx.row("read another service", query).await?;
+        gather_evidence_in_schema(tx, schema, letters, events, evidence).await?;
+        let query = statement(RESTORE_SEARCH_PATH).bind(previous.path);
         let _: SearchPathRow = tx.row("switch back to the service", query).await?;
     }
     Ok(())
 }
 
-async fn evidence_in_schema(
+/// Gathers evidence from `schema`, which must be on the search path.
+async fn gather_evidence_in_schema(
     tx: &mut ReadTx<'_>,
     schema: &OtherSchema,
     letters: &[DeadLetter],
@@ -328,7 +329,7 @@ async fn evidence_in_schema(
     evidence: &mut BTreeMap<Uuid, OwnershipEvidence>,
 ) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
-    let doing = "read another service";
+    let error_context = "read another service";
 
     if schema.service && schema.traces {
         let inbox_message_id = |letter: &DeadLetter| {
@@ -339,17 +340,17 @@ async fn evidence_in_schema(
             "wh_perspective_events" => events.get(&letter.dead_letter_id).copied(),
             _ => Some(letter.source_id),
         };
-        let movers: Vec<Option<Uuid>> = letters
+        let dead_lettering_instances: Vec<Option<Uuid>> = letters
             .iter()
             .map(|letter| letter.dead_lettered_by)
             .collect();
         let query = statement(TRACES_ELSEWHERE)
             .bind(ids.clone())
-            .bind(movers)
+            .bind(dead_lettering_instances)
             .bind(letters.iter().map(inbox_message_id).collect::<Vec<_>>())
             .bind(letters.iter().map(event_id).collect::<Vec<_>>());
 
-        for row in tx.rows::<ForeignTracesRow>(doing, query).await? {
+        for row in tx.rows::<ForeignTracesRow>(error_context, query).await? {
             let evidence = evidence.entry(row.dead_letter_id).or_default();
             if row.mover {
                 evidence.mover_in = Some(schema.schema.clone());
@@ -362,7 +363,7 @@ async fn evidence_in_schema(
 
     if schema.dead_letters {
         let query = statement(COPIES_ELSEWHERE).bind(ids);
-        for letter in tx.ids::<Vec<_>>(doing, query).await? {
+        for letter in tx.ids::<Vec<_>>(error_context, query).await? {
             evidence
                 .entry(letter)
                 .or_default()

@@ -61,12 +61,14 @@ pub async fn count(
     within: Option<Duration>,
     by_hour: bool,
 ) -> Result<DeadLetterTotals> {
-    const DOING: &str = "count the dead letters";
+    const ERROR_CONTEXT: &str = "count the dead letters";
 
     tx.capabilities().require_dead_letters()?;
-    let [rows] = tx.batch(DOING, [count_query(tx, within, by_hour)]).await?;
+    let [rows] = tx
+        .batch(ERROR_CONTEXT, [count_query(tx, within, by_hour)])
+        .await?;
     let rules = tx.capabilities().recovery();
-    let buckets = read::<TotalsBucketRow>(DOING, &rows)?
+    let buckets = read::<TotalsBucketRow>(ERROR_CONTEXT, &rows)?
         .into_iter()
         .map(|row| row.into_bucket(rules))
         .collect();
@@ -125,22 +127,23 @@ impl DeadLetterTotals {
         counts
     }
 
-    /// Counts what `--status undecided` finds.
+    /// Counts the dead letters that `--status undecided` matches.
     pub fn undecided(&self) -> i64 {
         self.sum(|bucket| is_undecided(bucket.next))
     }
 
-    /// How many undecided dead letters the service will recover by itself.
+    /// Counts the undecided dead letters that the service will recover automatically.
     pub fn retried_automatically(&self) -> i64 {
         self.sum(|bucket| bucket.retried_automatically)
     }
 
-    /// Counts what `--status needs-decision` finds.
+    /// Counts the dead letters that `--status needs-decision` matches.
     pub fn needing_decision(&self) -> i64 {
         self.undecided() - self.retried_automatically()
     }
 
-    /// Counts what `--status held-by-operator` finds, and says when the oldest was dead-lettered.
+    /// Returns how many dead letters `--status held-by-operator` matches, and when the oldest of
+    /// them was dead-lettered.
     pub fn held_by_operators(&self) -> Option<(i64, Instant)> {
         let is_held = |bucket: &TotalsBucket| bucket.next == NextRecovery::Held;
         let oldest = self
@@ -166,7 +169,7 @@ impl DeadLetterTotals {
         hours
     }
 
-    /// When the last one was dead-lettered.
+    /// When the newest dead letter was created.
     pub fn last(&self) -> Option<Instant> {
         self.buckets.iter().map(|bucket| bucket.newest).max()
     }
@@ -189,7 +192,8 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
     statuses
 }
 
-/// The same condition as in [`PASSING`](crate::store::service::fragments::PASSING).
+/// Whether a dead letter is undecided. This must agree with the SQL in
+/// [`PASSING`](crate::store::service::fragments::PASSING).
 fn is_undecided(next: NextRecovery) -> bool {
     !matches!(
         next,

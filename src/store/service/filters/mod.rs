@@ -27,7 +27,7 @@ pub(in crate::store) struct FilterContext {
     /// The server's clock.
     now: Instant,
     recovery: RecoveryRules,
-    cut: Option<ScanCutoff>,
+    cutoff: Option<ScanCutoff>,
 }
 
 impl FilterContext {
@@ -35,7 +35,7 @@ impl FilterContext {
         Self {
             now: tx.now(),
             recovery: tx.capabilities().recovery(),
-            cut: partial_reads::cut(tx, TablePart::DeadLetters),
+            cutoff: partial_reads::cut(tx, TablePart::DeadLetters),
         }
     }
 }
@@ -43,7 +43,7 @@ impl FilterContext {
 /// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that
 /// SQL cannot evaluate.
 pub(in crate::store) fn dead_letters(
-    sql: Query,
+    query: Query,
     filter: &DeadLetterFilter,
     admitted: &AdmittedCases,
     context: FilterContext,
@@ -55,7 +55,7 @@ pub(in crate::store) fn dead_letters(
         .map(|status| status.as_i32())
         .collect();
 
-    messages(sql, &filter.messages, context.now, context.cut)
+    bind_message_filter(query, &filter.messages, context.now, context.cutoff)
         .bind(non_empty(tables))
         .bind(non_empty(statuses))
         .bind(non_empty(filter.generations.clone()))
@@ -65,9 +65,9 @@ pub(in crate::store) fn dead_letters(
 }
 
 /// Like [`dead_letters`], with a filter that every dead letter passes.
-pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
+pub(super) fn unfiltered(query: Query, tx: &ReadTx<'_>) -> Statement {
     dead_letters(
-        sql,
+        query,
         &DeadLetterFilter::default(),
         &AdmittedCases::ANY,
         FilterContext::from_tx(tx),
@@ -76,36 +76,37 @@ pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
 
 /// Like [`dead_letters`], for work rows. `now` is the server's clock.
 pub(in crate::store) fn work_rows(
-    sql: Query,
+    query: Query,
     filter: &WorkFilter,
     admitted: &AdmittedCases,
     now: Instant,
 ) -> Statement {
-    work_rows_up_to(sql, filter, admitted, now, None)
+    work_rows_up_to(query, filter, admitted, now, None)
 }
 
-/// Like [`work_rows`], but the scan of the outbox stops at `cut`.
+/// Like [`work_rows`], but the scan of the outbox stops at `cutoff`.
 pub(super) fn work_rows_up_to(
-    sql: Query,
+    query: Query,
     filter: &WorkFilter,
     admitted: &AdmittedCases,
     now: Instant,
-    cut: Option<ScanCutoff>,
+    cutoff: Option<ScanCutoff>,
 ) -> Statement {
     let tables = filter.tables.iter().map(|table| table.wh_name()).collect();
 
-    messages(sql, &filter.messages, now, cut)
+    bind_message_filter(query, &filter.messages, now, cutoff)
         .bind(non_empty(tables))
         .bind(like_patterns(&filter.handlers))
         .bind(filter.failed_only)
         .bind(admitted.0.clone())
 }
 
-fn messages(
-    sql: Query,
+/// Binds the conditions that dead letters and work rows have in common.
+fn bind_message_filter(
+    query: Query,
     filter: &MessageFilter,
     now: Instant,
-    cut: Option<ScanCutoff>,
+    cutoff: Option<ScanCutoff>,
 ) -> Statement {
     let reasons = filter
         .failure_reasons
@@ -118,8 +119,8 @@ fn messages(
         .map(|text| substring_pattern(text))
         .collect();
 
-    statement(sql)
-        .up_to(cut)
+    statement(query)
+        .up_to(cutoff)
         .bind(non_empty(reasons))
         .bind(like_patterns(&filter.message_types))
         .bind(like_patterns(&filter.destinations))
@@ -148,7 +149,7 @@ fn like_patterns(globs: &[Glob]) -> Option<Vec<String>> {
     non_empty(globs.iter().map(Glob::to_like).collect())
 }
 
-/// A pattern for LIKE that finds the text anywhere.
+/// Builds a LIKE pattern that matches `text` anywhere.
 pub(super) fn substring_pattern(text: &str) -> String {
     let escaped = text
         .replace('\\', "\\\\")
@@ -157,7 +158,7 @@ pub(super) fn substring_pattern(text: &str) -> String {
     format!("%{escaped}%")
 }
 
-/// The conditions of `--where` for `jsonb_to_recordset`.
+/// Converts the conditions of `--where` to the input of `jsonb_to_recordset`.
 pub(in crate::store) fn conditions(clauses: &[WhereClause]) -> Option<Json<Value>> {
     let clauses: Vec<Value> = clauses
         .iter()

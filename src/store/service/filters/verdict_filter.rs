@@ -79,7 +79,7 @@ queries! {
     // Reads the dead letters of some messages. The source tables are listed because the index
     // starts with that column.
     // $1 messages
-    DEATHS = ["
+    PAST_FAILURES = ["
         SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id,
                left(d.error_text, 4000) AS error_text,
                d.attempts_when_dlq AS attempts
@@ -100,7 +100,7 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// How many messages to look up per query for earlier deaths.
+/// How many messages to look up per query for earlier failures.
 const BATCH_SIZE: usize = 2_000;
 
 /// The keys of the matching cases and their exceptions. `None` admits every case.
@@ -108,7 +108,7 @@ const BATCH_SIZE: usize = 2_000;
 pub struct AdmittedCases(pub(in crate::store) Option<Vec<String>>);
 
 impl AdmittedCases {
-    /// For lists, which judge each page themselves.
+    /// Admits every case. Lists use this, because they judge each page themselves.
     pub(in crate::store) const ANY: Self = Self(None);
 }
 
@@ -129,12 +129,12 @@ struct CaseRow {
 }
 
 impl CaseRow {
-    fn case(&self, dead: bool, now: Instant) -> FailureCase<'_> {
+    fn case(&self, is_dead_lettered: bool, now: Instant) -> FailureCase<'_> {
         FailureCase {
             message_type: self.message_type.as_deref(),
             reason: self.failure_reason.map(FailureReason::from_i32),
             attempts: self.attempts,
-            is_dead_lettered: dead,
+            is_dead_lettered,
             ..FailureCase::from_error(self.error.as_deref(), now)
         }
     }
@@ -197,7 +197,7 @@ impl OccurrenceRow {
 #[derive(Default)]
 struct JudgedCases {
     keys: Vec<String>,
-    /// Cases whose verdict differs for messages that already died of the same error.
+    /// Cases whose verdict differs for messages that were dead-lettered with the same error before.
     repeated: HashMap<String, VerdictException>,
     /// Cases whose verdict differs for at-most-once rows.
     once: HashMap<String, VerdictException>,
@@ -205,7 +205,12 @@ struct JudgedCases {
 }
 
 impl JudgedCases {
-    fn add_case(&mut self, row: CaseRow, prospects: VerdictProspects, request: &CaseRequest<'_>) {
+    fn add_case(
+        &mut self,
+        row: CaseRow,
+        prospects: VerdictProspects,
+        options: &JudgingOptions<'_>,
+    ) {
         let VerdictProspects {
             signature,
             verdict,
@@ -213,7 +218,7 @@ impl JudgedCases {
             if_repeated,
         } = prospects;
 
-        let filter = request.filter;
+        let filter = options.filter;
         if !filter.admits_signature(signature) {
             return;
         }
@@ -277,39 +282,40 @@ impl JudgedCases {
     }
 }
 
-struct CaseRequest<'f> {
+/// The filter that cases are judged by, and the kind of rows that they consist of.
+struct JudgingOptions<'f> {
     filter: &'f MessageFilter,
     /// Whether the verdicts are counted as well.
-    counts: bool,
+    count_verdicts: bool,
     /// Whether the rows are dead letters rather than work rows.
-    dead: bool,
+    is_dead_lettered: bool,
 }
 
-impl CaseRequest<'_> {
+impl JudgingOptions<'_> {
     fn needs_verdicts(&self) -> bool {
-        self.counts || !self.filter.verdicts.is_empty()
+        self.count_verdicts || !self.filter.verdicts.is_empty()
     }
 }
 
-/// Judges the dead letters that pass the rest of the filter. With `counts`, it also counts the
-/// verdicts.
+/// Judges the dead letters that pass the rest of the filter. With `count_verdicts`, it also counts
+/// the verdicts.
 pub(in crate::store) async fn dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    counts: bool,
+    count_verdicts: bool,
 ) -> Result<(AdmittedCases, VerdictCounts)> {
     let context = FilterContext::from_tx(tx);
     let query = |sql, keys: AdmittedCases| filters::dead_letters(sql, filter, &keys, context);
-    let request = CaseRequest {
+    let options = JudgingOptions {
         filter: &filter.messages,
-        counts,
-        dead: true,
+        count_verdicts,
+        is_dead_lettered: true,
     };
 
     let cases = query(DEAD_LETTERS, AdmittedCases::ANY);
     let members = |keys| query(WHICH_DEAD_LETTERS, keys);
     let scheduled = query(ONCE_DEAD_LETTERS, AdmittedCases::ANY);
-    let judged = judge_all(tx, &request, cases, members, scheduled).await?;
+    let judged = judge_all(tx, &options, cases, members, scheduled).await?;
     Ok((judged.admitted(&filter.messages), judged.verdicts))
 }
 
@@ -318,8 +324,8 @@ pub(in crate::store) async fn admitted_dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
 ) -> Result<AdmittedCases> {
-    let counts = false;
-    let (admitted, _) = dead_letters(tx, filter, counts).await?;
+    let count_verdicts = false;
+    let (admitted, _) = dead_letters(tx, filter, count_verdicts).await?;
     Ok(admitted)
 }
 
@@ -329,18 +335,19 @@ pub(in crate::store) async fn work_rows(
     filter: &WorkFilter,
 ) -> Result<AdmittedCases> {
     let now = tx.now();
-    let cut = partial_reads::cut(tx, TablePart::Outbox);
-    let query = |sql, keys: AdmittedCases| filters::work_rows_up_to(sql, filter, &keys, now, cut);
-    let request = CaseRequest {
+    let cutoff = partial_reads::cut(tx, TablePart::Outbox);
+    let query =
+        |sql, keys: AdmittedCases| filters::work_rows_up_to(sql, filter, &keys, now, cutoff);
+    let options = JudgingOptions {
         filter: &filter.messages,
-        counts: false,
-        dead: false,
+        count_verdicts: false,
+        is_dead_lettered: false,
     };
 
     let cases = query(WORK_ROWS, AdmittedCases::ANY);
     let members = |keys| query(WHICH_WORK_ROWS, keys);
     let scheduled = query(ONCE_WORK_ROWS, AdmittedCases::ANY);
-    let judged = judge_all(tx, &request, cases, members, scheduled).await?;
+    let judged = judge_all(tx, &options, cases, members, scheduled).await?;
     Ok(judged.admitted(&filter.messages))
 }
 
@@ -350,27 +357,27 @@ pub(in crate::store) async fn work_rows(
 /// to a schedule.
 async fn judge_all(
     tx: &mut ReadTx<'_>,
-    request: &CaseRequest<'_>,
+    options: &JudgingOptions<'_>,
     cases: Statement,
     members: impl FnOnce(AdmittedCases) -> Statement,
     scheduled: Statement,
 ) -> Result<JudgedCases> {
-    if !request.filter.has_client_side_conditions() && !request.counts {
+    if !options.filter.has_client_side_conditions() && !options.count_verdicts {
         return Ok(JudgedCases::default());
     }
 
-    let mut judged = judge_cases(tx, request, cases).await?;
+    let mut judged = judge_cases(tx, options, cases).await?;
 
     if !judged.repeated.is_empty() {
         let keys = AdmittedCases(Some(judged.repeated.keys().cloned().collect()));
-        apply_repeat_exceptions(tx, request, members(keys), &mut judged).await?;
+        apply_repeat_exceptions(tx, options, members(keys), &mut judged).await?;
     }
 
     judged
         .once
-        .retain(|_, exception| request.counts || exception.changes_match(request.filter));
+        .retain(|_, exception| options.count_verdicts || exception.changes_match(options.filter));
     if !judged.once.is_empty() {
-        apply_once_exceptions(tx, request, scheduled, &mut judged).await?;
+        apply_once_exceptions(tx, options, scheduled, &mut judged).await?;
     }
 
     Ok(judged)
@@ -378,11 +385,11 @@ async fn judge_all(
 
 async fn judge_cases(
     tx: &mut ReadTx<'_>,
-    request: &CaseRequest<'_>,
+    options: &JudgingOptions<'_>,
     cases: Statement,
 ) -> Result<JudgedCases> {
     let now = tx.now();
-    let judge = &request.filter.judge;
+    let judge = &options.filter.judge;
     let mut cache = ShapeCache::default();
     let mut judged = JudgedCases::default();
 
@@ -395,8 +402,8 @@ async fn judge_cases(
             judge.text_conditions(error),
         );
         let prospects = cache.get(error, context, || {
-            if request.needs_verdicts() {
-                judge.prospects(&row.case(request.dead, now))
+            if options.needs_verdicts() {
+                judge.prospects(&row.case(options.is_dead_lettered, now))
             } else {
                 VerdictProspects {
                     signature: signature(error),
@@ -404,7 +411,7 @@ async fn judge_cases(
                 }
             }
         });
-        judged.add_case(row, prospects, request);
+        judged.add_case(row, prospects, options);
     })
     .await?;
 
@@ -414,7 +421,7 @@ async fn judge_cases(
 /// Changes the verdict of rows whose message has failed with the same error often enough before.
 async fn apply_repeat_exceptions(
     tx: &mut ReadTx<'_>,
-    request: &CaseRequest<'_>,
+    options: &JudgingOptions<'_>,
     members: Statement,
     judged: &mut JudgedCases,
 ) -> Result<()> {
@@ -423,15 +430,15 @@ async fn apply_repeat_exceptions(
         .await?;
     for batch in rows.chunks(BATCH_SIZE) {
         let messages: Vec<Uuid> = batch.iter().map(|row| row.message_id).collect();
-        let deaths = deaths(tx, &messages).await?;
+        let past_failures = deaths(tx, &messages).await?;
 
         for row in batch {
             let Some(&exception) = judged.repeated.get(&row.key) else {
                 continue;
             };
 
-            let own_dead_letter = request.dead.then_some(row.id);
-            let earlier_tries = deaths.earlier_tries(
+            let own_dead_letter = options.is_dead_lettered.then_some(row.id);
+            let earlier_tries = past_failures.earlier_tries(
                 &row.source_table,
                 row.message_id,
                 own_dead_letter,
@@ -439,7 +446,7 @@ async fn apply_repeat_exceptions(
             );
             if earlier_tries >= exception.extra_tries {
                 let key = exception_key(&row.key, &row.source_table, row.id);
-                judged.apply_exception(exception, key, request.filter);
+                judged.apply_exception(exception, key, options.filter);
             }
         }
     }
@@ -449,7 +456,7 @@ async fn apply_repeat_exceptions(
 /// Changes the verdict of rows that must run at most once.
 async fn apply_once_exceptions(
     tx: &mut ReadTx<'_>,
-    request: &CaseRequest<'_>,
+    options: &JudgingOptions<'_>,
     scheduled: Statement,
     judged: &mut JudgedCases,
 ) -> Result<()> {
@@ -463,14 +470,14 @@ async fn apply_once_exceptions(
             && let Some(&exception) = judged.once.get(&row.key)
         {
             let key = exception_key(&row.key, &row.source_table, row.occurrence.id);
-            judged.apply_exception(exception, key, request.filter);
+            judged.apply_exception(exception, key, options.filter);
         }
     }
     Ok(())
 }
 
 #[derive(FromRow)]
-struct PastDeathRow {
+struct PastFailureRow {
     source_table: Option<String>,
     message_id: Uuid,
     dead_letter_id: Option<Uuid>,
@@ -479,13 +486,13 @@ struct PastDeathRow {
     attempts: Option<i32>,
 }
 
-/// The known deaths of messages. They come from dead letters, and from the audit log of replayed
-/// dead letters that the service has since deleted.
+/// The known earlier dead-letterings of messages. They come from dead letters, and from the audit
+/// log of replayed dead letters that the service has since deleted.
 #[derive(Debug, Default)]
-pub struct PastDeaths(HashMap<Uuid, Vec<PastDeath>>);
+pub struct PastDeaths(HashMap<Uuid, Vec<PastFailure>>);
 
 #[derive(Debug)]
-struct PastDeath {
+struct PastFailure {
     table: String,
     dead_letter_id: Option<Uuid>,
     signature: Option<ErrorSignature>,
@@ -494,33 +501,36 @@ struct PastDeath {
 
 impl PastDeaths {
     /// Counts a message's tries in incarnations from the same table that ended with this signature,
-    /// excluding the dead letter `own`.
+    /// excluding the dead letter `excluded`.
     pub fn earlier_tries(
         &self,
         table: &str,
         message_id: Uuid,
-        own: Option<Uuid>,
+        excluded: Option<Uuid>,
         signature: Option<ErrorSignature>,
     ) -> i64 {
         self.0
             .get(&message_id)
             .into_iter()
             .flatten()
-            .filter(|death| death.table == table && (own.is_none() || death.dead_letter_id != own))
-            .filter(|death| signature.is_some() && death.signature == signature)
-            .map(|death| death.tries)
+            .filter(|failure| {
+                failure.table == table && (excluded.is_none() || failure.dead_letter_id != excluded)
+            })
+            .filter(|failure| signature.is_some() && failure.signature == signature)
+            .map(|failure| failure.tries)
             .sum()
     }
 }
 
+/// Reads the existing and deleted dead letters of these messages.
 pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastDeaths> {
-    let mut deaths = PastDeaths::default();
+    let mut past_failures = PastDeaths::default();
     if messages.is_empty() || !tx.capabilities().dead_letters() {
-        return Ok(deaths);
+        return Ok(past_failures);
     }
 
-    let doing = "check for earlier dead letters";
-    let existing = statement(DEATHS).bind(messages);
+    let error_context = "check for earlier dead letters";
+    let existing = statement(PAST_FAILURES).bind(messages);
     let deleted = if tx.capabilities().operations_readable {
         statement(FORMER_DEATHS)
             .bind(messages)
@@ -530,19 +540,23 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<PastDeaths
         statement(NOTHING)
     };
 
-    for rows in tx.batch(doing, [existing, deleted]).await? {
-        for row in read::<PastDeathRow>(doing, &rows)? {
-            let death = PastDeath {
+    for rows in tx.batch(error_context, [existing, deleted]).await? {
+        for row in read::<PastFailureRow>(error_context, &rows)? {
+            let failure = PastFailure {
                 table: row.source_table.unwrap_or_default(),
                 dead_letter_id: row.dead_letter_id,
                 signature: row.error_text.as_deref().and_then(signature),
                 tries: i64::from(row.attempts.unwrap_or(1).max(1)),
             };
-            deaths.0.entry(row.message_id).or_default().push(death);
+            past_failures
+                .0
+                .entry(row.message_id)
+                .or_default()
+                .push(failure);
         }
     }
 
-    Ok(deaths)
+    Ok(past_failures)
 }
 
 /// A row that is judged individually.
@@ -598,7 +612,7 @@ impl<'r> JudgedRow<'r> {
 pub async fn note_guarantees(
     tx: &mut ReadTx<'_>,
     judge: &Judge,
-    subjects: &mut [JudgedRow<'_>],
+    rows: &mut [JudgedRow<'_>],
 ) -> Result<()> {
     let guarantee_matters = |case: &FailureCase<'_>| {
         let if_once = FailureCase {
@@ -607,28 +621,28 @@ pub async fn note_guarantees(
         };
         judge.judge(case) != judge.judge(&if_once)
     };
-    let ids: Vec<Uuid> = subjects
+    let ids: Vec<Uuid> = rows
         .iter()
-        .filter(|subject| guarantee_matters(&subject.case))
-        .filter_map(|subject| subject.dead_letter_id)
+        .filter(|row| guarantee_matters(&row.case))
+        .filter_map(|row| row.dead_letter_id)
         .collect();
     if ids.is_empty() {
         return Ok(());
     }
 
     let query = statement(SCHEDULES).bind(ids);
-    let rows: Vec<OccurrenceRow> = tx
+    let occurrences: Vec<OccurrenceRow> = tx
         .rows("check for messages that must run only once", query)
         .await?;
-    let once: BTreeSet<Uuid> = rows
+    let once: BTreeSet<Uuid> = occurrences
         .iter()
         .filter(|row| row.runs_once())
         .map(|row| row.id)
         .collect();
 
-    for subject in subjects {
-        if subject.dead_letter_id.is_some_and(|id| once.contains(&id)) {
-            subject.case.at_most_once = true;
+    for row in rows {
+        if row.dead_letter_id.is_some_and(|id| once.contains(&id)) {
+            row.case.at_most_once = true;
         }
     }
 
@@ -639,26 +653,26 @@ pub async fn note_guarantees(
 pub async fn judge(
     tx: &mut ReadTx<'_>,
     judge: &Judge,
-    subjects: &mut [JudgedRow<'_>],
+    rows: &mut [JudgedRow<'_>],
 ) -> Result<Vec<Option<Judgement>>> {
-    note_guarantees(tx, judge, subjects).await?;
+    note_guarantees(tx, judge, rows).await?;
 
-    let messages: Vec<Uuid> = subjects
+    let messages: Vec<Uuid> = rows
         .iter()
-        .filter(|subject| judge.repeats_to_change_verdict(&subject.case).is_some())
-        .map(|subject| subject.message_id)
+        .filter(|row| judge.repeats_to_change_verdict(&row.case).is_some())
+        .map(|row| row.message_id)
         .collect();
-    let deaths = deaths(tx, &messages).await?;
+    let past_failures = deaths(tx, &messages).await?;
 
     let mut judgements = Vec::new();
-    for subject in subjects {
-        subject.case.earlier_attempts = deaths.earlier_tries(
-            subject.table,
-            subject.message_id,
-            subject.dead_letter_id,
-            subject.case.signature,
+    for row in rows {
+        row.case.earlier_attempts = past_failures.earlier_tries(
+            row.table,
+            row.message_id,
+            row.dead_letter_id,
+            row.case.signature,
         );
-        judgements.push(judge.judge(&subject.case));
+        judgements.push(judge.judge(&row.case));
     }
     Ok(judgements)
 }

@@ -116,14 +116,15 @@ pub const REQUIRED_FUNCTIONS: [&str; 5] = [
 /// Lists the service's existing functions with their overloads.
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<ServiceFunction>> {
     let service = tx.capabilities().service.clone();
-    let shared = tx.capabilities().dead_letters_in_public;
+    let dead_letters_are_shared = tx.capabilities().dead_letters_in_public;
     let functions = statement(FUNCTIONS)
         .bind(CALLED_FUNCTIONS.map(str::to_owned).to_vec())
         .bind(service)
-        .bind(shared);
+        .bind(dead_letters_are_shared);
     tx.rows("read the service's functions", functions).await
 }
 
+/// The problems with the service's indexes.
 #[derive(Clone, Debug, Default)]
 pub struct IndexReport {
     /// Missing indexes that our queries would use, each with its table's quoted name.
@@ -157,7 +158,7 @@ impl IndexRow {
 pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
     let wanted: Vec<RecommendedIndex> = RECOMMENDED_INDEXES
         .into_iter()
-        .filter(|wanted| is_wanted(tx, wanted))
+        .filter(|wanted| is_applicable(tx, wanted))
         .collect();
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
@@ -181,14 +182,14 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<IndexReport> {
     Ok(IndexReport { missing, invalid })
 }
 
-/// Whether the index applies to this schema. The table must have its columns, and where projections
-/// count `failures`, no index on `attempts` is needed (facts §1.4).
-fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
-    let has = |column| tx.capabilities().column(wanted.table, column);
-    let superseded = wanted.columns == ["attempts"] && has("failures");
-    wanted.columns.iter().all(|column| has(column))
-        && !superseded
-        && (!wanted.unprocessed_only || has("processed_at"))
+/// Whether the index applies to this schema. The table must have its columns, and an index on
+/// `attempts` is not needed if projections count `failures` (facts §1.4).
+fn is_applicable(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
+    let has_column = |column| tx.capabilities().column(wanted.table, column);
+    let is_superseded = wanted.columns == ["attempts"] && has_column("failures");
+    wanted.columns.iter().all(|column| has_column(column))
+        && !is_superseded
+        && (!wanted.unprocessed_only || has_column("processed_at"))
 }
 
 /// Dead letters that are in the service's schema and in public.
@@ -199,14 +200,17 @@ pub struct TwinDeadLetters {
     pub unrecovered_in_public: i64,
 }
 
-/// Returns `None` if dead letters are stored in only one schema.
+/// Counts the dead letters that are in both schemas. Returns `None` if dead letters are stored in
+/// only one schema.
 pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<TwinDeadLetters>> {
     if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
 
-    let doing = "compare the service's dead letters with those in public";
-    tx.row(doing, statement(TWIN_DEAD_LETTERS)).await.map(Some)
+    let error_context = "compare the service's dead letters with those in public";
+    tx.row(error_context, statement(TWIN_DEAD_LETTERS))
+        .await
+        .map(Some)
 }
 
 #[derive(Clone, Debug, FromRow)]
@@ -236,11 +240,11 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<Inconsis
 
     let is_partial = partial_reads::narrow(tx, TablePart::Outbox).await;
     let find = statement(UNPLACED_OUTBOX).up_to(partial_reads::cut(tx, TablePart::Outbox));
-    let found: InconsistentRows = tx
+    let rows: InconsistentRows = tx
         .row("look for outbox rows without a position", find)
         .await?;
-    if found.count == 0 && is_partial {
+    if rows.count == 0 && is_partial {
         return Ok(None);
     }
-    Ok(Some(found))
+    Ok(Some(rows))
 }

@@ -17,10 +17,11 @@ use crate::store::service::fragments::{
 };
 
 queries! {
-    DEATHS = [include_str!("incident/deaths.sql")], needs: ["wh_dead_letters"];
-    AFFECTED = [PASSING, SCOPED, include_str!("incident/affected.sql")], needs: ["wh_dead_letters"];
+    DEAD_LETTERS_BY_PERIOD = [include_str!("incident/deaths.sql")], needs: ["wh_dead_letters"];
+    AFFECTED = [PASSING, SCOPED, include_str!("incident/affected.sql")],
+        needs: ["wh_dead_letters"];
     HELD = [PASSING, include_str!("incident/held.sql")], needs: ["wh_dead_letters"];
-    MONEY = [include_str!("incident/money.sql")], needs: ["wh_dead_letters"];
+    AMOUNTS = [include_str!("incident/money.sql")], needs: ["wh_dead_letters"];
     BACKLOG_OUTBOX = [UNPROCESSED_OUTBOX, BY_PERIOD];
     BACKLOG_INBOX = [UNPROCESSED_INBOX, BY_PERIOD];
     BACKLOG_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, BY_PERIOD];
@@ -36,7 +37,7 @@ struct IncidentPeriodRow {
     recovered: i64,
 }
 
-/// Dead letters by when they died.
+/// Dead letter counts by the period in which they were dead-lettered.
 pub struct DeadLetterSeries {
     pub recovered: PeriodCounts,
     pub not_recovered: PeriodCounts,
@@ -50,7 +51,7 @@ pub struct AffectedCustomer {
     pub customer: Option<String>,
     pub count: i64,
     pub not_recovered: i64,
-    /// How many tenants, or customers, there are without the limit.
+    /// The total number of tenants, or of customers, ignoring the limit.
     pub among: i64,
 }
 
@@ -65,21 +66,22 @@ pub struct BodySum {
     pub unknown: i64,
 }
 
+/// Counts the dead letters in each period of the window.
 pub async fn deaths(tx: &mut ReadTx<'_>, window: &TimeWindow) -> Result<DeadLetterSeries> {
     tx.capabilities().require_dead_letters()?;
-    let count = statement(DEATHS)
+    let count = statement(DEAD_LETTERS_BY_PERIOD)
         .bind(window.since)
         .bind(window.until)
-        .bind(edges(window));
+        .bind(period_edges(window));
     let rows: Vec<IncidentPeriodRow> = tx.rows("count the dead letters", count).await?;
 
     Ok(DeadLetterSeries {
-        recovered: series(window, &rows, |row| row.recovered),
-        not_recovered: series(window, &rows, |row| row.count - row.recovered),
+        recovered: to_period_counts(window, &rows, |row| row.recovered),
+        not_recovered: to_period_counts(window, &rows, |row| row.count - row.recovered),
     })
 }
 
-/// The rows of a table that are unprocessed now, by when they were stored.
+/// Counts the rows of a table that are unprocessed now, by the period in which they were stored.
 pub async fn backlog(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
@@ -92,12 +94,15 @@ pub async fn backlog(
     };
 
     let rows: Vec<IncidentPeriodRow> = tx
-        .rows("count the backlog", statement(query).bind(edges(window)))
+        .rows(
+            "count the backlog",
+            statement(query).bind(period_edges(window)),
+        )
         .await?;
-    Ok(series(window, &rows, |row| row.count))
+    Ok(to_period_counts(window, &rows, |row| row.count))
 }
 
-/// Up to `limit` tenants and as many customers, those with the most dead letters first.
+/// Lists up to `limit` tenants and as many customers, those with the most dead letters first.
 pub async fn affected(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
@@ -111,8 +116,8 @@ pub async fn affected(
     tx.rows("count the dead letters by customer", count).await
 }
 
-/// The dead letters that operators hold, counted by the note of that decision. The latest decision
-/// comes first.
+/// Counts the dead letters that operators hold, grouped by the note of that decision. Returns each
+/// note with its count, the latest decision first.
 pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {
@@ -129,27 +134,27 @@ pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>>
         .await
 }
 
-/// Sums amounts by currency. The paths begin at the envelope.
+/// Sums amounts by currency. Both JSON paths are relative to the envelope.
 pub async fn money(
     tx: &mut ReadTx<'_>,
     window: &TimeWindow,
-    amount: Vec<String>,
-    currency: Option<Vec<String>>,
+    amount_path: Vec<String>,
+    currency_path: Option<Vec<String>>,
 ) -> Result<Vec<BodySum>> {
     tx.capabilities().require_dead_letters()?;
-    let sum = statement(MONEY)
+    let sum = statement(AMOUNTS)
         .bind(window.since)
         .bind(window.until)
-        .bind(amount)
-        .bind(currency);
+        .bind(amount_path)
+        .bind(currency_path);
     tx.rows("sum the amounts", sum).await
 }
 
-fn edges(window: &TimeWindow) -> Vec<String> {
+fn period_edges(window: &TimeWindow) -> Vec<String> {
     window.edges.iter().map(ToString::to_string).collect()
 }
 
-fn series(
+fn to_period_counts(
     window: &TimeWindow,
     rows: &[IncidentPeriodRow],
     count: fn(&IncidentPeriodRow) -> i64,

@@ -28,13 +28,13 @@ columns!(InstanceFacts {
     liveness_window_seconds
 });
 
-/// All registered instances, latest heartbeat first.
+/// Lists all registered instances, latest heartbeat first.
 pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
-    let [instances] = tx.batch(DOING, [list_query(tx)]).await?;
-    read(DOING, &instances)
+    let [instances] = tx.batch(ERROR_CONTEXT, [list_query(tx)]).await?;
+    read(ERROR_CONTEXT, &instances)
 }
 
-pub(in crate::store) const DOING: &str = "list the instances";
+pub(in crate::store) const ERROR_CONTEXT: &str = "list the instances";
 
 /// The query behind [`list`], for batching. If the service has a liveness function, that function
 /// alone decides.
@@ -46,6 +46,7 @@ pub fn list_query(tx: &ReadTx<'_>) -> Statement {
     }
 }
 
+/// Fetches the ids of the instances that are alive.
 pub async fn live(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
     Ok(live_among(list(tx).await?).collect())
 }

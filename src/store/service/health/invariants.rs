@@ -99,26 +99,25 @@ pub struct InvariantOutcome {
     pub at: Instant,
 }
 
-/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the
-/// default timeout.
+/// Checks an invariant, or returns `None` if it does not apply to this schema.
 ///
 /// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction,
 /// so give each invariant its own.
 pub async fn check(
     tx: &mut ReadTx<'_>,
     invariant: &Invariant,
-    limit: Duration,
+    default_timeout: Duration,
 ) -> Result<Option<InvariantOutcome>> {
     let at = tx.now();
-    let limit = invariant.timeout.unwrap_or(limit);
+    let timeout = invariant.timeout.unwrap_or(default_timeout);
 
-    let (found, read) = match &invariant.query {
+    let (violations_or_error, row_count) = match &invariant.query {
         invariant::InvariantQuery::Configured(sql) => {
             let query = ConfiguredQuery {
                 sql,
                 arguments: &[],
                 limit: MAX_ROWS,
-                timeout: Some(limit),
+                timeout: Some(timeout),
             };
             let rows = configured::rows(tx, "run its query", query).await?;
             let count = rows.len();
@@ -128,13 +127,17 @@ pub async fn check(
             if !applies(*built_in, tx.capabilities()) {
                 return Ok(None);
             }
-            tx.set_timeout(limit).await?;
-            let ViolationScan { violations, read } = scan_built_in(tx, *built_in).await?;
-            (merge_by_key(violations), read)
+            tx.set_timeout(timeout).await?;
+            let ViolationScan {
+                violations,
+                row_count,
+            } = scan_built_in(tx, *built_in).await?;
+            (merge_by_key(violations), row_count)
         }
     };
 
-    let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
+    let violations =
+        violations_or_error.map_err(|reason| Error::new(ExitStatus::Failed, reason))?;
     let partial_view = tx.capabilities().partial_view;
     if partial_view && violations.is_empty() {
         return Err(Error::new(
@@ -145,12 +148,12 @@ pub async fn check(
 
     Ok(Some(InvariantOutcome {
         violations,
-        complete: !partial_view && (read as i64) < MAX_ROWS,
+        complete: !partial_view && (row_count as i64) < MAX_ROWS,
         at,
     }))
 }
 
-/// Whether the schema has what the invariant checks.
+/// Whether the schema has the objects that the invariant checks.
 pub fn applies(built_in: BuiltInInvariant, capabilities: &Capabilities) -> bool {
     match built_in {
         BuiltInInvariant::InboxWithoutState => capabilities.split_inbox(),
@@ -188,26 +191,26 @@ impl From<ViolationRow> for Violation {
     }
 }
 
-const DOING: &str = "look for violations";
+const ERROR_CONTEXT: &str = "look for violations";
 
 /// Violations and the number of rows read. If that number reaches the limit, there may be more.
 #[derive(Default)]
 struct ViolationScan {
     violations: Vec<Violation>,
-    read: usize,
+    row_count: usize,
 }
 
 async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Result<ViolationScan> {
     let limited = |sql: Query| statement(sql).bind(MAX_ROWS);
     match built_in {
         BuiltInInvariant::InboxWithoutState => scan(tx, limited(INBOX_WITHOUT_STATE)).await,
-        BuiltInInvariant::RecoveredButNowhere => recovered_but_nowhere(tx).await,
+        BuiltInInvariant::RecoveredButNowhere => scan_recovered_but_lost(tx).await,
         BuiltInInvariant::DeadLetterInTwoPlaces => scan(tx, limited(IN_TWO_PLACES)).await,
         BuiltInInvariant::LeaseOfGoneInstance => {
-            let held = streams::circumstances(tx)
+            let excused_instances = streams::circumstances(tx)
                 .await?
                 .instances_needing_no_operator();
-            scan(tx, limited(LEASES).bind(held)).await
+            scan(tx, limited(LEASES).bind(excused_instances)).await
         }
         BuiltInInvariant::PerspectiveEventWithoutEvent => {
             scan(tx, limited(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
@@ -220,7 +223,7 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
         BuiltInInvariant::PastCapWithoutError => {
             scan(tx, limited(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await
         }
-        BuiltInInvariant::StreamBlockedForEver => blocked_indefinitely(tx).await,
+        BuiltInInvariant::StreamBlockedForEver => scan_blocked_indefinitely(tx).await,
         BuiltInInvariant::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
             let margin = DELETION_MARGIN.min(retention / 4);
@@ -235,9 +238,9 @@ async fn scan_built_in(tx: &mut ReadTx<'_>, built_in: BuiltInInvariant) -> Resul
 }
 
 async fn scan(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
-    let rows: Vec<ViolationRow> = tx.rows(DOING, statement).await?;
+    let rows: Vec<ViolationRow> = tx.rows(ERROR_CONTEXT, statement).await?;
     Ok(ViolationScan {
-        read: rows.len(),
+        row_count: rows.len(),
         violations: rows.into_iter().map(Violation::from).collect(),
     })
 }
@@ -249,18 +252,24 @@ struct ParkedViolationRow {
     metadata: DeepJson,
 }
 
-/// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
-async fn blocked_indefinitely(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
-    let grouped = tx.capabilities().grouped_rows_block();
-    let find = statement(BLOCKED_FOR_EVER).bind(MAX_ROWS).bind(grouped);
-    let parked: Vec<ParkedViolationRow> = tx.rows(DOING, find).await?;
-    let read = parked.len();
+/// Finds streams that a parked at-most-once message blocks. The rows are judged in Rust because
+/// metadata spells the delivery guarantee in several ways.
+async fn scan_blocked_indefinitely(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
+    let grouped_rows_block = tx.capabilities().grouped_rows_block();
+    let find = statement(BLOCKED_FOR_EVER)
+        .bind(MAX_ROWS)
+        .bind(grouped_rows_block);
+    let parked: Vec<ParkedViolationRow> = tx.rows(ERROR_CONTEXT, find).await?;
+    let row_count = parked.len();
     let violations = parked
         .into_iter()
         .filter(|row| message::at_most_once(&row.metadata.0).is_some())
         .map(|row| row.violation.into())
         .collect();
-    Ok(ViolationScan { violations, read })
+    Ok(ViolationScan {
+        violations,
+        row_count,
+    })
 }
 
 #[derive(FromRow)]
@@ -281,7 +290,7 @@ struct HandledTypeRow {
 /// Processed rows are deleted just like lost ones, so only two cases are certain: a projection
 /// whose cursor shows no matching activity since, and an inbox row whose type has no handler
 /// (facts §6.11).
-async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
+async fn scan_recovered_but_lost(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let capabilities = tx.capabilities();
     let has_associations = capabilities.table("wh_message_associations");
     let has_receptors = capabilities.column("wh_receptor_processing", "event_id");
@@ -294,7 +303,7 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
         return Ok(lost);
     }
 
-    let handled: Vec<HandledTypeRow> = tx.rows(DOING, statement(HANDLED)).await?;
+    let handled: Vec<HandledTypeRow> = tx.rows(ERROR_CONTEXT, statement(HANDLED)).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
 
     // An empty registry proves nothing about any type.
@@ -303,18 +312,18 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     }
 
     let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
-    let gone: Vec<RecoveredViolationRow> = tx.rows(DOING, find).await?;
-    lost.read = lost.read.max(gone.len());
+    let missing: Vec<RecoveredViolationRow> = tx.rows(ERROR_CONTEXT, find).await?;
+    lost.row_count = lost.row_count.max(missing.len());
 
-    let mut ran = BTreeSet::<Uuid>::new();
-    if has_receptors && let Some(since) = gone.iter().map(|row| row.recovered_at).min() {
-        let ids: Vec<Uuid> = gone.iter().map(|row| row.message_id).collect();
+    let mut handled_ids = BTreeSet::<Uuid>::new();
+    if has_receptors && let Some(since) = missing.iter().map(|row| row.recovered_at).min() {
+        let ids: Vec<Uuid> = missing.iter().map(|row| row.message_id).collect();
         let find = statement(RECEPTORS).bind(ids).bind(since);
-        ran = tx.ids(DOING, find).await?;
+        handled_ids = tx.ids(ERROR_CONTEXT, find).await?;
     }
 
-    for row in gone {
-        if !ran.contains(&row.message_id) {
+    for row in missing {
+        if !handled_ids.contains(&row.message_id) {
             lost.violations.push(row.violation.into());
         }
     }

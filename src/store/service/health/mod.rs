@@ -1,5 +1,5 @@
-//! Reads the symptoms of problems in the service itself. A topic is skipped if the schema lacks
-//! what it needs, or if the role may not read that.
+//! Reads the symptoms of problems in the service itself. A topic is skipped if the tables or
+//! functions that it needs are missing, or if the role may not use them.
 
 pub mod doctor;
 pub mod incident;
@@ -30,7 +30,7 @@ pub(super) const ROLE_IS_HELD: &str = "wh_role_is_held";
 pub(super) const FUNCTIONS: [&str; 3] = [ROLE_IS_HELD, delays::MAY_CLAIM, delays::MAP_IS_VALID];
 
 /// How many rows a quick search reads of a table that has no suitable index.
-const QUICK_ROWS: i32 = 20_000;
+const QUICK_SEARCH_ROWS: i32 = 20_000;
 
 columns!(HealthSymptoms {
     count,
@@ -59,26 +59,28 @@ pub fn symptoms_query(
 ) -> Option<Statement> {
     let can_check = |tables: &[&str]| tables.iter().all(|table| tx.can_check(table));
     let (stream, limit) = match extent {
-        CheckupExtent::Quick => (None, Some(QUICK_ROWS)),
+        CheckupExtent::Quick => (None, Some(QUICK_SEARCH_ROWS)),
         CheckupExtent::Whole => (None, None),
         CheckupExtent::Stream(stream) => (Some(stream), None),
     };
-    let within = |query| statement(query).bind(stream).bind(limit);
+    let bind_extent = |query| statement(query).bind(stream).bind(limit);
 
     match topic {
-        // It is read with the circumstances, because it also explains single rows.
+        // The partition map is read with the circumstances, because it also explains single rows.
         HealthTopic::PartitionMap => None,
         HealthTopic::Roles => {
             let is_available = tx.can_call(ROLE_IS_HELD)
                 && can_check(&["wh_role_assignments", "wh_instance_evictions"]);
             is_available.then(|| statement(ROLES))
         }
-        HealthTopic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
+        HealthTopic::Schedules => can_check(&["wh_schedules"]).then(|| bind_extent(SCHEDULES)),
         HealthTopic::EventBodies => {
             can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
-                .then(|| within(EVENT_BODIES))
+                .then(|| bind_extent(EVENT_BODIES))
         }
-        HealthTopic::Rewinds => can_check(&["wh_perspective_cursors"]).then(|| within(REWINDS)),
+        HealthTopic::Rewinds => {
+            can_check(&["wh_perspective_cursors"]).then(|| bind_extent(REWINDS))
+        }
         HealthTopic::Maintenance => {
             can_check(&["wh_settings", "wh_message_deduplication"]).then(|| statement(MAINTENANCE))
         }
@@ -93,7 +95,7 @@ pub fn checkup_queries(tx: &ReadTx<'_>, extent: CheckupExtent) -> Vec<Statement>
         .collect()
 }
 
-/// Returns `None` if the topic is skipped.
+/// Reads the symptoms of one topic. Returns `None` if the topic is skipped.
 pub async fn symptoms(
     tx: &mut ReadTx<'_>,
     topic: HealthTopic,
@@ -113,13 +115,13 @@ pub async fn symptoms(
         return Ok(None);
     };
 
-    let doing = format!("check {}", topic.name());
-    let [rows] = tx.batch(&doing, [query]).await?;
-    Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
+    let error_context = format!("check {}", topic.name());
+    let [rows] = tx.batch(&error_context, [query]).await?;
+    Ok(Some(read(&error_context, &rows)?.pop().unwrap_or_default()))
 }
 
-/// Checks all topics. Prefetch [`checkup_queries`] first: that saves round trips, and a topic that fails
-/// doesn't affect the rest.
+/// Checks all topics. Prefetch [`checkup_queries`] first, which saves round trips and keeps a
+/// failing topic from affecting the rest.
 pub async fn checkup(
     tx: &mut ReadTx<'_>,
     extent: CheckupExtent,

@@ -1,5 +1,5 @@
-//! What keeps a session from seeing the service as it is: replication lag, row-level security and
-//! invalid text.
+//! Detects conditions that distort a session's view of the service: replication lag, row-level
+//! security and invalid text.
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ pub fn standby_queries(tx: &ReadTx<'_>) -> Vec<Statement> {
     }
 }
 
-/// Returns `None` on a primary.
+/// Measures the replication lag. Returns `None` on a primary.
 pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<StandbyLag>> {
     if !tx.capabilities().standby {
         return Ok(None);
@@ -50,7 +50,7 @@ pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<StandbyLag>> {
         .await
 }
 
-/// The tables in which row-level security applies to this role.
+/// Lists the tables in which row-level security applies to this role.
 pub async fn filtered_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
     let query = statement(FILTERED_TABLES)
         .bind(tx.service())
@@ -65,16 +65,16 @@ pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
     Ok(is_sql_ascii)
 }
 
-/// Names some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if they
-/// couldn't be searched.
-pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option<Vec<String>>> {
+/// Identifies some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if the
+/// search timed out or the service has no dead letters.
+pub async fn invalid_text(tx: &mut ReadTx<'_>, timeout: Duration) -> Result<Option<Vec<String>>> {
     if !tx.capabilities().dead_letters() {
         return Ok(None);
     }
 
     let rows: Option<Vec<(String,)>> = tx
         .rows_within(
-            Some(limit),
+            Some(timeout),
             "look for invalid text",
             statement(INVALID_TEXT),
         )
@@ -83,8 +83,8 @@ pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option
 }
 
 impl Store {
-    /// Names the rows at fault if `error` was caused by invalid text. The server's own error
-    /// doesn't.
+    /// If `error` was caused by invalid text, adds a hint that names the affected rows, which the
+    /// server's own error doesn't.
     pub async fn blame_invalid_text(&mut self, error: Error) -> Error {
         const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -93,8 +93,8 @@ impl Store {
         }
 
         let search = async |tx: &mut ReadTx<'_>| invalid_text(tx, SEARCH_TIMEOUT).await;
-        let found = self.read_each(search).await.unwrap_or_default();
-        let rows: Vec<String> = found.into_iter().flatten().flatten().collect();
+        let rows_by_service = self.read_each(search).await.unwrap_or_default();
+        let rows: Vec<String> = rows_by_service.into_iter().flatten().flatten().collect();
         if rows.is_empty() {
             return error;
         }

@@ -33,13 +33,14 @@ queries! {
 pub struct StoredBody {
     /// The message, the event or the dead letter.
     pub id: Uuid,
-    /// event_data, or the envelope of a dead letter.
+    /// The message's event_data, or the envelope of a dead letter.
     pub body: Option<String>,
     pub metadata: Option<String>,
     /// The tenant and user.
     pub scope: Option<String>,
 }
 
+/// Reads a message's body from the outbox and the inbox. The message may be in both.
 pub async fn from_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
     let find = statement(WORK_BODIES).bind(id);
     tx.rows("read the body", find).await

@@ -1,7 +1,7 @@
-//! Finds the messages that share a correlation, and the rows that one service has of them.
+//! Finds the messages that share a correlation, and their rows in one service.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant as Clock};
+use std::time::Duration;
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -48,6 +48,10 @@ pub const SEARCH_RANGES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
 /// A search stops at this many rows.
 const MAX_ROWS: usize = 200;
 
+/// The shortest timeout worth searching with. A shorter one could cancel the statement that resets
+/// the timeout.
+const MIN_TIMEOUT: Duration = Duration::from_millis(20);
+
 /// A message id, and a JSON array of its metadata and hops.
 type Headers = (Uuid, DeepJson);
 
@@ -65,11 +69,12 @@ pub struct RelatedMessages {
     pub reach: u64,
 }
 
-fn headers_query(place: CorrelationSource, [first, last]: [Uuid; 2], text: &str) -> Statement {
-    let sql = match place {
+fn headers_query(source: CorrelationSource, [first, last]: [Uuid; 2], text: &str) -> Statement {
+    let sql = match source {
         CorrelationSource::Messages => MESSAGES,
         CorrelationSource::DeadLetters => DEAD_LETTERS,
     };
+    // Search for the text as it is escaped in JSON, without the enclosing quotes.
     let quoted = Value::from(text).to_string();
 
     statement(sql)
@@ -79,7 +84,7 @@ fn headers_query(place: CorrelationSource, [first, last]: [Uuid; 2], text: &str)
         .bind(MAX_ROWS as i64)
 }
 
-/// The correlations of a message. A projection item has those of its event.
+/// Reads the correlations of a message. A projection item has those of its event.
 pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Correlation>> {
     let id = trace.event_id().unwrap_or(trace.message_id);
     let mut sources = vec![(CorrelationSource::Messages, id)];
@@ -87,40 +92,39 @@ pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<V
         sources.push((CorrelationSource::DeadLetters, dead.letter.dead_letter_id));
     }
 
-    let mut found = Vec::new();
-    for (place, id) in sources {
-        let query = headers_query(place, [id, id], "");
+    let mut correlations = Vec::new();
+    for (source, id) in sources {
+        let query = headers_query(source, [id, id], "");
         let rows: Vec<Headers> = tx.rows("read the correlation", query).await?;
         for (_, headers) in rows {
-            found.extend(Correlation::all_in(&headers.0));
+            correlations.extend(Correlation::all_in(&headers.0));
         }
     }
-    Ok(found)
+    Ok(correlations)
 }
 
-/// Searches around a time, in milliseconds since 1970, until `deadline`. Running out of time is not
-/// an error.
+/// Finds the messages with this correlation near `around_millis`, a Unix time. The search stops at
+/// `deadline`, which is not an error.
 ///
 /// No index finds a correlation, but ids begin with their time, so a range of the primary key
 /// bounds the search.
 pub async fn related(
     tx: &mut ReadTx<'_>,
-    place: CorrelationSource,
+    source: CorrelationSource,
     correlation: &Correlation,
-    around: i64,
-    deadline: Clock,
+    around_millis: i64,
+    deadline: std::time::Instant,
 ) -> Result<RelatedMessages> {
     let mut related = RelatedMessages::default();
-    for reach in SEARCH_RANGES {
-        let remaining = deadline.saturating_duration_since(Clock::now());
-        // A shorter timeout could cancel the very statement that resets the limit.
-        if remaining < Duration::from_millis(20) {
+    for range_seconds in SEARCH_RANGES {
+        let remaining = deadline.saturating_duration_since(std::time::Instant::now());
+        if remaining < MIN_TIMEOUT {
             break;
         }
 
-        let millis = reach as i64 * 1_000;
-        let id_range = [around - millis, around + millis + 1].map(first_id_at);
-        let query = headers_query(place, id_range, &correlation.id);
+        let millis = range_seconds as i64 * 1_000;
+        let id_range = [around_millis - millis, around_millis + millis + 1].map(first_id_at);
+        let query = headers_query(source, id_range, &correlation.id);
         let rows: Option<Vec<Headers>> = tx
             .rows_within(Some(remaining), "search for the correlation", query)
             .await?;
@@ -137,25 +141,25 @@ pub async fn related(
         if rows.len() == MAX_ROWS {
             break;
         }
-        related.reach = reach;
+        related.reach = range_seconds;
     }
 
     Ok(related)
 }
 
-/// The smallest UUIDv7 of a time, in milliseconds since 1970.
+/// The smallest UUIDv7 of a Unix time in milliseconds, which makes up its first 48 bits.
 fn first_id_at(millis: i64) -> Uuid {
     Uuid::from_u128((millis.clamp(0, (1 << 48) - 1) as u128) << 80)
 }
 
-/// The rows of some messages and of their projections.
+/// Reads the rows of these messages and of their projections.
 pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyEvidence> {
-    let doing = "follow the messages";
+    let error_context = "follow the messages";
     let query = |sql: Query| statement(sql).bind(messages.to_vec());
-    let events: Vec<JourneyEvent> = tx.rows(doing, query(EVENTS)).await?;
+    let events: Vec<JourneyEvent> = tx.rows(error_context, query(EVENTS)).await?;
     let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
     if tx.capabilities().table("wh_message_deduplication") {
-        receipts = Some(tx.rows(doing, query(RECEIPTS)).await?);
+        receipts = Some(tx.rows(error_context, query(RECEIPTS)).await?);
     }
 
     let mut ids = messages.to_vec();
@@ -167,7 +171,7 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<JourneyE
 
     let mut dead = Vec::new();
     if tx.capabilities().dead_letters() {
-        let projections: Vec<Uuid> = tx.ids(doing, query(DEAD_PROJECTIONS)).await?;
+        let projections: Vec<Uuid> = tx.ids(error_context, query(DEAD_PROJECTIONS)).await?;
         ids.extend(projections);
         let whole_errors = false;
         dead = incarnations::for_messages(tx, &ids, whole_errors).await?;

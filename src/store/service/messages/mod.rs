@@ -76,8 +76,8 @@ queries! {
         LIMIT $2"];
 }
 
-/// Follows an id (of a message, a work row of a projection, an event or a dead letter) through the
-/// service.
+/// Collects everything that the service has on an id, which may be that of a message, a
+/// projection's work row, an event or a dead letter.
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
         message_id: id,
@@ -131,7 +131,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         other_tables::search(tx, &mut trace, id).await?;
     }
 
-    let projections = projections(tx, &trace).await?;
+    let projections = find_projection_ids(tx, &trace).await?;
     if !projections.is_empty() {
         load_work_rows(tx, &mut trace, &projections).await?;
         load_dead_letters(tx, &mut trace, &projections).await?;
@@ -173,13 +173,13 @@ async fn resolve_message_id(
 }
 
 async fn load_work_rows(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<()> {
-    let found = work_rows::by_id(tx, ids).await?;
-    add_work(trace, found.into_iter().map(|(_, row)| row).collect());
+    let decoded = work_rows::by_id(tx, ids).await?;
+    add_work(trace, decoded.into_iter().map(|(_, row)| row).collect());
     Ok(())
 }
 
-fn add_work(trace: &mut MessageTrace, found: Vec<DecodedRow<WorkRow>>) {
-    let (rows, unreadable) = DecodedRow::split(found);
+fn add_work(trace: &mut MessageTrace, decoded: Vec<DecodedRow<WorkRow>>) {
+    let (rows, unreadable) = DecodedRow::split(decoded);
     trace.work.extend(rows);
     for row in unreadable {
         trace.unread_work.push(format!("work {row}"));
@@ -193,15 +193,15 @@ async fn load_dead_letters(
 ) -> Result<()> {
     if tx.capabilities().dead_letters() {
         let whole_errors = false;
-        let found = incarnations::for_messages(tx, ids, whole_errors).await?;
-        add_dead_letters(trace, found);
+        let decoded = incarnations::for_messages(tx, ids, whole_errors).await?;
+        add_dead_letters(trace, decoded);
     }
     Ok(())
 }
 
 /// Adds the dead letters and returns the ids of unreadable ones.
-fn add_dead_letters(trace: &mut MessageTrace, found: Vec<DecodedRow<Incarnation>>) -> Vec<Uuid> {
-    let (rows, unreadable) = DecodedRow::split(found);
+fn add_dead_letters(trace: &mut MessageTrace, decoded: Vec<DecodedRow<Incarnation>>) -> Vec<Uuid> {
+    let (rows, unreadable) = DecodedRow::split(decoded);
     trace.dead.extend(rows);
     trace
         .dead
@@ -214,8 +214,8 @@ fn add_dead_letters(trace: &mut MessageTrace, found: Vec<DecodedRow<Incarnation>
     unreadable.iter().map(|row| row.id).collect()
 }
 
-/// If the message is an event, finds its projection work rows, including dead ones.
-async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uuid>> {
+/// If the message is an event, finds its projection work rows, including dead-lettered ones.
+async fn find_projection_ids(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uuid>> {
     let Some(event) = trace
         .event
         .as_ref()
@@ -224,14 +224,14 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
         return Ok(Vec::new());
     };
 
-    let doing = "find the event's projections";
+    let error_context = "find the event's projections";
     let stream = event.stream_id;
     let id = event.event_id;
     let find = statement(PROJECTIONS).bind(stream).bind(id);
-    let mut ids: BTreeSet<Uuid> = tx.ids(doing, find).await?;
+    let mut ids: BTreeSet<Uuid> = tx.ids(error_context, find).await?;
     if tx.capabilities().dead_letters() {
         let find = statement(PROJECTION_DEAD_LETTERS).bind(stream).bind(id);
-        ids.extend(tx.ids::<Vec<_>>(doing, find).await?);
+        ids.extend(tx.ids::<Vec<_>>(error_context, find).await?);
     }
 
     Ok(ids.into_iter().collect())
@@ -298,25 +298,22 @@ fn schedule_id(trace: &MessageTrace) -> Option<Uuid> {
 
 /// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield
 /// nothing.
-pub async fn ids_in_audit_log(
-    tx: &mut ReadTx<'_>,
-    operation: Uuid,
-    limit: i64,
-) -> Result<Vec<Uuid>> {
+pub async fn ids_in_audit_log(tx: &mut ReadTx<'_>, id: Uuid, limit: i64) -> Result<Vec<Uuid>> {
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
     }
-    let find = statement(MESSAGES_OF).bind(operation).bind(limit);
+    let find = statement(MESSAGES_OF).bind(id).bind(limit);
     tx.ids("find the operation's messages", find).await
 }
 
+/// A message's body, and where it was found.
 pub struct FoundBody {
     /// `work row`, `event store` or `dead letter`.
     pub place: &'static str,
     pub stored: StoredBody,
 }
 
-/// The body of a message from the first place that has it: its work row, the event store, its
+/// Reads a message's body from the first place that has it: its work row, the event store, or its
 /// newest dead letter.
 pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
     let in_work = bodies::from_work_rows(tx, trace.message_id).await?;

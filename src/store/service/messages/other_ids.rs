@@ -76,7 +76,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         return Ok(BTreeMap::new());
     }
 
-    let doing = "identify the ids";
+    let error_context = "identify the ids";
     let [
         messages,
         events,
@@ -86,12 +86,12 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         schedules,
         instances,
         recorded,
-    ] = tx.batch(doing, lookup_queries(tx, ids)).await?;
+    ] = tx.batch(error_context, lookup_queries(tx, ids)).await?;
 
     // If an id has several meanings, the first wins.
-    let mut found = BTreeMap::new();
-    for row in read::<OtherIdRow>(doing, &messages)? {
-        let other = found
+    let mut identified = BTreeMap::new();
+    for row in read::<OtherIdRow>(error_context, &messages)? {
+        let other = identified
             .entry(row.id)
             .or_insert(OtherId::Message { tables: Vec::new() });
         if let OtherId::Message { tables } = other {
@@ -99,8 +99,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         }
     }
 
-    for row in read::<OtherIdRow>(doing, &events)? {
-        let other = found
+    for row in read::<OtherIdRow>(error_context, &events)? {
+        let other = identified
             .entry(row.id)
             .or_insert(OtherId::Event { items: Vec::new() });
         if let OtherId::Event { items } = other {
@@ -109,37 +109,41 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
     }
 
     for rows in [streams, dead_letter_streams] {
-        for row in read::<OtherIdRow>(doing, &rows)? {
-            found.entry(row.id).or_insert(OtherId::Stream);
+        for row in read::<OtherIdRow>(error_context, &rows)? {
+            identified.entry(row.id).or_insert(OtherId::Stream);
         }
     }
 
-    for row in read::<OtherIdRow>(doing, &operations)? {
-        found.entry(row.id).or_insert(OtherId::Operation);
+    for row in read::<OtherIdRow>(error_context, &operations)? {
+        identified.entry(row.id).or_insert(OtherId::Operation);
     }
 
-    for row in read::<OtherIdRow>(doing, &schedules)? {
-        found.entry(row.id).or_insert(OtherId::Schedule {
+    for row in read::<OtherIdRow>(error_context, &schedules)? {
+        identified.entry(row.id).or_insert(OtherId::Schedule {
             stream: row.related,
         });
     }
 
-    for row in read::<InstanceFacts>(doing, &instances)? {
+    for row in read::<InstanceFacts>(error_context, &instances)? {
         if ids.contains(&row.instance_id) {
-            found.entry(row.instance_id).or_insert(OtherId::Instance {
-                host_name: row.host_name,
-                last_heartbeat_at: row.last_heartbeat_at,
-                live: row.live,
-            });
+            identified
+                .entry(row.instance_id)
+                .or_insert(OtherId::Instance {
+                    host_name: row.host_name,
+                    last_heartbeat_at: row.last_heartbeat_at,
+                    live: row.live,
+                });
         }
     }
 
-    for row in read::<OtherIdRow>(doing, &recorded)? {
+    for row in read::<OtherIdRow>(error_context, &recorded)? {
         let message = row.related.unwrap_or(row.id);
-        found.entry(row.id).or_insert(OtherId::Recorded { message });
+        identified
+            .entry(row.id)
+            .or_insert(OtherId::Recorded { message });
     }
 
-    Ok(found)
+    Ok(identified)
 }
 
 fn lookup_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 8] {

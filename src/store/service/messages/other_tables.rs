@@ -35,7 +35,7 @@ queries! {
     OPERATIONS = [include_str!("other_tables/operations.sql")];
 }
 
-const DOING: &str = "look for the message";
+const ERROR_CONTEXT: &str = "look for the message";
 
 /// The row type shared by all queries of this module. The meaning of the fields depends on
 /// `source`.
@@ -77,8 +77,8 @@ pub(super) fn search_queries(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
 
 /// A query that returns a row if any of our operations involved the message.
 pub(super) fn changed_query(tx: &ReadTx<'_>, id: Uuid) -> Statement {
-    let readable = tx.capabilities().operations_readable;
-    statement_if(readable, CHANGED).bind(id)
+    let can_read_operations = tx.capabilities().operations_readable;
+    statement_if(can_read_operations, CHANGED).bind(id)
 }
 
 /// Adds the results of [`search_queries`] and [`changed_query`] for a message without dead letters.
@@ -88,8 +88,9 @@ pub(super) async fn add_results(
     results: &[Vec<PgRow>],
     changed: &[PgRow],
 ) -> Result<()> {
-    add_all(trace, results)?;
+    add_rows(trace, results)?;
     if !changed.is_empty() {
+        // The message id also fills the place of the event id.
         let ids = vec![trace.message_id; 2];
         load_operations(tx, trace, ids).await?;
     }
@@ -105,17 +106,17 @@ pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uu
         trace.message_id,
         id,
     ];
-    let results = tx.batch(DOING, search_queries(tx, &ids)).await?;
-    add_all(trace, &results)?;
+    let results = tx.batch(ERROR_CONTEXT, search_queries(tx, &ids)).await?;
+    add_rows(trace, &results)?;
     load_operations(tx, trace, ids).await?;
     finish(tx, trace);
     Ok(())
 }
 
-fn add_all(trace: &mut MessageTrace, results: &[Vec<PgRow>]) -> Result<()> {
+fn add_rows(trace: &mut MessageTrace, results: &[Vec<PgRow>]) -> Result<()> {
     for rows in results {
-        for row in read(DOING, rows)? {
-            add(trace, row);
+        for row in read(ERROR_CONTEXT, rows)? {
+            add_row(trace, row);
         }
     }
     Ok(())
@@ -155,8 +156,8 @@ pub(super) async fn load_operations(
         .bind(ids)
         .bind(dead)
         .bind(tx.service());
-    for row in tx.rows(DOING, find).await? {
-        add(trace, row);
+    for row in tx.rows(ERROR_CONTEXT, find).await? {
+        add_row(trace, row);
     }
 
     // Two searches may find the same operation.
@@ -170,7 +171,8 @@ pub(super) async fn load_operations(
     Ok(())
 }
 
-fn add(trace: &mut MessageTrace, row: TraceRow) {
+/// Adds a row to the part of the trace that its `source` names.
+fn add_row(trace: &mut MessageTrace, row: TraceRow) {
     if row.source == "unsearched" {
         let table = row.name.unwrap_or_default();
         trace.not_searched.push(format!(
@@ -207,16 +209,17 @@ fn add(trace: &mut MessageTrace, row: TraceRow) {
             completed_at: row.ended_at,
         }),
         ("operation", Some(operation_id), Some(started_at)) => {
-            let mut words = row.words.unwrap_or_default().into_iter();
-            let mut word = || words.next().flatten();
+            // The column holds the result, actor, reason and ticket, in this order.
+            let mut fields = row.words.unwrap_or_default().into_iter();
+            let mut next_field = || fields.next().flatten();
             trace.operations.push(OperationItem {
                 operation_id,
                 ordinal: row.number.unwrap_or_default(),
                 action: row.name.unwrap_or_default(),
-                result: word().unwrap_or_default(),
-                actor: word().unwrap_or_default(),
-                reason: word().unwrap_or_default(),
-                ticket: word(),
+                result: next_field().unwrap_or_default(),
+                actor: next_field().unwrap_or_default(),
+                reason: next_field().unwrap_or_default(),
+                ticket: next_field(),
                 message: row.error,
                 started_at,
                 dead_letter_id: row.dead_letter_id,

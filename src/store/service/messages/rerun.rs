@@ -67,7 +67,7 @@ pub fn dead_letters_query(ids: &[Uuid]) -> Statement {
     statement(OF_DEAD_LETTERS).bind(ids)
 }
 
-/// `lines` are dead letters as JSON that fits the table.
+/// Reads the evidence for exported dead letters. Each line must be JSON that the table can store.
 pub async fn for_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
     read_evidence(tx, statement(OF_EXPORTED).bind(lines)).await
 }
@@ -87,7 +87,7 @@ pub async fn for_work_rows(
     read_evidence(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
 }
 
-/// When each of these streams was purged. Streams that were not are left out.
+/// Reads when each of these streams was purged, omitting those that were not.
 pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<Uuid, Instant>> {
     if !tx.can_check(PURGE_MARKERS) {
         return Ok(BTreeMap::new());

@@ -3,7 +3,7 @@
 //! No index covers them, so each table is read in batches from its newest row until it ends, there
 //! are enough hits, or time runs out. This keeps every statement short.
 
-use std::time::{Duration, Instant as Clock};
+use std::time::Duration;
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -18,16 +18,16 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::filters::substring_pattern;
 
 queries! {
-    NEXT_DEAD_LETTERS = [include_str!("search/next_dead_letters.sql"), HAVING],
+    NEXT_DEAD_LETTERS = [include_str!("search/next_dead_letters.sql"), MATCHES],
         needs: ["wh_dead_letters"];
-    NEXT_OUTBOX = [include_str!("search/next_outbox.sql"), HAVING];
-    NEXT_INBOX = [include_str!("search/next_inbox.sql"), HAVING];
-    NEXT_PROJECTIONS = [include_str!("search/next_projections.sql"), HAVING];
-    NEXT_EVENTS = [include_str!("search/next_events.sql"), HAVING];
+    NEXT_OUTBOX = [include_str!("search/next_outbox.sql"), MATCHES];
+    NEXT_INBOX = [include_str!("search/next_inbox.sql"), MATCHES];
+    NEXT_PROJECTIONS = [include_str!("search/next_projections.sql"), MATCHES];
+    NEXT_EVENTS = [include_str!("search/next_events.sql"), MATCHES];
 }
 
-/// Follows a query for the next batch of a place, and searches that batch.
-const HAVING: &str = include_str!("search/having.sql");
+/// Follows a query that selects the next batch of rows, and searches that batch.
+const MATCHES: &str = include_str!("search/having.sql");
 
 /// The minimum batch size, in rows.
 const MIN_BATCH: i64 = 50;
@@ -96,7 +96,7 @@ impl SearchPlace {
     }
 }
 
-/// A row that has the text.
+/// A row that contains the search text.
 #[derive(Clone, Debug)]
 pub struct SearchHit {
     /// The dead letter, message, work item or event.
@@ -107,11 +107,11 @@ pub struct SearchHit {
     pub tenant: Option<String>,
     /// When it was dead-lettered or stored.
     pub at: Instant,
-    /// Whether the text is its id.
+    /// Whether the search text is the row's id.
     pub by_id: bool,
     /// Where the text occurs in the message, or `None` if the hit is by error or by id.
     pub inside: Option<TextMatch>,
-    /// Whether the words were found separately. `inside` is then about the first.
+    /// Whether the words were found separately, in which case `inside` locates the first word.
     pub scattered: bool,
     /// The start of the error text.
     pub error: Option<String>,
@@ -145,7 +145,7 @@ pub struct SearchOutcome {
     pub rows: i64,
     /// Whether all rows were searched.
     pub complete: bool,
-    /// Whether it ended because [`MAX_HITS`] were found.
+    /// Whether the search stopped because it had [`MAX_HITS`] hits.
     pub enough: bool,
 }
 
@@ -181,17 +181,19 @@ impl SearchRow {
             (MessageDocument::Metadata, metadata),
         ];
 
-        // `Some(None)` is a match in the error.
+        // Returns `None` if the text doesn't occur, and `Some(None)` if it matches in the error.
         let locate = |text: &SearchText| {
             let inside = documents
                 .iter()
                 .filter_map(|(document, value)| text.find_match(*document, value.as_ref()?))
-                .min_by_key(|found| found.value.is_none());
+                .min_by_key(|text_match| text_match.value.is_none());
             let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
 
             match inside {
                 // A field that equals the text is a better hit than an error that mentions it.
-                Some(found) if found.value.is_some() || !in_error => Some(Some(found)),
+                Some(text_match) if text_match.value.is_some() || !in_error => {
+                    Some(Some(text_match))
+                }
                 _ if in_error => Some(None),
                 _ => None,
             }
@@ -229,9 +231,9 @@ pub async fn search(
     tx: &mut ReadTx<'_>,
     place: SearchPlace,
     search: &ContentSearch,
-    deadline: Clock,
+    deadline: std::time::Instant,
 ) -> Result<SearchOutcome> {
-    let (sql, scheduled) = match place {
+    let (sql, is_scheduled) = match place {
         SearchPlace::DeadLetters if !tx.capabilities().dead_letters() => {
             return Ok(SearchOutcome {
                 complete: true,
@@ -247,9 +249,9 @@ pub async fn search(
         SearchPlace::Events => (NEXT_EVENTS, None),
     };
 
-    let first = search.words.first().unwrap_or(&search.phrase);
+    let first_word = search.words.first().unwrap_or(&search.phrase);
     let tenant = search.tenant.as_deref().and_then(SearchText::new);
-    let parts: Vec<String> = search
+    let word_patterns: Vec<String> = search
         .words
         .iter()
         .chain(&tenant)
@@ -260,7 +262,7 @@ pub async fn search(
     let mut before = Uuid::max();
     let mut batch_size = FIRST_BATCH;
     while outcome.hits.len() < MAX_HITS {
-        let started = Clock::now();
+        let started = std::time::Instant::now();
         let remaining = deadline.saturating_duration_since(started);
         if remaining.is_zero() {
             return Ok(outcome);
@@ -269,11 +271,11 @@ pub async fn search(
         let mut query = statement(sql)
             .bind(before)
             .bind(batch_size)
-            .bind(first.pattern())
-            .bind(first.pattern_in_json())
-            .bind(parts.clone());
-        if let Some(scheduled) = scheduled {
-            query = query.bind(scheduled);
+            .bind(first_word.pattern())
+            .bind(first_word.pattern_in_json())
+            .bind(word_patterns.clone());
+        if let Some(is_scheduled) = is_scheduled {
+            query = query.bind(is_scheduled);
         }
         let rows: Option<Vec<SearchRow>> = tx
             .rows_within(Some(remaining), "search for the text", query)

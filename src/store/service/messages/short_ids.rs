@@ -1,4 +1,4 @@
-//! Finds the whole ids that begin or end with some digits.
+//! Expands a short id to the full ids that begin or end with it.
 
 use std::time::Duration;
 
@@ -44,12 +44,13 @@ pub struct ShortIdCandidate {
     pub kind: String,
 }
 
-/// Returns `None` if the search, which no index can support, takes longer than `limit`.
+/// Finds the ids that match `short`. No index supports this search, so it returns `None` if it
+/// takes longer than `timeout`.
 pub async fn candidates(
     tx: &mut ReadTx<'_>,
     space: IdSpace,
     short: &ShortId,
-    limit: Duration,
+    timeout: Duration,
 ) -> Result<Option<Vec<ShortIdCandidate>>> {
     let query = match space {
         IdSpace::Messages => MESSAGES,
@@ -61,6 +62,6 @@ pub async fn candidates(
     let search = statement(query)
         .bind(short.patterns().to_vec())
         .bind(MAX_CANDIDATES as i64);
-    tx.rows_within(Some(limit), "search for the short id", search)
+    tx.rows_within(Some(timeout), "search for the short id", search)
         .await
 }

@@ -48,11 +48,11 @@ struct TenantRow {
     newest: Option<Instant>,
 }
 
-/// Counts the matching dead letters by tenant, streaming each count to `take`.
+/// Counts the matching dead letters by tenant, streaming each count to `on_group`.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
-    mut take: impl FnMut(HistogramGroup),
+    mut on_group: impl FnMut(HistogramGroup),
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
     partial_reads::narrow_dead_letters(tx, filter).await?;
@@ -64,7 +64,7 @@ pub async fn count(
         "count the dead letters by tenant",
         count,
         |row: TenantRow| {
-            take(HistogramGroup {
+            on_group(HistogramGroup {
                 key: row.tenant,
                 count: row.count,
                 oldest: row.oldest,
@@ -76,7 +76,7 @@ pub async fn count(
     .await
 }
 
-/// The tenants of these dead letters; those without one are left out.
+/// Reads the tenants of these dead letters, omitting dead letters that have no tenant.
 pub async fn by_dead_letter(
     tx: &mut ReadTx<'_>,
     letters: &[Uuid],
@@ -93,6 +93,7 @@ pub async fn by_dead_letter(
         .collect())
 }
 
+/// Reads the tenant of a work row. A projection item has the tenant of its event.
 pub async fn for_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
     let rows: Vec<(Option<String>,)> = tx
         .rows("look for the tenant", statement(OF_WORK_ROW).bind(id))

@@ -1,5 +1,4 @@
-//! Finds the library's own sagas among the service's read models, and reads them. It never writes
-//! to them.
+//! Finds the Whizbang library's built-in sagas among the service's read models, and reads them.
 //!
 //! Nothing in the catalog marks a table as holding sagas, so the first row of each read model is
 //! examined.
@@ -40,6 +39,7 @@ queries! {
 /// The timeout for each query when the sagas are only a part of the report.
 pub const QUICK_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// A table that a projection writes to.
 #[derive(FromRow)]
 pub struct ReadModel {
     pub name: String,
@@ -95,7 +95,8 @@ pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
     tx.rows("list the read models", query).await
 }
 
-/// Finds the tables and passes them to `work`, unless none holds sagas or is unreadable.
+/// Finds the saga tables and passes them to `work`. Returns the default value instead if no table
+/// holds sagas and none is unreadable.
 ///
 /// It runs in a savepoint, which releases the locks on the read models. The inner error leaves the
 /// transaction usable.
@@ -141,7 +142,7 @@ pub async fn definitions(
         let definitions = names
             .into_iter()
             .map(|(name,)| name)
-            .filter(|name| configured.iter().all(|own| own.name != *name))
+            .filter(|name| configured.iter().all(|definition| definition.name != *name))
             .map(|name| SagaDefinition {
                 query: tables.query(tx, &name),
                 timeout,
@@ -158,8 +159,8 @@ pub async fn definitions(
 }
 
 impl SagaTables {
-    /// For a saga that is known to be the library's. Fails with forbidden (9) if its tables may be
-    /// unreadable.
+    /// Finds the tables for a saga that is known to be one of the library's. Fails with forbidden
+    /// (9) if they may be among the unreadable tables.
     pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
         let models = read_models(tx).await?;
         let tables = Self::from_read_models(tx, models).await?;
@@ -190,9 +191,9 @@ impl SagaTables {
 
         let samples: Vec<String> = readable.iter().map(sample_sql).collect();
         let query = Statement::configured(samples.join(" UNION ALL "));
-        let found: Vec<(String, Option<bool>, Option<bool>)> =
+        let sampled: Vec<(String, Option<bool>, Option<bool>)> =
             tx.rows("look for the library's sagas", query).await?;
-        for (name, holds_sagas, holds_items) in found {
+        for (name, holds_sagas, holds_items) in sampled {
             if holds_sagas == Some(true) {
                 tables.sagas.push(name.clone());
             }
@@ -201,25 +202,28 @@ impl SagaTables {
             }
         }
 
-        // Without the claims, an abandoned saga would seem to run. Without the items, a busy one
-        // would seem stuck.
-        let lacks_claims = tx.capabilities().table(CLAIMS) && !tx.capabilities().reads(CLAIMS);
+        // Treat the sagas as unreadable if a part of their state is. Without the claims, an
+        // abandoned saga would seem to be running. Without the items, a busy one would seem stuck.
+        let lacks_claims =
+            tx.capabilities().table(CLAIMS_TABLE) && !tx.capabilities().reads(CLAIMS_TABLE);
         let lacks_items = tables.items.is_empty() && !tables.unreadable.is_empty();
         if !tables.sagas.is_empty() && (lacks_claims || lacks_items) {
             tables.sagas.clear();
             if lacks_claims {
-                tables.unreadable.push(CLAIMS.to_owned());
+                tables.unreadable.push(CLAIMS_TABLE.to_owned());
             }
         }
 
         Ok(tables)
     }
 
-    /// The query for the sagas of one name.
+    /// Builds the query for the sagas of one name.
     pub fn query(&self, tx: &ReadTx<'_>, name: &str) -> String {
-        self.sql(tx, SAGAS).replace("'saga name'", &literal(name))
+        self.sql(tx, SAGAS)
+            .replace("'saga name'", &quote_string(name))
     }
 
+    /// Substitutes these tables for the placeholders of `query`.
     fn sql(&self, tx: &ReadTx<'_>, query: Query) -> String {
         let mut sql = query.sql_for(tx.capabilities(), None);
         for (placeholder, tables) in [
@@ -245,7 +249,7 @@ impl SagaTables {
         Statement::configured(self.sql(tx, query))
     }
 
-    /// Up to `limit` items in each state.
+    /// Reads up to `limit` of a saga's items in each state.
     pub async fn items(
         &self,
         tx: &mut ReadTx<'_>,
@@ -259,39 +263,40 @@ impl SagaTables {
         tx.rows("read the saga's items", query).await
     }
 
-    /// The streams of a saga's items that still have messages, or only those whose messages are in
-    /// trouble.
+    /// Finds the streams of a saga's items that still have messages. With `only_in_trouble`, only
+    /// streams whose messages are in trouble count.
     pub(super) async fn streams(
         &self,
         tx: &mut ReadTx<'_>,
         saga_id: &str,
         limit: i64,
-        in_trouble: bool,
+        only_in_trouble: bool,
     ) -> Result<Vec<Uuid>> {
         let find = self
             .statement(tx, STREAMS)
             .bind(saga_id.to_owned())
             .bind(limit)
-            .bind(in_trouble);
+            .bind(only_in_trouble);
         tx.ids("find messages for the saga's items", find).await
     }
 
+    /// Finds the sagas that these streams belong to.
     pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<OwningSaga>> {
         let query = self.statement(tx, OWNERS).bind(streams);
         tx.rows("find the messages' sagas", query).await
     }
 }
 
-const CLAIMS: &str = "wh_unique_emission_claims";
+const CLAIMS_TABLE: &str = "wh_unique_emission_claims";
 
 fn sample_sql(model: &ReadModel) -> String {
     SAMPLE
         .text()
-        .replace("'table'", &literal(&model.name))
+        .replace("'table'", &quote_string(&model.name))
         .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
 }
 
-/// A string constant. Every transaction turns `standard_conforming_strings` on.
-fn literal(text: &str) -> String {
+/// Quotes `text` as a string constant. Every transaction turns `standard_conforming_strings` on.
+fn quote_string(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }

@@ -61,12 +61,12 @@ impl SagaMessages {
 pub struct SagaEvent {
     pub event_id: Uuid,
     pub event_type: String,
-    /// Its place in the stream.
+    /// The event's position in its stream.
     pub version: Option<i64>,
     pub created_at: Instant,
 }
 
-/// How many of the items of one of the library's sagas to include. There may be very many.
+/// Which items of a library saga to include. A saga may have very many.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SagaItemScope {
     All,
@@ -74,53 +74,54 @@ pub enum SagaItemScope {
 }
 
 /// The number of streams for [`SagaItemScope::FirstInTrouble`].
-const FIRST_STREAMS: i64 = 10;
+const MAX_STREAMS_IN_TROUBLE: i64 = 10;
 
+/// Reads the work rows, dead letters and events of a saga.
 pub async fn for_saga(
     tx: &mut ReadTx<'_>,
     messages: &SagaMessageMatch,
     saga: &Saga,
     items: SagaItemScope,
 ) -> Result<SagaMessages> {
-    let mut found = SagaMessages {
+    let mut result = SagaMessages {
         is_complete: true,
         ..SagaMessages::default()
     };
 
-    let scope = search_scope(tx, messages, saga, &mut found).await?;
+    let scope = find_search_scope(tx, messages, saga, &mut result).await?;
     if scope.streams.is_empty() {
-        return Ok(found);
+        return Ok(result);
     }
 
-    let mut with_items = scope.streams.clone();
+    let mut all_streams = scope.streams.clone();
     if *messages == SagaMessageMatch::Items {
-        with_items.extend(item_streams(tx, saga, items, &mut found).await?);
+        all_streams.extend(find_item_streams(tx, saga, items, &mut result).await?);
     }
 
     let ids = scope.message_ids.as_deref();
-    found.entries = streams::timeline(tx, &with_items, ids, None, MAX_ROWS + 1).await?;
-    if found.entries.len() as i64 > MAX_ROWS {
-        found.entries.truncate(MAX_ROWS as usize);
-        found.mark_incomplete(format!(
+    result.entries = streams::timeline(tx, &all_streams, ids, None, MAX_ROWS + 1).await?;
+    if result.entries.len() as i64 > MAX_ROWS {
+        result.entries.truncate(MAX_ROWS as usize);
+        result.mark_incomplete(format!(
             "work rows and dead letters beyond the first {MAX_ROWS}"
         ));
     }
 
     if tx.capabilities().table("wh_event_store") {
         let query = events_query(scope.streams, messages, saga);
-        found.events = tx.rows("read the saga's events", query).await?;
-        if found.events.len() as i64 > MAX_ROWS {
-            found.events.truncate(MAX_ROWS as usize);
-            found
+        result.events = tx.rows("read the saga's events", query).await?;
+        if result.events.len() as i64 > MAX_ROWS {
+            result.events.truncate(MAX_ROWS as usize);
+            result
                 .left_out
                 .push(format!("events older than the newest {MAX_ROWS}"));
         }
     }
 
-    Ok(found)
+    Ok(result)
 }
 
-/// Where a saga's messages are.
+/// The streams and messages to search for a saga.
 #[derive(Default)]
 struct SagaSearchScope {
     streams: Vec<Uuid>,
@@ -128,16 +129,17 @@ struct SagaSearchScope {
     message_ids: Option<Vec<Uuid>>,
 }
 
-async fn search_scope(
+async fn find_search_scope(
     tx: &mut ReadTx<'_>,
     messages: &SagaMessageMatch,
     saga: &Saga,
-    found: &mut SagaMessages,
+    result: &mut SagaMessages,
 ) -> Result<SagaSearchScope> {
     match messages {
         SagaMessageMatch::Stream | SagaMessageMatch::Items => {
             let Ok(stream) = parse_uuid(&saga.saga_id) else {
-                found.mark_incomplete("its messages, because its id is not a stream id".to_owned());
+                result
+                    .mark_incomplete("its messages, because its id is not a stream id".to_owned());
                 return Ok(SagaSearchScope::default());
             };
             Ok(SagaSearchScope {
@@ -154,9 +156,9 @@ async fn search_scope(
             };
             let matches = streams::matching(tx, &[clause], None, MAX_ROWS).await?;
             if matches.more {
-                found.mark_incomplete(format!("messages beyond the first {MAX_ROWS}"));
+                result.mark_incomplete(format!("messages beyond the first {MAX_ROWS}"));
             }
-            found
+            result
                 .left_out
                 .push("events in streams that no longer have a matching message".to_owned());
 
@@ -171,16 +173,16 @@ async fn search_scope(
     }
 }
 
-/// The streams of the items of one of the library's sagas.
-async fn item_streams(
+/// Finds the streams of a library saga's items.
+async fn find_item_streams(
     tx: &mut ReadTx<'_>,
     saga: &Saga,
     items: SagaItemScope,
-    found: &mut SagaMessages,
+    result: &mut SagaMessages,
 ) -> Result<Vec<Uuid>> {
     let only_in_trouble = items == SagaItemScope::FirstInTrouble;
     let limit = if only_in_trouble {
-        FIRST_STREAMS
+        MAX_STREAMS_IN_TROUBLE
     } else {
         MAX_ROWS
     };
@@ -191,7 +193,7 @@ async fn item_streams(
         .await?;
     if streams.len() as i64 > limit {
         streams.truncate(limit as usize);
-        found.mark_incomplete(format!("messages for items beyond the first {limit}"));
+        result.mark_incomplete(format!("messages for items beyond the first {limit}"));
     }
     Ok(streams)
 }

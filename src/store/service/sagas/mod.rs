@@ -58,12 +58,12 @@ queries! {
                ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
 }
 
-/// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a
+/// Streams every saga of a definition to `on_saga`, in query order. A missing `saga_id` column is a
 /// configuration error.
 pub async fn each(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
-    mut take: impl FnMut(Saga),
+    mut on_saga: impl FnMut(Saga),
 ) -> Result<()> {
     let mut first_error = None;
     let query = ConfiguredQuery {
@@ -73,14 +73,17 @@ pub async fn each(
         timeout: definition.timeout,
     };
 
-    configured::each(tx, &doing(definition), query, |row| {
-        match read_saga(definition, row) {
-            Ok(saga) => take(saga),
+    configured::each(
+        tx,
+        &error_context_for(definition),
+        query,
+        |row| match parse_saga(definition, row) {
+            Ok(saga) => on_saga(saga),
             Err(error) => {
                 first_error.get_or_insert(error);
             }
-        }
-    })
+        },
+    )
     .await?;
 
     first_error.map_or(Ok(()), Err)
@@ -92,9 +95,9 @@ pub async fn find(
     definition: &SagaDefinition,
     ids: &[String],
 ) -> Result<Vec<Saga>> {
-    let doing = doing(definition);
+    let error_context = error_context_for(definition);
     let sql = definition_sql(tx, definition).await?;
-    let (wrapper, is_valid) = id_filter(&id_type(tx, &doing, &sql).await?);
+    let (wrapper, is_valid) = id_filter(&fetch_id_type(tx, &error_context, &sql).await?);
     let ids: Vec<&String> = ids.iter().filter(|id| is_valid(id)).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
@@ -106,14 +109,15 @@ pub async fn find(
         limit: i64::MAX,
         timeout: definition.timeout,
     };
-    let rows = configured::rows(tx, &doing, query).await?;
+    let rows = configured::rows(tx, &error_context, query).await?;
 
     rows.into_iter()
-        .map(|row| read_saga(definition, row))
+        .map(|row| parse_saga(definition, row))
         .collect()
 }
 
-/// The query of a definition. A section without one extends the library's sagas of that name.
+/// Returns the query of a definition. A definition without a query extends the library's sagas of
+/// that name.
 async fn definition_sql(tx: &mut ReadTx<'_>, definition: &SagaDefinition) -> Result<String> {
     if !definition.query.is_empty() {
         return Ok(definition.query.clone());
@@ -137,25 +141,25 @@ pub async fn find_in_savepoint(
 pub async fn each_in_savepoint(
     tx: &mut ReadTx<'_>,
     definition: &SagaDefinition,
-    take: impl FnMut(Saga),
+    on_saga: impl FnMut(Saga),
 ) -> Result<Result<()>> {
-    in_savepoint(tx, async |tx| each(tx, definition, take).await).await
+    in_savepoint(tx, async |tx| each(tx, definition, on_saga).await).await
 }
 
 async fn in_savepoint<T>(
     tx: &mut ReadTx<'_>,
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Result<T>> {
-    let doing = "read the sagas";
+    let error_context = "read the sagas";
     // The savepoint is always rolled back, so the query can neither change anything nor abort our
     // transaction.
     let begin = "SAVEPOINT within; SET LOCAL transaction_read_only = on";
-    tx.control(doing, begin).await?;
+    tx.control(error_context, begin).await?;
 
     match query(tx).await {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         result => {
-            tx.control(doing, LEAVE_SAVEPOINT).await?;
+            tx.control(error_context, LEAVE_SAVEPOINT).await?;
             Ok(result)
         }
     }
@@ -178,8 +182,8 @@ pub async fn steps(
         limit: MAX_STEPS,
         timeout: definition.timeout,
     };
-    let doing = format!("read the steps of {}", definition.name);
-    let rows = configured::rows(tx, &doing, query).await?;
+    let error_context = format!("read the steps of {}", definition.name);
+    let rows = configured::rows(tx, &error_context, query).await?;
 
     let missing_step = || {
         Error::config(format!(
@@ -199,8 +203,9 @@ pub async fn steps(
 const MAX_STEPS: i64 = 10_000;
 
 /// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable`
-/// column and optionally `unique`. If the answer can be read, the whole row is also returned as
-/// JSON.
+/// column and optionally `unique`.
+///
+/// Returns the probe's answer and, if that could be parsed, the whole row as JSON.
 pub async fn run_probe(
     tx: &mut ReadTx<'_>,
     probe: &str,
@@ -216,7 +221,7 @@ pub async fn run_probe(
     };
     let mut rows = configured::rows(tx, &format!("run the probe {probe}"), query).await?;
 
-    let unknown = |why: String| Ok((ProbeAnswer::Unknown(why), None));
+    let unknown = |reason: String| Ok((ProbeAnswer::Unknown(reason), None));
     let row = match rows.len() {
         0 => return unknown("it returned no rows".to_owned()),
         1 => rows.swap_remove(0),
@@ -241,9 +246,9 @@ pub async fn run_probe(
 }
 
 /// Finds the type of `saga_id`, so that ids can be compared without bypassing its index.
-async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String> {
+async fn fetch_id_type(tx: &mut ReadTx<'_>, error_context: &str, query: &str) -> Result<String> {
     let sql = wrap_query(ID_TYPE, query);
-    let (name,) = tx.row(doing, Statement::configured(sql)).await?;
+    let (name,) = tx.row(error_context, Statement::configured(sql)).await?;
     Ok(name)
 }
 
@@ -258,7 +263,7 @@ fn id_filter(id_type: &str) -> (Query, fn(&str) -> bool) {
     }
 }
 
-fn read_saga(definition: &SagaDefinition, row: SagaQueryRow) -> Result<Saga> {
+fn parse_saga(definition: &SagaDefinition, row: SagaQueryRow) -> Result<Saga> {
     let progress = definition
         .is_library_saga()
         .then(|| SagaItemCounts::from_row(&row).sentence(None));
@@ -276,6 +281,6 @@ fn read_saga(definition: &SagaDefinition, row: SagaQueryRow) -> Result<Saga> {
     })
 }
 
-fn doing(definition: &SagaDefinition) -> String {
+fn error_context_for(definition: &SagaDefinition) -> String {
     format!("read the sagas of {}", definition.name)
 }

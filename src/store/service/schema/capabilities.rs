@@ -125,8 +125,9 @@ impl Capabilities {
         self.table("wh_dead_letters_source_lookup_idx")
     }
 
-    /// Whether a projection item is late by its event's version rather than its id (facts §1.5).
-    /// That change left no sign in the catalog, but positions came with the next migration.
+    /// Whether a projection item counts as late by its event's version rather than its id
+    /// (facts §1.5). That change left no trace in the catalog, so we check for positions, which the
+    /// next migration added.
     pub fn orders_by_version(&self) -> bool {
         self.column("wh_outbox", "emission_position")
     }
@@ -268,15 +269,16 @@ impl ReadTx<'_> {
     /// Whether an optional check can read `table`. If the table exists but the role has no grant
     /// for it, the check is noted as skipped, and the command ends with one warning.
     pub fn can_check(&self, table: &str) -> bool {
-        self.capabilities.table(table) && self.is_granted(table)
+        self.capabilities.table(table) && self.check_grant(table)
     }
 
     /// Like [`can_check`](Self::can_check), for a check that calls a function of the service.
     pub fn can_call(&self, function: &str) -> bool {
-        self.capabilities.function(function) && self.is_granted(&format!("{function}()"))
+        self.capabilities.function(function) && self.check_grant(&format!("{function}()"))
     }
 
-    fn is_granted(&self, object: &str) -> bool {
+    /// Whether the role may use `object`. If not, records it for the final warning.
+    fn check_grant(&self, object: &str) -> bool {
         let granted = self.capabilities.granted.contains(object);
         if !granted {
             self.denied.insert(object.to_owned());

@@ -222,18 +222,21 @@ impl Statement {
         columns: impl Iterator<Item = &'c str>,
     ) -> Self {
         let columns: Vec<&str> = columns.collect();
-        let list = |write: fn(&str) -> String| {
+        let join_columns = |to_sql: fn(&str) -> String| {
             columns
                 .iter()
                 .copied()
-                .map(write)
+                .map(to_sql)
                 .collect::<Vec<_>>()
                 .join(", ")
         };
 
-        self.fill(&format!("{{{prefix}columns}}"), &list(quoted))
-            .fill(&format!("{{{prefix}values}}"), &list(value))
-            .fill(&format!("{{{prefix}changes}}"), &list(assignment))
+        self.fill(&format!("{{{prefix}columns}}"), &join_columns(quoted))
+            .fill(&format!("{{{prefix}values}}"), &join_columns(value_sql))
+            .fill(
+                &format!("{{{prefix}changes}}"),
+                &join_columns(assignment_sql),
+            )
     }
 }
 
@@ -241,7 +244,7 @@ impl Statement {
 ///
 /// Reading JSON as a record turns JSON null into SQL NULL. NOT NULL columns get their JSON null
 /// back. For `scope`, the image records which of the two it was.
-fn value(column: &str) -> String {
+fn value_sql(column: &str) -> String {
     let name = quoted(column);
     match column {
         "event_data" | "metadata" | "envelope" => format!("coalesce(new.{name}, 'null')"),
@@ -254,9 +257,9 @@ fn value(column: &str) -> String {
 
 /// The SQL assignment for a column. It keeps the current value if the image lacks the column, and
 /// does not rewrite an unchanged body.
-fn assignment(column: &str) -> String {
+fn assignment_sql(column: &str) -> String {
     let name = quoted(column);
-    let value = value(column);
+    let value = value_sql(column);
     let in_image = format!("given.image ? '{}'", column.replace('\'', "''"));
     let differs = match column {
         "event_data" | "metadata" | "envelope" | "scope" => {

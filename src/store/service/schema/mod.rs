@@ -1,4 +1,4 @@
-//! What a service's schema has, and how statements adapt to it.
+//! Detects the contents of a service's schema, and adapts statements to them.
 
 pub mod capabilities;
 pub(in crate::store) mod columns;

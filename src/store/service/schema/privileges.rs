@@ -30,14 +30,14 @@ queries! {
 pub struct Privilege {
     /// `read`, `audit` (reading the audit log), or the verb of a change.
     pub verb: String,
-    /// `schema`, `table`, `sequence` or `function`.
+    /// `schema`, `add_table`, `sequence` or `function`.
     pub kind: String,
     pub schema: String,
     /// The object with its schema, quoted; a function with its arguments.
     pub object: String,
-    /// `USAGE`, `SELECT`, ..
+    /// The SQL keyword, such as `USAGE` or `SELECT`.
     pub privilege: String,
-    /// Whether the role of the session has it.
+    /// Whether the session's role has the privilege.
     pub held: bool,
 }
 
@@ -96,6 +96,7 @@ pub const RUN: &str = "runner";
 /// Without its privileges, the service sends them a little later.
 pub const RING: &str = "ring";
 
+/// A job that a database role can be set up for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RolePurpose {
     /// Reading only.
@@ -111,8 +112,8 @@ pub enum RolePurpose {
 }
 
 impl RolePurpose {
-    /// The purposes that the session's role was set up for, judging by one privilege that only each
-    /// of them has.
+    /// Infers the purposes that the session's role was set up for. Each purpose is recognized by
+    /// one privilege that is unique to it.
     pub fn for_role(privileges: &[Privilege]) -> Vec<Self> {
         let held = || privileges.iter().filter(|privilege| privilege.held);
         let holds =
@@ -125,7 +126,7 @@ impl RolePurpose {
         if holds(APPROVE, "EXECUTE") {
             purposes.push(Self::Approving);
         }
-        // Operators share the requester's other privileges.
+        // Check for this function, because operators have the requester's other privileges too.
         if held().any(|held| held.object.contains(".submit_request(")) {
             purposes.push(Self::Requesting);
         }
@@ -135,6 +136,7 @@ impl RolePurpose {
         purposes
     }
 
+    /// Whether a role with this purpose needs the privileges of `verb`.
     pub fn covers(self, verb: &str) -> bool {
         match verb {
             "read" | "audit" => true,
@@ -181,10 +183,10 @@ impl RequiredPrivileges {
     fn add_service_tables(&mut self) {
         for verb in WORK_VERBS {
             for name in WORK_TABLES {
-                self.table(verb, name, &["UPDATE"]);
+                self.add_table(verb, name, &["UPDATE"]);
             }
         }
-        self.table("retry", "wh_inbox_state", &["INSERT"]);
+        self.add_table("retry", "wh_inbox_state", &["INSERT"]);
 
         for verb in [
             "promote",
@@ -195,16 +197,16 @@ impl RequiredPrivileges {
             "undo",
         ] {
             for name in WORK_TABLES {
-                self.table(verb, name, &["INSERT", "UPDATE", "DELETE"]);
+                self.add_table(verb, name, &["INSERT", "UPDATE", "DELETE"]);
             }
-            self.table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
         }
 
-        self.table("replay", "wh_message_deduplication", &["UPDATE"]);
-        self.table("undo", "wh_message_deduplication", &["UPDATE"]);
-        self.table("undo", "wh_perspective_cursors", &["UPDATE"]);
+        self.add_table("replay", "wh_message_deduplication", &["UPDATE"]);
+        self.add_table("undo", "wh_message_deduplication", &["UPDATE"]);
+        self.add_table("undo", "wh_perspective_cursors", &["UPDATE"]);
         for verb in ["undo", "restore", "import"] {
-            self.table(
+            self.add_table(
                 verb,
                 "wh_collective_apply_progress",
                 &["INSERT", "UPDATE", "DELETE"],
@@ -213,13 +215,13 @@ impl RequiredPrivileges {
 
         // A purge needs UPDATE too, because it locks the rows before it deletes them.
         for verb in DEAD_LETTER_VERBS {
-            self.table(verb, "wh_dead_letters", &["UPDATE"]);
+            self.add_table(verb, "wh_dead_letters", &["UPDATE"]);
         }
         for verb in ["import", "restore"] {
-            self.table(verb, "wh_dead_letters", &["INSERT"]);
+            self.add_table(verb, "wh_dead_letters", &["INSERT"]);
         }
         for verb in ["undo", "edit", "purge", "erase"] {
-            self.table(verb, "wh_dead_letters", &["DELETE"]);
+            self.add_table(verb, "wh_dead_letters", &["DELETE"]);
         }
     }
 
@@ -228,12 +230,12 @@ impl RequiredPrivileges {
         const HOLD: &str = "mark_dead_letter_holding";
         const SCHEDULE: &str = "schedule_next_dead_letter_attempt";
 
-        self.functions(READ, &LIVENESS_FUNCTIONS);
-        self.functions(READ, &health::FUNCTIONS);
-        self.functions(RING, &["ring_doorbells"]);
+        self.add_functions(READ, &LIVENESS_FUNCTIONS);
+        self.add_functions(READ, &health::FUNCTIONS);
+        self.add_functions(RING, &["ring_doorbells"]);
 
         for verb in ["promote", "compensate", "reconcile"] {
-            self.functions(
+            self.add_functions(
                 verb,
                 &[
                     "move_to_dead_letters",
@@ -243,10 +245,10 @@ impl RequiredPrivileges {
                 ],
             );
         }
-        self.functions("promote", &[GIVE_UP, SCHEDULE]);
+        self.add_functions("promote", &[GIVE_UP, SCHEDULE]);
 
-        self.functions("retry", &["compute_partition"]);
-        self.functions(
+        self.add_functions("retry", &["compute_partition"]);
+        self.add_functions(
             "replay",
             &[
                 "compute_partition",
@@ -257,55 +259,55 @@ impl RequiredPrivileges {
                 "store_inbox_messages",
             ],
         );
-        self.functions("edit", &["compute_partition", GIVE_UP]);
-        self.functions("hold", &[HOLD]);
-        self.functions("give-up", &[GIVE_UP]);
-        self.functions("unhold", &[SCHEDULE]);
-        self.functions("retry-by-service", &[SCHEDULE]);
-        self.functions("release-cohort", &[RELEASE]);
+        self.add_functions("edit", &["compute_partition", GIVE_UP]);
+        self.add_functions("hold", &[HOLD]);
+        self.add_functions("give-up", &[GIVE_UP]);
+        self.add_functions("unhold", &[SCHEDULE]);
+        self.add_functions("retry-by-service", &[SCHEDULE]);
+        self.add_functions("release-cohort", &[RELEASE]);
     }
 
     fn add_operator_tables(&mut self) {
         for verb in change_verbs() {
-            self.table(verb, "operations", &["INSERT", "UPDATE"]);
-            self.table(verb, "items", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "operations", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "items", &["INSERT", "UPDATE"]);
             // A claim is a row lock, and locking requires UPDATE.
-            self.table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
+            self.add_table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
         }
 
         for verb in REPAIR_VERBS {
-            self.table(verb, "repairs", &["INSERT", "UPDATE"]);
-            self.table(verb, "findings", &["INSERT", "UPDATE"]);
-            self.table(verb, "finding_changes", &["INSERT"]);
-            self.table(verb, "invariant_checks", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "repairs", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "findings", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "finding_changes", &["INSERT"]);
+            self.add_table(verb, "invariant_checks", &["INSERT", "UPDATE"]);
         }
 
         for verb in FINDING_VERBS {
-            self.table(verb, "findings", &["INSERT", "UPDATE"]);
-            self.table(verb, "finding_changes", &["INSERT"]);
+            self.add_table(verb, "findings", &["INSERT", "UPDATE"]);
+            self.add_table(verb, "finding_changes", &["INSERT"]);
         }
 
-        self.table("invariant check", "invariant_checks", &["INSERT", "UPDATE"]);
-        self.table(RUN, "runners", &["INSERT", "UPDATE", "DELETE"]);
-        self.table(RUN, "requests", &["UPDATE", "DELETE"]);
-        self.table("prune", "operations", &["INSERT", "UPDATE"]);
-        self.table("prune", "items", &["INSERT", "UPDATE"]);
+        self.add_table("invariant check", "invariant_checks", &["INSERT", "UPDATE"]);
+        self.add_table(RUN, "runners", &["INSERT", "UPDATE", "DELETE"]);
+        self.add_table(RUN, "requests", &["UPDATE", "DELETE"]);
+        self.add_table("prune", "operations", &["INSERT", "UPDATE"]);
+        self.add_table("prune", "items", &["INSERT", "UPDATE"]);
     }
 
     fn add_operator_functions(&mut self) {
         for verb in change_verbs() {
-            self.functions(
+            self.add_functions(
                 verb,
                 &["append_audit", "append_audit_of_chunk", "leave_undone"],
             );
         }
         for verb in REPAIR_VERBS {
-            self.functions(verb, &["needs_approval", "use_approval"]);
+            self.add_functions(verb, &["needs_approval", "use_approval"]);
         }
 
-        self.functions("erase", &["erase_items"]);
-        self.functions("prune", &["append_audit", "prune_items"]);
-        self.functions(
+        self.add_functions("erase", &["erase_items"]);
+        self.add_functions("prune", &["append_audit", "prune_items"]);
+        self.add_functions(
             "audit",
             &[
                 "is_approved",
@@ -316,7 +318,7 @@ impl RequiredPrivileges {
                 "notification_state",
             ],
         );
-        self.functions(
+        self.add_functions(
             REQUEST,
             &[
                 "submit_request",
@@ -325,10 +327,10 @@ impl RequiredPrivileges {
                 "needs_approval",
             ],
         );
-        self.functions(APPROVE, &["decide_operation"]);
+        self.add_functions(APPROVE, &["decide_operation"]);
     }
 
-    fn table(&mut self, verb: &'static str, name: &'static str, privileges: &[&'static str]) {
+    fn add_table(&mut self, verb: &'static str, name: &'static str, privileges: &[&'static str]) {
         for &privilege in privileges {
             self.0.insert(RequiredPrivilege {
                 verb,
@@ -339,7 +341,7 @@ impl RequiredPrivileges {
         }
     }
 
-    fn functions(&mut self, verb: &'static str, names: &[&'static str]) {
+    fn add_functions(&mut self, verb: &'static str, names: &[&'static str]) {
         for &name in names {
             self.0.insert(RequiredPrivilege {
                 verb,
@@ -350,7 +352,7 @@ impl RequiredPrivileges {
         }
     }
 
-    /// One field of every privilege, as an array argument.
+    /// Collects one field of every privilege, to bind as an array.
     fn column(&self, field: fn(&RequiredPrivilege) -> &'static str) -> Vec<&'static str> {
         self.0.iter().map(field).collect()
     }
@@ -387,42 +389,43 @@ pub fn configured_sql<'a>(
         SagaCallee::Command(_) => None,
     };
 
-    let mut found = Vec::new();
+    let mut statements = Vec::new();
     for saga in sagas {
-        found.push((READ, saga.query.as_str()));
+        statements.push((READ, saga.query.as_str()));
         if let Some(sql) = saga.steps.as_deref() {
-            found.push((READ, sql));
+            statements.push((READ, sql));
         }
         for sql in saga.probes.iter().filter_map(|probe| sql_of(&probe.call)) {
-            found.push((READ, sql));
+            statements.push((READ, sql));
         }
 
         if let Some(sql) = saga.compensate.as_ref().and_then(sql_of) {
-            found.push(("compensate", sql));
+            statements.push(("compensate", sql));
         }
         if let Some(sql) = saga.complete.as_ref().and_then(sql_of) {
-            found.push(("complete", sql));
+            statements.push(("complete", sql));
         }
     }
 
     for invariant in invariants {
         if let InvariantQuery::Configured(sql) = &invariant.query {
-            found.push((READ, sql));
+            statements.push((READ, sql));
         }
     }
 
-    found
+    statements
 }
 
 /// Lists the privileges that each verb needs on this service, and whether the session's role has
 /// them.
 ///
-/// The service's tables can't be read in this transaction afterwards.
+/// This clears the search path, so the service's tables can't be read in this transaction
+/// afterwards.
 pub async fn needed(
     tx: &mut ReadTx<'_>,
     configured: &[ConfiguredSql<'_>],
 ) -> Result<Vec<Privilege>> {
-    let doing = "read the privileges";
+    let error_context = "read the privileges";
     let service = tx.capabilities().service.clone();
 
     // NEEDED lists the tables with the library's prefix, but a read model may have any name.
@@ -441,7 +444,7 @@ pub async fn needed(
         .collect();
 
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
-    tx.control(doing, "SET LOCAL search_path = pg_catalog")
+    tx.control(error_context, "SET LOCAL search_path = pg_catalog")
         .await?;
 
     let required = RequiredPrivileges::for_schema(tx.capabilities());
@@ -452,7 +455,7 @@ pub async fn needed(
         .bind(required.column(|row| row.kind))
         .bind(required.column(|row| row.name))
         .bind(required.column(|row| row.privilege));
-    let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
+    let mut privileges: Vec<Privilege> = tx.rows(error_context, needed).await?;
     privileges.extend(models);
 
     if !configured.is_empty() {
@@ -461,7 +464,7 @@ pub async fn needed(
             .map(|&(verb, sql)| (verb.to_owned(), sql.to_owned()))
             .unzip();
         let needed = statement(CONFIGURED).bind(service).bind(verbs).bind(sql);
-        privileges.extend(tx.rows::<Privilege>(doing, needed).await?);
+        privileges.extend(tx.rows::<Privilege>(error_context, needed).await?);
     }
 
     Ok(privileges)
@@ -494,7 +497,7 @@ struct CurrentRoleRow {
     role: String,
 }
 
-/// The role that the session acts as.
+/// Reads the role that the session acts as.
 pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
     let row: CurrentRoleRow = tx.row("read the current role", statement(ROLE)).await?;
     Ok(row.role)
@@ -549,10 +552,10 @@ fn grants_by_object<'a>(
 ) -> Vec<GrantStatement<'a>> {
     let mut by_object: BTreeMap<(usize, &str), BTreeSet<&str>> = BTreeMap::new();
     for privilege in privileges {
-        let kind_index = KINDS
+        let kind_index = KIND_ORDER
             .iter()
             .position(|kind| *kind == privilege.kind)
-            .unwrap_or(KINDS.len() - 1);
+            .unwrap_or(KIND_ORDER.len() - 1);
         by_object
             .entry((kind_index, &privilege.object))
             .or_default()
@@ -566,7 +569,7 @@ fn grants_by_object<'a>(
                 .into_iter()
                 .filter(|name| names.contains(name))
                 .collect(),
-            kind: KINDS[kind_index],
+            kind: KIND_ORDER[kind_index],
             objects: vec![object],
         })
         .collect()
@@ -574,6 +577,6 @@ fn grants_by_object<'a>(
 
 /// The order of the GRANTs. Schemas come first, because the other privileges are of no use without
 /// them.
-const KINDS: [&str; 4] = ["schema", "table", "sequence", "function"];
+const KIND_ORDER: [&str; 4] = ["schema", "table", "sequence", "function"];
 
 const PRIVILEGE_ORDER: [&str; 6] = ["USAGE", "SELECT", "INSERT", "UPDATE", "DELETE", "EXECUTE"];

@@ -1,4 +1,4 @@
-//! Shows the tests the SQL that a declared query turns into.
+//! Exposes to the tests the SQL that a declared query is rewritten to.
 
 use uuid::Uuid;
 
@@ -12,29 +12,31 @@ impl Query {
     /// The SQL that is sent to this schema. `table` is one of [`tables`](Self::tables), with all of
     /// its columns.
     pub fn sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
-        self.on_all_columns(schema, table).fitted(fit, schema)
+        self.statement_with_all_columns(schema, table)
+            .fitted(fit, schema)
     }
 
-    /// Like [`sql_for`](Self::sql_for), if only a part of a very large table is read.
+    /// Like [`sql_for`](Self::sql_for), for a scan that reads only a part of a very large table.
     pub fn bounded_sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
-        let cut = ScanCutoff {
+        let cutoff = ScanCutoff {
             column: "stream_id",
             operator: "<",
             edge: Uuid::max(),
         };
 
-        self.on_all_columns(schema, table)
-            .up_to(Some(cut))
+        self.statement_with_all_columns(schema, table)
+            .up_to(Some(cutoff))
             .fitted(fit, schema)
     }
 
-    fn on_all_columns(self, schema: &Capabilities, table: Option<&str>) -> Statement {
+    fn statement_with_all_columns(self, schema: &Capabilities, table: Option<&str>) -> Statement {
         let Some(table) = table else {
             return statement(self);
         };
+        let wait = false;
         statement(self)
             .for_table(table)
-            .wait_for_locks(false)
+            .wait_for_locks(wait)
             .columns("state_", schema.columns("wh_inbox_state"))
             .columns("", schema.columns(table))
     }

@@ -1,23 +1,24 @@
 //! Relations that present any schema of the service in the shape of the newest.
 //!
-//! A statement names a shape like a table, with an alias, and [`fit`] puts its definition there
-//! just before the statement is sent. It becomes a subquery and not a CTE, because PostgreSQL reads
-//! all of a CTE if a row-level security policy of its table calls a volatile function.
+//! A statement names a shape like a table, with an alias, and [`fit`] substitutes its definition
+//! just before the statement is sent. The definition is a subquery and not a CTE, because
+//! PostgreSQL reads all of a CTE if a row-level security policy of its table calls a volatile
+//! function.
 
 use super::capabilities::Capabilities;
 use crate::store::postgres::depth::ScanCutoff;
 use crate::store::postgres::quoting::quoted;
 
 /// The definition of a shape on this schema, or `None` if `name` is not a shape.
-fn shape(
+fn shape_definition(
     name: &str,
     statement: &str,
     schema: &Capabilities,
-    cut: Option<ScanCutoff>,
+    cutoff: Option<ScanCutoff>,
 ) -> Option<String> {
     let table = |table| with_stand_ins(table, statement, schema);
-    let query = |file| format!("({})", fit(&one_line(file), schema, None));
-    let part = |name| match cut {
+    let subquery = |file| format!("({})", fit(&to_one_line(file), schema, None));
+    let up_to_cutoff = |name| match cutoff {
         Some(ScanCutoff {
             column,
             operator,
@@ -29,14 +30,14 @@ fn shape(
         None => table(name),
     };
 
-    // Only statements that ask for the column pay for planning its lookup.
-    let inbox = |rows: String| {
+    // The lookup is costly to plan, so it is added only if the statement mentions the column.
+    let with_is_unstored = |rows: String| {
         if !statement.contains("is_unstored") {
             return rows;
         }
 
         let is_unstored = if schema.has_inbox_chain() {
-            one_line(IS_UNSTORED)
+            to_one_line(IS_UNSTORED)
         } else {
             "false".to_owned()
         };
@@ -45,43 +46,43 @@ fn shape(
 
     Some(match name {
         "outbox_rows" => table("wh_outbox"),
-        "outbox_part" => part("wh_outbox"),
-        "dead_letters_part" => part("wh_dead_letters"),
+        "outbox_part" => up_to_cutoff("wh_outbox"),
+        "dead_letters_part" => up_to_cutoff("wh_dead_letters"),
         "perspective_rows" => table("wh_perspective_events"),
         "inbox_rows" if schema.split_inbox() => {
-            inbox(query(include_str!("shapes/inbox_split.sql")))
+            with_is_unstored(subquery(include_str!("shapes/inbox_split.sql")))
         }
-        "inbox_states" if schema.split_inbox() => inbox(table("wh_inbox_state")),
+        "inbox_states" if schema.split_inbox() => with_is_unstored(table("wh_inbox_state")),
         "stateful_inbox" if schema.split_inbox() => {
-            query(include_str!("shapes/stateful_inbox.sql"))
+            subquery(include_str!("shapes/stateful_inbox.sql"))
         }
         "stateless_inbox" if schema.split_inbox() => {
-            query(include_str!("shapes/stateless_inbox.sql"))
+            subquery(include_str!("shapes/stateless_inbox.sql"))
         }
-        "inbox_rows" | "inbox_states" => inbox(table("wh_inbox")),
+        "inbox_rows" | "inbox_states" => with_is_unstored(table("wh_inbox")),
         "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
-        "work" => query(include_str!("shapes/work.sql")),
-        "events" if schema.event_bodies() => query(include_str!("shapes/events_apart.sql")),
+        "work" => subquery(include_str!("shapes/work.sql")),
+        "events" if schema.event_bodies() => subquery(include_str!("shapes/events_apart.sql")),
         "events" | "event_rows" => table("wh_event_store"),
         "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
-        "any_dead_letters" => query(include_str!("shapes/no_dead_letters.sql")),
-        "dead_letters_as_sent" => query(include_str!("shapes/dead_letters_as_sent.sql")),
-        "streamless_letters" => query(include_str!("shapes/streamless_letters.sql")),
+        "any_dead_letters" => subquery(include_str!("shapes/no_dead_letters.sql")),
+        "dead_letters_as_sent" => subquery(include_str!("shapes/dead_letters_as_sent.sql")),
+        "streamless_letters" => subquery(include_str!("shapes/streamless_letters.sql")),
         "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
-        "recorded_items" => query(NO_ITEMS),
+        "recorded_items" => subquery(NO_ITEMS),
         "recorded_operations" if schema.operator_schema => {
             "whizbang_operator.operations".to_owned()
         }
-        "recorded_operations" => query(NO_OPERATIONS),
-        "dated_operations" => query(include_str!("shapes/dated_operations.sql")),
-        "plan_applications" => query(include_str!("shapes/applications.sql")),
+        "recorded_operations" => subquery(NO_OPERATIONS),
+        "dated_operations" => subquery(include_str!("shapes/dated_operations.sql")),
+        "plan_applications" => subquery(include_str!("shapes/applications.sql")),
         _ => return optional_shape(name, schema),
     })
 }
 
 fn optional_shape(name: &str, schema: &Capabilities) -> Option<String> {
-    let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
+    let (_, table, columns) = OPTIONAL_SHAPES.iter().find(|(shape, ..)| *shape == name)?;
     if schema.reads(table) {
         Some((*table).to_owned())
     } else {
@@ -100,7 +101,7 @@ const NO_OPERATIONS: &str =
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
 /// its table, and the columns that statements read.
-const OPTIONAL: [(&str, &str, &str); 8] = [
+const OPTIONAL_SHAPES: [(&str, &str, &str); 8] = [
     (
         "emission_claims",
         "wh_unique_emission_claims",
@@ -143,7 +144,7 @@ const OPTIONAL: [(&str, &str, &str); 8] = [
     ),
 ];
 
-/// The columns that a table may lack, and what is read in their place.
+/// The columns that a table may lack, each with the expression that is read in its place.
 fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static str)> {
     match table {
         "wh_outbox" => vec![
@@ -182,34 +183,36 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
 pub(in crate::store) fn fit(
     statement: &str,
     schema: &Capabilities,
-    cut: Option<ScanCutoff>,
+    cutoff: Option<ScanCutoff>,
 ) -> String {
-    let mut fitted = String::with_capacity(statement.len());
-    let mut names_relation = false;
+    let mut rewritten = String::with_capacity(statement.len());
+    let mut expects_relation = false;
     for piece in statement.split_inclusive([' ', '\n']) {
         let word = piece.trim_end();
-        if names_relation && let Some(definition) = shape(word, statement, schema, cut) {
-            fitted.push_str(&definition);
-            fitted.push_str(&piece[word.len()..]);
+        if expects_relation
+            && let Some(definition) = shape_definition(word, statement, schema, cutoff)
+        {
+            rewritten.push_str(&definition);
+            rewritten.push_str(&piece[word.len()..]);
         } else {
-            fitted.push_str(piece);
+            rewritten.push_str(piece);
         }
-        names_relation = matches!(word, "FROM" | "JOIN");
+        expects_relation = matches!(word, "FROM" | "JOIN");
     }
 
-    fitted
+    rewritten
 }
 
-/// A table with the columns that the statement may read. That is the table itself unless it lacks
-/// one of them, so most shapes cost the server nothing. A name counts wherever it occurs in the
-/// text, since a column too many is harmless.
+/// Returns a relation with all columns of `table` that the statement may read. This is the table
+/// itself unless it lacks one of them, so most shapes cost the server nothing. A column counts as
+/// read if its name occurs anywhere in the text, since an extra column is harmless.
 fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String {
-    let lacking: Vec<String> = stand_ins(table, schema)
+    let missing: Vec<String> = stand_ins(table, schema)
         .iter()
         .filter(|(column, _)| !schema.column(table, column) && statement.contains(column))
         .map(|(column, value)| format!("{value} AS {column}"))
         .collect();
-    if lacking.is_empty() {
+    if missing.is_empty() {
         return table.to_owned();
     }
 
@@ -218,13 +221,14 @@ fn with_stand_ins(table: &str, statement: &str, schema: &Capabilities) -> String
         .columns(table)
         .filter(|column| statement.contains(column))
         .map(quoted)
-        .chain(lacking)
+        .chain(missing)
         .collect();
     format!("(SELECT {} FROM {table})", columns.join(", "))
 }
 
-/// The code of a file on one line, which stays harmless if a comment happens to name the shape.
-fn one_line(file: &str) -> String {
+/// Joins the SQL of a file into one line without comments, so that it stays harmless if it is
+/// substituted inside a comment.
+fn to_one_line(file: &str) -> String {
     file.lines()
         .filter_map(|line| line.split("--").next())
         .map(str::trim)

@@ -1,4 +1,4 @@
-//! The ordered files of the stand-alone Whizbang schema, each with the shape it belongs to.
+//! The ordered files of the stand-alone Whizbang schema, each with the version that it belongs to.
 //!
 //! They are for empty databases, the demo and tests, and are never applied to a live service.
 //! Released files never change: an existing schema is upgraded by running the later files.
@@ -7,7 +7,7 @@
 /// (facts §0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SchemaShape {
-    /// August 2026, as version 0.1.0 made it.
+    /// August 2026, as installed by whizbang 0.1.0.
     First,
     /// August 2026.
     C,
@@ -22,7 +22,7 @@ pub enum SchemaShape {
 }
 
 impl SchemaShape {
-    /// What an empty database gets.
+    /// The version that is installed in an empty database.
     pub const NEWEST: Self = Self::Complete;
 
     const ALL: [Self; 6] = [
@@ -116,7 +116,7 @@ const FILES: &[SchemaFile] = files! {
         "36_remaining_catalog";
 };
 
-/// Name and text of each file up to a shape, in the order in which they are run.
+/// Returns the name and SQL of each file up to `shape`, in the order in which they are run.
 pub fn files(shape: SchemaShape) -> impl Iterator<Item = (&'static str, &'static str)> {
     files_between(None, shape)
 }
@@ -137,9 +137,9 @@ mod tests {
     use super::{FILES, SchemaShape, files};
 
     #[test]
-    fn every_file_of_the_folder_is_listed_in_order() {
-        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations/whizbang");
-        let mut names: Vec<String> = std::fs::read_dir(folder)
+    fn every_file_in_the_directory_is_listed_in_order() {
+        let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations/whizbang");
+        let mut names: Vec<String> = std::fs::read_dir(dir)
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();

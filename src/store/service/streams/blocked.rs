@@ -1,5 +1,7 @@
-//! All blocked and stalled lanes of a service: the one source of `stream blocked` and of the
-//! overview.
+//! Finds the blocked and stalled lanes of a service, for `stream blocked` and the overview.
+//!
+//! A lane is blocked if its head can't run yet, and stalled if that won't change without an
+//! operator. A gap is a sentence that describes rows which were not searched.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,11 +42,11 @@ queries! {
 
 #[derive(Clone, Debug, Default)]
 pub struct BlockedFilter {
-    /// Their tables; empty means any.
+    /// The tables to search; empty means all.
     pub tables: Vec<WorkTable>,
-    /// Their streams; `None` means any.
+    /// The streams to search; `None` means all.
     pub streams: Option<Vec<Uuid>>,
-    /// Only lanes that will never move by themselves.
+    /// Only lanes that will never move without an operator.
     pub stalled: bool,
     /// Include projection items that are being processed, or whose instance has only just stopped.
     pub working: bool,
@@ -103,7 +105,7 @@ impl BlockedLaneHead {
 
 #[derive(Clone, Debug, Default)]
 pub struct BlockedLanes {
-    /// The lanes asked for, longest waiting first.
+    /// The requested lanes, longest waiting first.
     pub lanes: Vec<BlockedLaneHead>,
     /// Lane counts by table.
     pub surveys: BTreeMap<WorkTable, LaneSurvey>,
@@ -111,7 +113,7 @@ pub struct BlockedLanes {
     pub streams: SurveyedStreams,
     /// Outbox messages that should have been grouped with others and sent by now.
     pub grouped: HeldBackMessages,
-    /// What was not looked for, as sentences.
+    /// Sentences that describe what was not searched.
     pub gaps: Vec<String>,
 }
 
@@ -179,10 +181,10 @@ struct LargeTables {
     inbox: bool,
 }
 
-async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
-    const DOING: &str = "read the schema";
-    let [large] = tx.batch(DOING, [large_tables_query()]).await?;
-    read(DOING, &large)?
+async fn fetch_large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
+    const ERROR_CONTEXT: &str = "read the schema";
+    let [large] = tx.batch(ERROR_CONTEXT, [large_tables_query()]).await?;
+    read(ERROR_CONTEXT, &large)?
         .pop()
         .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
@@ -194,6 +196,9 @@ pub fn large_tables_query() -> Statement {
 
 /// Lists up to `limit` blocked and stalled lanes, longest waiting first, with totals. A search that
 /// exceeds its own timeout is reported as a gap rather than an error.
+///
+/// `after` is the position at which the previous page ended, and whether a lane at that position is
+/// included.
 pub async fn blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
@@ -201,7 +206,7 @@ pub async fn blocked(
     circumstances: &ServiceCircumstances,
     limit: i64,
 ) -> Result<BlockedLanes> {
-    let large = large_tables(tx).await?;
+    let large = fetch_large_tables(tx).await?;
     let has_outbox = filter.includes(WorkTable::Outbox);
     if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
         partial_reads::narrow(tx, TablePart::Scheduled).await;
@@ -224,14 +229,14 @@ pub async fn blocked(
         .collect();
     tx.prefetch(search_queries(&searches, &large, filter)).await;
 
-    let (mut found, mut positions) = run_searches(tx, &searches, &large).await?;
+    let (mut result, mut positions) = run_searches(tx, &searches, &large).await?;
     positions.sort_unstable();
     positions.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
 
     let count_outbox = tx.capabilities().outbox_stream_index() || filter.count_followers;
-    found.lanes = fetch_heads(tx, positions, count_outbox).await?;
-    count_followers(tx, &mut found.lanes, count_outbox, circumstances).await?;
-    Ok(found)
+    result.lanes = fetch_heads(tx, positions, count_outbox).await?;
+    count_followers(tx, &mut result.lanes, count_outbox, circumstances).await?;
+    Ok(result)
 }
 
 /// The queries behind [`run_searches`], for prefetching. The quick ones come first, because the
@@ -264,7 +269,7 @@ async fn run_searches(
     searches: &[TableSearch<'_>],
     large: &LargeTables,
 ) -> Result<(BlockedLanes, Vec<LanePosition>)> {
-    let mut found = BlockedLanes::default();
+    let mut result = BlockedLanes::default();
     let mut positions = Vec::new();
     let mut streams = Vec::new();
     let mut stuck = Vec::new();
@@ -276,12 +281,12 @@ async fn run_searches(
             .first()
             .map(|row| row.survey(is_partial))
             .unwrap_or_default();
-        found.surveys.insert(search.table, survey);
-        found.gaps.extend(gap);
+        result.surveys.insert(search.table, survey);
+        result.gaps.extend(gap);
         if let Some(row) = rows.first()
             && row.grouped > 0
         {
-            found.grouped = HeldBackMessages {
+            result.grouped = HeldBackMessages {
                 count: row.grouped,
                 first: row.first_grouped,
             };
@@ -297,19 +302,25 @@ async fn run_searches(
         );
     }
 
-    let (all, more) = distinct_streams(&streams);
-    let (stuck, more_stuck) = distinct_streams(&stuck);
-    found.streams = SurveyedStreams {
-        all: all.max(stuck),
-        stuck,
-        more: more || more_stuck,
+    let all = distinct_streams(&streams);
+    let stuck = distinct_streams(&stuck);
+    result.streams = SurveyedStreams {
+        all: all.count.max(stuck.count),
+        stuck: stuck.count,
+        more: all.is_lower_bound || stuck.is_lower_bound,
     };
-    Ok((found, positions))
+    Ok((result, positions))
 }
 
-/// Counts distinct streams across tables, given each table's count and first ids. The flag says
-/// that there may be more, because some ids are unknown.
-fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
+#[derive(Debug, PartialEq, Eq)]
+struct DistinctStreamCount {
+    count: i64,
+    /// Whether there may be more streams, because some ids are unknown.
+    is_lower_bound: bool,
+}
+
+/// Counts distinct streams across tables, given each table's count and first ids.
+fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> DistinctStreamCount {
     let count = |ids: usize| i64::try_from(ids).unwrap_or(i64::MAX);
     let largest = tables
         .iter()
@@ -322,10 +333,10 @@ fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
         .all(|(streams, ids)| count(ids.len()) == *streams);
     let several_tables = tables.iter().filter(|(streams, _)| *streams > 0).count() > 1;
 
-    (
-        largest.max(count(ids.len())),
-        several_tables && !all_ids_known,
-    )
+    DistinctStreamCount {
+        count: largest.max(count(ids.len())),
+        is_lower_bound: several_tables && !all_ids_known,
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -346,7 +357,7 @@ struct TableSearch<'s> {
     cut: Option<ScanCutoff>,
 }
 
-const SEARCHING: &str = "find the blocked streams";
+const SEARCH_CONTEXT: &str = "find the blocked streams";
 
 impl TableSearch<'_> {
     /// Whether to search the whole table, which we do if it is cheap or was requested.
@@ -360,6 +371,7 @@ impl TableSearch<'_> {
         !large || self.filter.scan_limit.is_some() || self.has_unindexed_rows() == Some(true)
     }
 
+    /// Whether the table has rows that no index finds, or `None` if that is unknown.
     fn has_unindexed_rows(&self) -> Option<bool> {
         self.filter
             .hidden_in
@@ -367,7 +379,8 @@ impl TableSearch<'_> {
             .map(|tables| tables.contains(&self.table))
     }
 
-    /// Runs either the full search under a timeout, or the indexed search.
+    /// Runs either the full search under a timeout, or the indexed search. Returns the rows, and
+    /// the gap if the search was incomplete.
     async fn run(
         &self,
         tx: &mut ReadTx<'_>,
@@ -376,10 +389,10 @@ impl TableSearch<'_> {
         let gap_reason = if self.is_thorough(large) {
             let query = self.query(SearchMode::Thorough);
             if let [Some(rows)] = tx
-                .batch_within(SEARCHING, self.filter.scan_limit, [query])
+                .batch_within(SEARCH_CONTEXT, self.filter.scan_limit, [query])
                 .await?
             {
-                return Ok((read(SEARCHING, &rows)?, None));
+                return Ok((read(SEARCH_CONTEXT, &rows)?, None));
             }
             Some("no index covers them and the scan timed out")
         } else if self.has_unindexed_rows().is_none() {
@@ -389,21 +402,21 @@ impl TableSearch<'_> {
         };
 
         let gap = gap_reason.map(|reason| {
-            let longer = command!("stream blocked --scan-limit 30s");
+            let longer_scan = command!("stream blocked --scan-limit 30s");
             format!(
-                "{} were not searched because {reason}; run {longer} to scan for longer",
-                self.unindexed_rows()
+                "{} were not searched because {reason}; run {longer_scan} to scan for longer",
+                self.describe_unindexed_rows()
             )
         });
 
         let [rows] = tx
-            .batch(SEARCHING, [self.query(SearchMode::Indexed)])
+            .batch(SEARCH_CONTEXT, [self.query(SearchMode::Indexed)])
             .await?;
-        Ok((read(SEARCHING, &rows)?, gap))
+        Ok((read(SEARCH_CONTEXT, &rows)?, gap))
     }
 
     /// Describes the rows that no index finds.
-    fn unindexed_rows(&self) -> &'static str {
+    fn describe_unindexed_rows(&self) -> &'static str {
         match self.table {
             WorkTable::Outbox => {
                 "outbox rows that have a lease with no expiry or are overdue for grouping"
@@ -424,14 +437,14 @@ impl TableSearch<'_> {
             WorkTable::Inbox => BLOCKED_INBOX,
             WorkTable::Perspective => BLOCKED_PERSPECTIVE,
         };
-        let after = self.after.map(|(place, _)| place);
+        let after = self.after.map(|(position, _)| position);
         let find = statement(sql)
             .bind(i32::try_from(self.limit).unwrap_or(i32::MAX))
-            .bind(after.map(|place| place.since))
-            .bind(after.map(|place| place.table.clone()))
-            .bind(after.map(|place| place.stream))
-            .bind(after.map(|place| place.perspective.clone()))
-            .bind(after.map(|place| place.head))
+            .bind(after.map(|position| position.since))
+            .bind(after.map(|position| position.table.clone()))
+            .bind(after.map(|position| position.stream))
+            .bind(after.map(|position| position.perspective.clone()))
+            .bind(after.map(|position| position.head))
             .bind(self.after.is_some_and(|(_, included)| included))
             .bind(self.filter.streams.clone())
             .bind(mode == SearchMode::Thorough)
@@ -462,19 +475,20 @@ impl TableSearch<'_> {
     }
 }
 
-/// Fetches the heads at these places with their context. Follow-up queries go in the same batch.
+/// Fetches the heads at these positions with their context. The follower queries are prefetched in
+/// the same batch.
 async fn fetch_heads(
     tx: &mut ReadTx<'_>,
-    places: Vec<LanePosition>,
+    positions: Vec<LanePosition>,
     count_outbox: bool,
 ) -> Result<Vec<BlockedLaneHead>> {
-    let ids: Vec<Uuid> = places.iter().map(|place| place.head).collect();
-    let table = rows::only_table(places.iter().map(|place| place.table.as_str()));
+    let ids: Vec<Uuid> = positions.iter().map(|position| position.head).collect();
+    let table = rows::only_table(positions.iter().map(|position| position.table.as_str()));
     if !ids.is_empty() {
         let mut queries = Vec::from(rows::rows_with_context_queries(tx, &ids, table));
         for table in WorkTable::ALL {
             if count_outbox || table != WorkTable::Outbox {
-                queries.extend(followers_query(table, &places));
+                queries.extend(followers_query(table, &positions));
             }
         }
         tx.prefetch(queries).await;
@@ -484,21 +498,21 @@ async fn fetch_heads(
         .await?
         .into_iter()
         .collect();
-    let head = |place: LanePosition| {
+    let head = |position: LanePosition| {
         let key = RowKey {
-            table: WorkTable::from_wh_name(&place.table)?,
-            message_id: place.head,
+            table: WorkTable::from_wh_name(&position.table)?,
+            message_id: position.head,
         };
 
         Some(BlockedLaneHead {
             head: rows.remove(&key)?,
-            position: place,
+            position,
             followers: None,
             oldest_follower_at: None,
         })
     };
 
-    Ok(places.into_iter().filter_map(head).collect())
+    Ok(positions.into_iter().filter_map(head).collect())
 }
 
 #[derive(FromRow)]
@@ -511,12 +525,12 @@ struct FollowersRow {
 /// The query for the rows behind a table's heads. Returns `None` if no head there has a stream.
 fn followers_query<'p>(
     table: WorkTable,
-    places: impl IntoIterator<Item = &'p LanePosition>,
+    positions: impl IntoIterator<Item = &'p LanePosition>,
 ) -> Option<Statement> {
-    let heads: Vec<Uuid> = places
+    let heads: Vec<Uuid> = positions
         .into_iter()
-        .filter(|place| place.table == table.wh_name() && !place.stream.is_nil())
-        .map(|place| place.head)
+        .filter(|position| position.table == table.wh_name() && !position.stream.is_nil())
+        .map(|position| position.head)
         .collect();
     if heads.is_empty() {
         return None;
@@ -538,27 +552,27 @@ async fn count_followers(
     count_outbox: bool,
     circumstances: &ServiceCircumstances,
 ) -> Result<()> {
-    const DOING: &str = "count the followers";
+    const ERROR_CONTEXT: &str = "count the followers";
 
     for table in WorkTable::ALL {
-        let blocking = |lane: &BlockedLaneHead| {
+        let is_blocking = |lane: &BlockedLaneHead| {
             lane.row()
                 .is_some_and(|row| row.table == table && blocks(row, circumstances))
         };
-        if !lanes.iter().any(blocking) || (table == WorkTable::Outbox && !count_outbox) {
+        if !lanes.iter().any(is_blocking) || (table == WorkTable::Outbox && !count_outbox) {
             continue;
         }
         let Some(query) = followers_query(table, lanes.iter().map(|lane| &lane.position)) else {
             continue;
         };
 
-        let [found] = tx.batch(DOING, [query]).await?;
-        let found: BTreeMap<Uuid, FollowersRow> = read::<FollowersRow>(DOING, &found)?
+        let [rows] = tx.batch(ERROR_CONTEXT, [query]).await?;
+        let by_head: BTreeMap<Uuid, FollowersRow> = read::<FollowersRow>(ERROR_CONTEXT, &rows)?
             .into_iter()
             .map(|row| (row.message_id, row))
             .collect();
-        for lane in lanes.iter_mut().filter(|lane| blocking(lane)) {
-            let followers_row = found.get(&lane.position.head);
+        for lane in lanes.iter_mut().filter(|lane| is_blocking(lane)) {
+            let followers_row = by_head.get(&lane.position.head);
             lane.followers = Some(followers_row.map_or(0, |row| row.followers));
             lane.oldest_follower_at = followers_row.and_then(|row| row.oldest_follower_at);
         }
@@ -577,18 +591,27 @@ mod tests {
                 .map(|id| Uuid::from_u128(*id))
                 .collect::<Vec<_>>()
         };
-        assert_eq!(distinct_streams(&[]), (0, false));
+        let exactly = |count| DistinctStreamCount {
+            count,
+            is_lower_bound: false,
+        };
+        let at_least = |count| DistinctStreamCount {
+            count,
+            is_lower_bound: true,
+        };
+
+        assert_eq!(distinct_streams(&[]), exactly(0));
         assert_eq!(
             distinct_streams(&[(2, ids(&[1, 2])), (0, ids(&[])), (2, ids(&[2, 3]))]),
-            (3, false)
+            exactly(3)
         );
         assert_eq!(
             distinct_streams(&[(9_000, ids(&[1, 2])), (0, ids(&[]))]),
-            (9_000, false)
+            exactly(9_000)
         );
         assert_eq!(
             distinct_streams(&[(9_000, ids(&[1, 2])), (1, ids(&[7]))]),
-            (9_000, true)
+            at_least(9_000)
         );
     }
 }

@@ -64,7 +64,7 @@ queries! {
         needs: ["wh_partition_ownership", "wh_settings", "wh_inbox_state"];
 }
 
-pub(super) const DOING: &str = "check why messages are waiting";
+pub(super) const ERROR_CONTEXT: &str = "check why messages are waiting";
 
 pub(in crate::store) const MAY_CLAIM: &str = "wh_instance_may_claim";
 pub(in crate::store) const MAP_IS_VALID: &str = "wh_partition_map_is_valid";
@@ -105,8 +105,8 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
         return Ok(false);
     }
 
-    let [unstamped] = tx.batch(DOING, [unstamped_query(tx)]).await?;
-    Ok(read::<HeldBackMessages>(DOING, &unstamped)?
+    let [unstamped] = tx.batch(ERROR_CONTEXT, [unstamped_query(tx)]).await?;
+    Ok(read::<HeldBackMessages>(ERROR_CONTEXT, &unstamped)?
         .iter()
         .any(|held| held.first.is_some()))
 }
@@ -117,12 +117,12 @@ pub(super) fn unstamped_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_commit_sequences(tx), UNSTAMPED)
 }
 
-/// The query for who owns the partitions, as [`OwnedPartitions`].
+/// The query for the owners of the partitions, as [`OwnedPartitions`].
 pub(super) fn partitions_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(has_partition_owners(tx), PARTITIONS)
 }
 
-/// The queries for what keeps live instances from claiming work. See [`add_claims`].
+/// The queries for conditions that keep live instances from claiming work. See [`add_claims`].
 pub(super) fn claim_queries(tx: &ReadTx<'_>) -> [Statement; 2] {
     let has_map = tx.can_call(MAP_IS_VALID)
         && tx.can_check("wh_published_partition_assignment")
@@ -144,8 +144,10 @@ pub(super) fn add_claims(
     idle: &[PgRow],
     map: &[PgRow],
 ) -> Result<()> {
-    circumstances.idle_instances = read(DOING, idle)?;
-    circumstances.partition_map_valid = read::<MapRow>(DOING, map)?.pop().map(|map| map.valid);
+    circumstances.idle_instances = read(ERROR_CONTEXT, idle)?;
+    circumstances.partition_map_valid = read::<MapRow>(ERROR_CONTEXT, map)?
+        .pop()
+        .map(|map| map.valid);
     Ok(())
 }
 
@@ -154,7 +156,7 @@ pub(super) fn held_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_commit_sequences(tx), HELD).bind(ids)
 }
 
-/// The query for who owns the partitions of rows. See [`add`].
+/// The query for the owners of these rows' partitions. See [`add`].
 pub(super) fn owners_query(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     statement_if(has_partition_owners(tx), PARTITION_OWNERS).bind(ids)
 }
@@ -178,13 +180,13 @@ pub(super) fn add(
     held: &[PgRow],
     owners: &[PgRow],
 ) -> Result<()> {
-    let held: BTreeMap<Uuid, Instant> = read::<HoldRow>(DOING, held)?
+    let held: BTreeMap<Uuid, Instant> = read::<HoldRow>(ERROR_CONTEXT, held)?
         .into_iter()
         .map(|held| (held.id, held.until))
         .collect();
 
     let mut owner_by_message = BTreeMap::new();
-    for row in read::<PartitionOwnerRow>(DOING, owners)? {
+    for row in read::<PartitionOwnerRow>(ERROR_CONTEXT, owners)? {
         let owner = PartitionOwner {
             instance_id: row.instance_id,
             handover_deadline: row.handover_deadline,

@@ -68,7 +68,7 @@ queries! {
 /// How many rows of each kind (blocking, earliest) are fetched in full.
 const ROWS_PER_KIND: i32 = 20;
 
-/// How far to search.
+/// The limit on the unindexed searches of a stream.
 #[derive(Clone, Copy, Debug)]
 pub struct StreamScanLimit {
     /// The timeout for each unindexed search.
@@ -77,6 +77,7 @@ pub struct StreamScanLimit {
     pub is_explicit: bool,
 }
 
+/// The facts needed to explain a stream.
 #[derive(Clone, Debug)]
 pub struct StreamFacts {
     pub resolved: ResolvedStream,
@@ -85,7 +86,7 @@ pub struct StreamFacts {
     pub checkup: ServiceCheckup,
     /// The lanes that have rows.
     pub lanes: Vec<LaneFacts>,
-    /// What was not searched, as sentences.
+    /// Sentences that describe what was not searched.
     pub gaps: Vec<String>,
 }
 
@@ -102,7 +103,7 @@ struct LaneRow {
     ids: Vec<Uuid>,
 }
 
-/// What is known of a stream apart from its rows.
+/// The facts about a stream apart from its rows.
 struct StreamSummary {
     is_stream: bool,
     dead_letters: i64,
@@ -125,11 +126,7 @@ struct FirstBatch {
 
 /// Reads the facts needed to explain a stream, given its id or that of a message, event or dead
 /// letter. A search that exceeds its own timeout is reported as a gap rather than an error.
-pub async fn examine(
-    tx: &mut ReadTx<'_>,
-    id: Uuid,
-    search: StreamScanLimit,
-) -> Result<StreamFacts> {
+pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, limit: StreamScanLimit) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
     let mut queries = Vec::from(first_batch_queries(tx, id));
     queries.extend(instance_queries(tx));
@@ -137,7 +134,7 @@ pub async fn examine(
     tx.prefetch(queries).await;
 
     let mut first_batch = FirstBatch::fetch(tx, id).await?;
-    let [instances, idle, map] = tx.batch(READING_STREAM, instance_queries(tx)).await?;
+    let [instances, idle, map] = tx.batch(STREAM_CONTEXT, instance_queries(tx)).await?;
     let resolved = if first_batch.summary.is_stream || !first_batch.lanes.is_empty() {
         ResolvedStream::stream(first_batch.summary.dead_letters)
     } else {
@@ -156,11 +153,12 @@ pub async fn examine(
         first_batch = FirstBatch::fetch(tx, stream).await?;
     }
 
-    let mut circumstances = base_circumstances(tx, read(instances::DOING, &instances)?);
+    let mut circumstances = base_circumstances(tx, read(instances::ERROR_CONTEXT, &instances)?);
     delays::add_claims(&mut circumstances, &idle, &map)?;
     let checkup = health::checkup(tx, extent, &circumstances).await?;
-    circumstances.promotion = promotion(tx, first_batch.summary.any_dead_letter).await?;
-    let mut examined = StreamFacts {
+    circumstances.promotion =
+        check_promotion_support(tx, first_batch.summary.any_dead_letter).await?;
+    let mut stream_facts = StreamFacts {
         resolved,
         circumstances,
         checkup,
@@ -169,7 +167,9 @@ pub async fn examine(
     };
 
     match subject {
-        DiagnosisSubject::Message(message) => examine_message(tx, message, &mut examined).await?,
+        DiagnosisSubject::Message(message) => {
+            examine_message(tx, message, &mut stream_facts).await?
+        }
         DiagnosisSubject::Stream(stream) => {
             // Do this before the scans, because a timeout aborts the transaction.
             let requested = if stream == id {
@@ -177,14 +177,14 @@ pub async fn examine(
             } else {
                 rows_with_context(tx, &[id], None).await?
             };
-            examine_stream(tx, stream, first_batch, search, &mut examined).await?;
+            examine_stream(tx, stream, first_batch, limit, &mut stream_facts).await?;
             for row in requested.into_iter().filter_map(|(_, row)| row.read()) {
-                add_requested_row(&mut examined.lanes, row);
+                add_requested_row(&mut stream_facts.lanes, row);
             }
         }
     }
 
-    Ok(examined)
+    Ok(stream_facts)
 }
 
 fn instance_queries(tx: &ReadTx<'_>) -> [Statement; 3] {
@@ -192,6 +192,7 @@ fn instance_queries(tx: &ReadTx<'_>) -> [Statement; 3] {
     [instances::list_query(tx), idle, map]
 }
 
+/// Adds the row that the user asked about to its lane, unless it is already processed.
 fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
     let lane = lane_of_row(&row);
     if row.row.processed_at.is_none()
@@ -202,18 +203,20 @@ fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
     }
 }
 
-const READING_STREAM: &str = "read the stream";
+const STREAM_CONTEXT: &str = "read the stream";
 
 /// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find
 /// them.
 fn first_batch_queries(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let capabilities = tx.capabilities();
     let full_scan = false;
-    let grouped = capabilities.grouped_rows_block();
+    let grouped_rows_block = capabilities.grouped_rows_block();
     let outbox = if capabilities.outbox_stream_index() {
-        by_stream(OUTBOX_LANE, stream).bind(full_scan).bind(grouped)
+        stream_query(OUTBOX_LANE, stream)
+            .bind(full_scan)
+            .bind(grouped_rows_block)
     } else {
-        by_stream(OUTBOX_SCHEDULED, stream).bind(grouped)
+        stream_query(OUTBOX_SCHEDULED, stream).bind(grouped_rows_block)
     };
     let inbox = if capabilities.split_inbox() {
         INBOX_LANE
@@ -222,33 +225,36 @@ fn first_batch_queries(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     };
 
     [
-        by_stream(SUMMARY, stream).bind(full_scan),
+        stream_query(SUMMARY, stream).bind(full_scan),
         outbox,
-        by_stream(inbox, stream).bind(full_scan),
-        by_stream(PERSPECTIVE_LANES, stream).bind(full_scan),
+        stream_query(inbox, stream).bind(full_scan),
+        stream_query(PERSPECTIVE_LANES, stream).bind(full_scan),
     ]
 }
 
 impl FirstBatch {
     async fn fetch(tx: &mut ReadTx<'_>, stream: Uuid) -> Result<Self> {
         let queries = first_batch_queries(tx, stream);
-        let [summary, outbox, inbox, perspective] = tx.batch(READING_STREAM, queries).await?;
+        let [summary, outbox, inbox, perspective] = tx.batch(STREAM_CONTEXT, queries).await?;
 
-        let summary = read(READING_STREAM, &summary)?
+        let summary = read(STREAM_CONTEXT, &summary)?
             .pop()
             .ok_or_else(|| Error::bug("the query returned no row for a stream"))?;
         let mut lanes = Vec::new();
         for rows in [perspective, outbox, inbox] {
-            lanes.append(&mut read(READING_STREAM, &rows)?);
+            lanes.append(&mut read(STREAM_CONTEXT, &rows)?);
         }
 
         Ok(Self { summary, lanes })
     }
 }
 
-/// Works out what a promotion needs. If this is the only service, any existing dead letter can
-/// supply the generation.
-async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<PromotionSupport> {
+/// Determines whether rows can be promoted, which needs a generation. If this is the only service,
+/// any existing dead letter can supply it.
+async fn check_promotion_support(
+    tx: &mut ReadTx<'_>,
+    any_dead_letter: bool,
+) -> Result<PromotionSupport> {
     let capabilities = tx.capabilities();
     if !capabilities.dead_letters() {
         return Ok(PromotionSupport::Impossible);
@@ -273,17 +279,19 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<ServiceCircumstances> 
         partitions,
         idle,
         map,
-    ] = tx.batch(instances::DOING, queries).await?;
+    ] = tx.batch(instances::ERROR_CONTEXT, queries).await?;
 
-    let mut circumstances = base_circumstances(tx, read(instances::DOING, &instances)?);
-    let holders: Vec<Uuid> = read_ids(READING_HOLDERS, &holders)?;
+    let mut circumstances = base_circumstances(tx, read(instances::ERROR_CONTEXT, &instances)?);
+    let holders: Vec<Uuid> = read_ids(HOLDERS_CONTEXT, &holders)?;
     circumstances.stream_holders = holders
         .into_iter()
         .filter(|holder| circumstances.is_live(*holder))
         .collect();
-    circumstances.starving_rows = read_ids(READING_STARVING_ROWS, &starving_rows)?;
-    circumstances.unstamped = read(delays::DOING, &unstamped)?.pop().unwrap_or_default();
-    circumstances.partitions = read(delays::DOING, &partitions)?;
+    circumstances.starving_rows = read_ids(STARVING_ROWS_CONTEXT, &starving_rows)?;
+    circumstances.unstamped = read(delays::ERROR_CONTEXT, &unstamped)?
+        .pop()
+        .unwrap_or_default();
+    circumstances.partitions = read(delays::ERROR_CONTEXT, &partitions)?;
     delays::add_claims(&mut circumstances, &idle, &map)?;
     Ok(circumstances)
 }
@@ -311,7 +319,7 @@ pub fn circumstances_queries(tx: &ReadTx<'_>) -> [Statement; 7] {
     ]
 }
 
-const READING_HOLDERS: &str = "read the stream owners";
+const HOLDERS_CONTEXT: &str = "read the stream owners";
 
 /// The query for which instances own streams. In a split inbox, this affects rows without a stream
 /// (facts §4).
@@ -319,7 +327,7 @@ fn holders_query(tx: &ReadTx<'_>) -> Statement {
     statement_if(tx.capabilities().split_inbox(), STREAM_HOLDERS)
 }
 
-const READING_STARVING_ROWS: &str = "check why the inbox is not being claimed";
+const STARVING_ROWS_CONTEXT: &str = "check why the inbox is not being claimed";
 
 /// The query for inbox rows that keep others from being claimed. This only happens in a split inbox
 /// (facts §4).
@@ -345,10 +353,10 @@ fn base_circumstances(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Service
 async fn examine_message(
     tx: &mut ReadTx<'_>,
     message: Uuid,
-    examined: &mut StreamFacts,
+    stream_facts: &mut StreamFacts,
 ) -> Result<()> {
-    examined.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
-    for row in readable_rows(tx, &[message], None, &mut examined.gaps).await? {
+    stream_facts.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
+    for row in fetch_readable_rows(tx, &[message], None, &mut stream_facts.gaps).await? {
         let counts = LaneCounts {
             waiting: Some(1),
             followers: Some(0),
@@ -356,7 +364,7 @@ async fn examine_message(
             ahead: Some(0),
             ..LaneCounts::default()
         };
-        examined.lanes.push(LaneFacts {
+        stream_facts.lanes.push(LaneFacts {
             lane: lane_of_row(&row),
             rows: vec![row],
             counts,
@@ -370,68 +378,72 @@ async fn examine_stream(
     tx: &mut ReadTx<'_>,
     stream: Uuid,
     first_batch: FirstBatch,
-    search: StreamScanLimit,
-    examined: &mut StreamFacts,
+    limit: StreamScanLimit,
+    stream_facts: &mut StreamFacts,
 ) -> Result<()> {
     let capabilities = tx.capabilities();
     let full_scan = true;
     let mut scans = Vec::new();
     if !capabilities.outbox_stream_index() {
-        let scan = by_stream(OUTBOX_LANE, stream)
+        let scan = stream_query(OUTBOX_LANE, stream)
             .bind(full_scan)
             .bind(capabilities.grouped_rows_block());
         scans.push((WorkTable::Outbox, scan));
     }
 
     let is_large_inbox = first_batch.summary.large_inbox;
-    if !capabilities.split_inbox() || (is_large_inbox && search.is_explicit) {
-        let scan = by_stream(INBOX_LANE, stream).bind(full_scan);
+    if !capabilities.split_inbox() || (is_large_inbox && limit.is_explicit) {
+        let scan = stream_query(INBOX_LANE, stream).bind(full_scan);
         scans.push((WorkTable::Inbox, scan));
     } else if is_large_inbox {
-        examined.gaps.push(
+        stream_facts.gaps.push(
             "inbox rows without a wh_inbox_state row were not searched because no index covers \
              them; use `--scan-limit` to scan for them"
                 .to_owned(),
         );
     }
 
-    merge(&mut examined.lanes, &first_batch.lanes);
-    fetch_rows(tx, &first_batch.lanes, examined).await?;
-    occurrence::add_schedule_details(tx, &mut examined.lanes).await?;
+    merge_lanes(&mut stream_facts.lanes, &first_batch.lanes);
+    fetch_rows(tx, &first_batch.lanes, stream_facts).await?;
+    occurrence::add_schedule_details(tx, &mut stream_facts.lanes).await?;
 
     // From here on, a statement may time out and abort the transaction.
     let mut scans = scans.into_iter();
     while let Some((table, scan)) = scans.next() {
         let scanned = tx
             .batch(
-                READING_STREAM,
-                [Statement::set_timeout(search.scan_limit), scan],
+                STREAM_CONTEXT,
+                [Statement::set_timeout(limit.scan_limit), scan],
             )
             .await;
-        let Some([_, found]) = within_limit(scanned)? else {
-            note_timeout(examined, table);
+        let Some([_, lane_rows]) = ignore_timeout(scanned)? else {
+            note_timeout(stream_facts, table);
             for (skipped_table, _) in scans {
-                note_timeout(examined, skipped_table);
+                note_timeout(stream_facts, skipped_table);
             }
             return Ok(());
         };
 
-        let found: Vec<LaneRow> = read(READING_STREAM, &found)?;
-        merge(&mut examined.lanes, &found);
-        fetch_rows(tx, &found, examined).await?;
+        let lane_rows: Vec<LaneRow> = read(STREAM_CONTEXT, &lane_rows)?;
+        merge_lanes(&mut stream_facts.lanes, &lane_rows);
+        fetch_rows(tx, &lane_rows, stream_facts).await?;
     }
 
-    occurrence::count_later(tx, stream, &mut examined.lanes).await
+    occurrence::count_later(tx, stream, &mut stream_facts.lanes).await
 }
 
 /// Reports that `table` was not fully searched, and makes sure that it has a lane.
-fn note_timeout(examined: &mut StreamFacts, table: WorkTable) {
-    examined.gaps.push(format!(
+fn note_timeout(stream_facts: &mut StreamFacts, table: WorkTable) {
+    stream_facts.gaps.push(format!(
         "searching the {table} timed out, so some of this stream's messages may be missing"
     ));
 
-    if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
-        examined.lanes.push(LaneFacts {
+    if !stream_facts
+        .lanes
+        .iter()
+        .any(|facts| facts.lane.table == table)
+    {
+        stream_facts.lanes.push(LaneFacts {
             lane: StreamLane {
                 table,
                 perspective: None,
@@ -443,12 +455,12 @@ fn note_timeout(examined: &mut StreamFacts, table: WorkTable) {
     }
 }
 
-fn by_stream(sql: Query, stream: Uuid) -> Statement {
+fn stream_query(sql: Query, stream: Uuid) -> Statement {
     statement(sql).bind(stream).bind(ROWS_PER_KIND)
 }
 
 /// Turns a timeout into `None`.
-fn within_limit<T>(result: Result<T>) -> Result<Option<T>> {
+fn ignore_timeout<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
         Ok(value) => Ok(Some(value)),
         Err(error) if error.status() == ExitStatus::Timeout => Ok(None),
@@ -456,7 +468,7 @@ fn within_limit<T>(result: Result<T>) -> Result<Option<T>> {
     }
 }
 
-fn lane_of(row: &LaneRow) -> Option<StreamLane> {
+fn lane_of_summary(row: &LaneRow) -> Option<StreamLane> {
     let table = WorkTable::from_wh_name(&row.source_table)?;
     Some(StreamLane {
         table,
@@ -472,9 +484,11 @@ fn lane_of_row(facts: &RowFacts) -> StreamLane {
 }
 
 /// Merges query results into the lanes. A later, more complete count replaces an earlier one.
-fn merge(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
+fn merge_lanes(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
     for row in lane_rows {
-        let Some(lane) = lane_of(row) else { continue };
+        let Some(lane) = lane_of_summary(row) else {
+            continue;
+        };
         let counts = LaneCounts {
             waiting: row.waiting,
             blockers: row.blockers,
@@ -503,7 +517,7 @@ fn merge(lanes: &mut Vec<LaneFacts>, lane_rows: &[LaneRow]) {
 }
 
 /// Fetches rows by id, and reports unreadable ones in `gaps`.
-async fn readable_rows(
+async fn fetch_readable_rows(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     table: Option<WorkTable>,
@@ -523,9 +537,9 @@ async fn readable_rows(
 async fn fetch_rows(
     tx: &mut ReadTx<'_>,
     lane_rows: &[LaneRow],
-    examined: &mut StreamFacts,
+    stream_facts: &mut StreamFacts,
 ) -> Result<()> {
-    let StreamFacts { lanes, gaps, .. } = examined;
+    let StreamFacts { lanes, gaps, .. } = stream_facts;
     let is_fetched = |id: Uuid| {
         lanes
             .iter()
@@ -541,12 +555,13 @@ async fn fetch_rows(
     ids.dedup();
 
     let table = rows::only_table(lane_rows.iter().map(|row| row.source_table.as_str()));
-    for row in readable_rows(tx, &ids, table, gaps).await? {
+    for row in fetch_readable_rows(tx, &ids, table, gaps).await? {
         let lane = lane_of_row(&row);
-        let is_named = lane_rows.iter().any(|lane_row| {
-            lane_of(lane_row).as_ref() == Some(&lane) && lane_row.ids.contains(&row.row.message_id)
+        let is_listed = lane_rows.iter().any(|lane_row| {
+            lane_of_summary(lane_row).as_ref() == Some(&lane)
+                && lane_row.ids.contains(&row.row.message_id)
         });
-        if is_named && let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane) {
+        if is_listed && let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane) {
             facts.rows.push(row);
         }
     }

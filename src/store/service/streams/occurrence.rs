@@ -1,9 +1,10 @@
-//! At-most-once occurrences: their schedule, and how many later ones wait (facts §1.13).
+//! Reads the schedule of an at-most-once occurrence, and how many later occurrences wait behind it
+//! (facts §1.13).
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::within_limit;
+use super::ignore_timeout;
 use crate::base::instant::Instant;
 use crate::domain::diagnosis::{LaneFacts, RowFacts, ScheduleOccurrence};
 use crate::domain::tables::WorkTable;
@@ -52,12 +53,12 @@ pub(super) async fn add_schedule_details(
     let find = statement(OCCURRENCE)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.message_id);
-    let found: ScheduleDetailsRow = tx.row("read the schedule", find).await?;
+    let details: ScheduleDetailsRow = tx.row("read the schedule", find).await?;
     facts.occurrence = Some(ScheduleOccurrence {
-        schedule_key: found.schedule_key,
-        next_fire_at: found.next_fire_at,
-        fired_at: found.fired_at,
-        run_error: found.run_error,
+        schedule_key: details.schedule_key,
+        next_fire_at: details.next_fire_at,
+        fired_at: details.fired_at,
+        run_error: details.run_error,
         later_occurrences: None,
     });
 
@@ -87,7 +88,7 @@ pub(super) async fn count_later(
     let result = tx
         .row::<LaterCount>("count the later occurrences", count)
         .await;
-    if let Some(row) = within_limit(result)? {
+    if let Some(row) = ignore_timeout(result)? {
         let occurrence = facts.occurrence.get_or_insert_default();
         occurrence.later_occurrences = Some(row.later);
     }

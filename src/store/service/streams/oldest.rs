@@ -21,9 +21,9 @@ pub struct OldestWaiting {
     pub message_id: Uuid,
 }
 
-/// Searches these tables, or all of them if `tables` is empty.
+/// Finds the oldest waiting message in these tables, or in all of them if `tables` is empty.
 pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<OldestWaiting>> {
-    let mut found: Vec<OldestWaiting> = Vec::new();
+    let mut oldest_by_table: Vec<OldestWaiting> = Vec::new();
     for table in WorkTable::ALL {
         if !tables.is_empty() && !tables.contains(&table) {
             continue;
@@ -37,8 +37,8 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
         let rows: Vec<OldestWaiting> = tx
             .rows("find the oldest waiting message", statement(sql))
             .await?;
-        found.extend(rows);
+        oldest_by_table.extend(rows);
     }
 
-    Ok(found.into_iter().min())
+    Ok(oldest_by_table.into_iter().min())
 }

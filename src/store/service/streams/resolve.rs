@@ -12,6 +12,7 @@ queries! {
     BY_SOURCE = [include_str!("resolve/by_source.sql")], needs: ["wh_dead_letters"];
 }
 
+/// The result of looking up an id as a stream, message, event or dead letter.
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct ResolvedStream {
     pub is_stream: bool,
@@ -25,7 +26,7 @@ pub struct ResolvedStream {
     pub dead_letters: i64,
 }
 
-/// What a diagnosis is about.
+/// The stream or message that a diagnosis is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiagnosisSubject {
     Stream(Uuid),
@@ -45,18 +46,19 @@ struct DeadSourceRow {
 /// Finds the stream for the id of a stream, message, event or dead letter. This includes messages
 /// that exist only as dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<ResolvedStream> {
-    let doing = "find the stream";
-    let mut resolved: ResolvedStream = tx.row(doing, statement(RESOLVE).bind(id)).await?;
+    let error_context = "find the stream";
+    let mut resolved: ResolvedStream = tx.row(error_context, statement(RESOLVE).bind(id)).await?;
 
     if tx.capabilities().dead_letters() && !resolved.is_found() {
-        let found: Option<DeadSourceRow> =
-            tx.optional(doing, statement(BY_SOURCE).bind(id)).await?;
-        if let Some(found) = found {
-            resolved.source_table = Some(found.source_table);
-            resolved.stream_id = found.stream_id;
-            resolved.message_id = Some(found.message_id);
-            resolved.dead_letter_id = found.dead_letter_id;
-            resolved.dead_letters = found.dead_letters;
+        let dead_letter: Option<DeadSourceRow> = tx
+            .optional(error_context, statement(BY_SOURCE).bind(id))
+            .await?;
+        if let Some(dead_letter) = dead_letter {
+            resolved.source_table = Some(dead_letter.source_table);
+            resolved.stream_id = dead_letter.stream_id;
+            resolved.message_id = Some(dead_letter.message_id);
+            resolved.dead_letter_id = dead_letter.dead_letter_id;
+            resolved.dead_letters = dead_letter.dead_letters;
         }
     }
 

@@ -50,16 +50,17 @@ pub async fn rows_with_context(
     ids: &[Uuid],
     table: Option<WorkTable>,
 ) -> Result<Vec<(RowKey, DecodedRow<RowFacts>)>> {
-    const DOING: &str = "read the rows";
+    const ERROR_CONTEXT: &str = "read the rows";
 
     if ids.is_empty() {
         return Ok(Vec::new());
     }
 
-    let [rows, several, changed, held, owners] = tx
-        .batch(DOING, rows_with_context_queries(tx, ids, table))
+    let [rows, in_several_tables, changed, held, owners] = tx
+        .batch(ERROR_CONTEXT, rows_with_context_queries(tx, ids, table))
         .await?;
-    let mut rows: Vec<(RowKey, DecodedRow<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
+    let mut rows: Vec<(RowKey, DecodedRow<RowFacts>)> =
+        read_keyed(ERROR_CONTEXT, "message_id", &rows)?;
 
     // Looking up parks is the most expensive query, and we have changed few rows, so it is usually
     // skipped.
@@ -69,12 +70,12 @@ pub async fn rows_with_context(
         parks::latest(tx, ids).await?
     };
 
-    let several: Vec<Uuid> = read_ids(DOING, &several)?;
+    let in_several_tables: Vec<Uuid> = read_ids(ERROR_CONTEXT, &in_several_tables)?;
     for (_, row) in &mut rows {
         let DecodedRow::Read(facts) = row else {
             continue;
         };
-        facts.in_several_tables = several.contains(&facts.row.message_id);
+        facts.in_several_tables = in_several_tables.contains(&facts.row.message_id);
 
         if facts.row.scheduled_for.is_some() {
             let park = parks.iter().find(|park| park.holds(&facts.row));
@@ -113,7 +114,7 @@ pub(super) fn rows_with_context_queries(
     ]
 }
 
-/// Returns the table if all names are the same.
+/// Returns the work table that all of `tables` name, or `None` if they name several or none.
 pub(super) fn only_table<'t>(tables: impl Iterator<Item = &'t str>) -> Option<WorkTable> {
     let tables: BTreeSet<&str> = tables.collect();
     if tables.len() != 1 {

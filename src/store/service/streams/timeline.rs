@@ -63,7 +63,7 @@ pub struct StreamTimelineEntry {
     pub message_id: Uuid,
     /// The 1-based position among the lane's waiting rows, or `None` if it is not waiting.
     pub position: Option<i64>,
-    /// Blocking rows before it.
+    /// The number of blocking rows before this entry.
     pub before: i64,
     /// `None` if the row disappeared between two statements.
     pub content: Option<DecodedRow<EntryContent>>,
@@ -114,8 +114,10 @@ impl PositionRow {
     }
 }
 
-/// Reads the entries of `streams` after a key (inclusive if its flag is `true`), optionally only
-/// for some messages.
+/// Reads the entries of `streams`, optionally only those of `messages`.
+///
+/// `after` is the key at which the previous page ended, and whether an entry with that key is
+/// included.
 pub async fn timeline(
     tx: &mut ReadTx<'_>,
     streams: &[Uuid],
@@ -215,10 +217,10 @@ async fn fetch_dead_letters(
     }
 
     let query = dead_letters::by_id(ids, LookupBy::DeadLetters);
-    let found: Vec<(LetterKey, _)> = tx
+    let rows: Vec<(LetterKey, _)> = tx
         .keyed("read the dead letters", "dead_letter_id", query)
         .await?;
-    Ok(found
+    Ok(rows
         .into_iter()
         .map(|(key, letter)| (key.dead_letter_id, letter))
         .collect())
@@ -231,9 +233,9 @@ struct LetterKey {
 
 #[derive(Clone, Debug, Default)]
 pub struct MatchingMessages {
-    /// Messages with their streams. The limit applies to each search separately.
+    /// Pairs of message id and stream id. The limit applies to each search separately.
     pub messages: Vec<(Uuid, Uuid)>,
-    /// There are more than the limit allows.
+    /// Whether more messages match than the limit allows.
     pub more: bool,
 }
 

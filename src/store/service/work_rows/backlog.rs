@@ -1,4 +1,4 @@
-//! Rows that are scheduled for later.
+//! Counts the work rows that are scheduled for later.
 
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};

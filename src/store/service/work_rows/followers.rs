@@ -33,11 +33,11 @@ pub async fn queued_rows(
 
     let find = match table {
         WorkTable::Outbox => {
-            let grouped = tx.capabilities().grouped_rows_block();
+            let grouped_rows_block = tx.capabilities().grouped_rows_block();
             statement(OUTBOX)
                 .bind(streams.to_vec())
                 .bind(MAX_ROWS)
-                .bind(grouped)
+                .bind(grouped_rows_block)
         }
         WorkTable::Perspective => statement(PERSPECTIVE).bind(streams.to_vec()).bind(MAX_ROWS),
         WorkTable::Inbox => statement(INBOX).bind(streams.to_vec()).bind(MAX_ROWS),

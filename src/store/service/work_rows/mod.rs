@@ -1,4 +1,4 @@
-//! Work rows: finding, locking and changing rows of wh_outbox, wh_inbox and wh_perspective_events.
+//! Finds and locks work rows: the rows of wh_outbox, wh_inbox and wh_perspective_events.
 
 pub mod backlog;
 pub mod followers;
@@ -56,6 +56,7 @@ impl FromRow<'_, PgRow> for RowKey {
     }
 }
 
+/// The error context of [`by_id_query`].
 pub(super) const FIND: &str = "find the work rows";
 
 /// The query behind [`by_id`], for batching.
@@ -113,9 +114,10 @@ impl FromRow<'_, PgRow> for WorkRow {
                 .as_ref()
                 .and_then(message::at_most_once),
             state_missing: row.try_get("state_missing")?,
+            // Only some queries select this column.
             is_unstored: match row.try_get("is_unstored") {
                 Err(sqlx::Error::ColumnNotFound(_)) => false,
-                found => found?,
+                result => result?,
             },
         })
     }

@@ -23,7 +23,7 @@ queries! {
 
 const COUNTS: &str = include_str!("overview/counts.sql");
 
-/// The unprocessed rows of one work table, in numbers.
+/// The counts of one work table's unprocessed rows.
 #[derive(Clone, Copy, Debug, Default, FromRow)]
 pub struct WorkCounts {
     total: i64,
@@ -60,13 +60,17 @@ impl WorkCounts {
 
 pub type WorkCountsByTable = BTreeMap<WorkTable, WorkCounts>;
 
+/// Counts the unprocessed rows of each work table. Rows with at least `min_attempts` count as
+/// poison candidates.
 pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<WorkCountsByTable> {
-    const DOING: &str = "count the work rows";
-    let results = tx.batch(DOING, states_queries(tx, min_attempts)).await?;
+    const ERROR_CONTEXT: &str = "count the work rows";
+    let results = tx
+        .batch(ERROR_CONTEXT, states_queries(tx, min_attempts))
+        .await?;
 
     let mut states = WorkCountsByTable::new();
     for (table, rows) in WorkTable::ALL.into_iter().zip(&results) {
-        states.insert(table, read(DOING, rows)?.pop().unwrap_or_default());
+        states.insert(table, read(ERROR_CONTEXT, rows)?.pop().unwrap_or_default());
     }
     Ok(states)
 }

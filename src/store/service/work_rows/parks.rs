@@ -54,11 +54,13 @@ pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Rec
     if message_ids.is_empty() {
         return Ok(Vec::new());
     }
-    let [parks] = tx.batch(DOING, [latest_query(tx, message_ids)]).await?;
-    read(DOING, &parks)
+    let [parks] = tx
+        .batch(ERROR_CONTEXT, [latest_query(tx, message_ids)])
+        .await?;
+    read(ERROR_CONTEXT, &parks)
 }
 
-const DOING: &str = "look up who parked the rows";
+const ERROR_CONTEXT: &str = "look up who parked the rows";
 
 /// The query behind [`latest`], for batching.
 pub(super) fn latest_query(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {

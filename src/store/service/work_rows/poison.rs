@@ -1,4 +1,4 @@
-//! Poison candidates and failed rows of the three work tables.
+//! Lists poison candidates and counts failed rows in the three work tables.
 
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
@@ -65,7 +65,7 @@ pub struct PoisonPageStart {
 /// Returns the first `limit` candidates after `after` from each table. The result is unsorted.
 pub async fn list(
     tx: &mut ReadTx<'_>,
-    candidates: PoisonSelection<'_>,
+    selection: PoisonSelection<'_>,
     after: Option<&PoisonPageStart>,
     limit: i64,
 ) -> Result<Vec<PoisonCandidate>> {
@@ -73,7 +73,7 @@ pub async fn list(
         filter,
         judged,
         order,
-    } = candidates;
+    } = selection;
     let cut = narrow_for_list(tx, filter, order).await;
     let admitted = if judged {
         verdict_filter::work_rows(tx, filter).await?
@@ -113,12 +113,12 @@ async fn narrow_for_list(
     order: CandidateOrder,
 ) -> Option<ScanCutoff> {
     let min_attempts = filter.messages.attempts.least;
-    let indexed = min_attempts.is_some_and(|attempts| attempts > INDEXED_ABOVE);
-    if indexed && !filter.messages.has_client_side_conditions() {
+    let is_indexed = min_attempts.is_some_and(|attempts| attempts > INDEXED_ABOVE);
+    if is_indexed && !filter.messages.has_client_side_conditions() {
         return None;
     }
 
-    let part = if indexed || filter.failed_only {
+    let part = if is_indexed || filter.failed_only {
         TablePart::Failed
     } else {
         TablePart::Outbox
@@ -186,13 +186,13 @@ pub struct FailedRowCount {
 
 /// Counts the unprocessed rows with the Failed bit in all three tables.
 ///
-/// Each table's groups are streamed to `take`, so memory does not grow with the number of error
+/// Each table's groups are streamed to `on_group`, so memory does not grow with the number of error
 /// texts. Counting by error yields one group per text.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,
     by: FailedRowCountBy,
-    mut take: impl FnMut(FailedRowCount),
+    mut on_group: impl FnMut(FailedRowCount),
 ) -> Result<()> {
     let cut = narrow(tx, filter, TablePart::Failed, TimeOrder::Oldest).await;
     let admitted = verdict_filter::work_rows(tx, filter).await?;
@@ -202,5 +202,5 @@ pub async fn count(
         .bind(by == FailedRowCountBy::Error)
         .bind(ERROR_TEXT_LENGTH);
 
-    tx.each("count the failed rows", count, &mut take).await
+    tx.each("count the failed rows", count, &mut on_group).await
 }

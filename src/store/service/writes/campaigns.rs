@@ -18,20 +18,21 @@ struct ReleasedCount {
     released: i64,
 }
 
-/// Calls the service's function that releases every dead letter held for this error, staggered by
-/// `stagger` seconds.
+/// Calls the service's function that releases every dead letter held for this error, spread over
+/// `stagger_seconds`.
 ///
-/// Fails with conflict (6) unless exactly `expected` are released. Rows that we have not recorded
-/// must not change. A retry item by item would not help, because each call releases them all.
+/// Fails with conflict (6) unless exactly `expected` are released, because rows that we have not
+/// recorded must not change. A retry item by item would not help, because each call releases them
+/// all.
 pub async fn release(
     tx: &mut AuditedTx<'_>,
     fingerprint: &str,
-    stagger: i32,
+    stagger_seconds: i32,
     expected: usize,
 ) -> Result<()> {
     let release = statement(RELEASE)
         .bind(fingerprint.to_owned())
-        .bind(stagger);
+        .bind(stagger_seconds);
     let ReleasedCount { released } = tx
         .row("release the dead letters through the service", release)
         .await?;

@@ -38,16 +38,16 @@ queries! {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OperatorDecision {
-    /// Keep it from the service's recovery.
+    /// Exclude the dead letter from the service's recovery.
     Hold,
-    /// Mark it as given up, so that it is never retried.
+    /// Mark the dead letter as given up, so that it is never retried.
     GiveUp,
-    /// Let the service recover it.
+    /// Let the service recover the dead letter.
     Recover,
 }
 
 impl OperatorDecision {
-    /// The status that the service's function leaves.
+    /// The status that the service's function sets.
     fn status(self) -> RecoveryStatus {
         match self {
             Self::Hold => RecoveryStatus::HELD,
@@ -65,7 +65,7 @@ impl OperatorDecision {
     }
 }
 
-/// Who decides, and the line that goes into the notes.
+/// A line to append to a dead letter's notes, and its author.
 #[derive(Clone, Copy, Debug)]
 pub struct OperatorNote<'a> {
     pub actor: &'a str,
@@ -85,14 +85,15 @@ pub struct LetterState {
 /// Applies a decision to the dead letters that have not changed since they were read, and returns
 /// their new states.
 ///
-/// The time paired with each is when the service should recover it (`None`: now). Only
-/// [`OperatorDecision::Recover`] uses it. Fails (1) if the service's function had an unexpected effect.
+/// Each dead letter is paired with the time at which the service should recover it (`None`: now).
+/// Only [`OperatorDecision::Recover`] uses that time. Fails (1) if the service's function had an
+/// unexpected effect.
 pub async fn decide(
     tx: &mut AuditedTx<'_>,
     decision: OperatorDecision,
     letters: &[(&DeadLetter, Option<Instant>)],
     disposition: Disposition,
-    entry: OperatorNote<'_>,
+    note: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let call = match decision {
         OperatorDecision::Hold => bind_expected_state(HOLD, letters),
@@ -111,10 +112,11 @@ pub async fn decide(
         .bind(called.clone())
         .bind(decision.status().as_i32())
         .bind(disposition.as_i32())
-        .bind(entry.actor.to_owned())
-        .bind(entry.text.to_owned())
+        .bind(note.actor.to_owned())
+        .bind(note.text.to_owned())
         .bind(follows_message);
-    let changed = update_letters(tx, "record the decision on the dead letters", decided).await?;
+    let changed =
+        update_dead_letters(tx, "record the decision on the dead letters", decided).await?;
 
     if changed.len() != called.len() {
         let status = decision.status();
@@ -151,13 +153,13 @@ fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -
 pub async fn note(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
-    entry: OperatorNote<'_>,
+    note: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let noted = statement(NOTED)
         .bind(ids.to_vec())
-        .bind(entry.actor.to_owned())
-        .bind(entry.text.to_owned());
-    update_letters(tx, "add the note", noted).await
+        .bind(note.actor.to_owned())
+        .bind(note.text.to_owned());
+    update_dead_letters(tx, "add the note", noted).await
 }
 
 /// The statuses that the service's generation sweep skips. Versions with campaigns also skip held
@@ -171,7 +173,7 @@ pub(in crate::store) fn statuses_skipped_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
     statuses
 }
 
-/// The dead letters among `ids` that the service's sweep for `generation` would take.
+/// Finds the dead letters among `ids` that the service's sweep for `generation` would retry.
 pub async fn sweepable(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -190,25 +192,25 @@ pub async fn sweep(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
     generation: &str,
-    entry: OperatorNote<'_>,
+    note: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let swept = statement(SWEPT)
         .bind(ids.to_vec())
         .bind(generation.to_owned())
         .bind(statuses_skipped_by_sweep(tx))
-        .bind(entry.actor.to_owned())
-        .bind(entry.text.to_owned());
-    update_letters(tx, "sweep the dead letters", swept).await
+        .bind(note.actor.to_owned())
+        .bind(note.text.to_owned());
+    update_dead_letters(tx, "sweep the dead letters", swept).await
 }
 
 /// Updates dead letters from `images`, and returns their new states.
-async fn update_letters(
+async fn update_dead_letters(
     tx: &mut AuditedTx<'_>,
-    doing: &str,
+    error_context: &str,
     images: Statement,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let changed = images
-        .update(tx, doing, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECIDED)
         .await?;
     current_states(tx, &changed).await
 }

@@ -46,7 +46,7 @@ pub struct BodyEdit {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EditOutcome {
-    /// The message waits in its work table.
+    /// The new message is waiting in its work table.
     Done,
     /// The dead letter's body has changed meanwhile, or it was recovered.
     Moved,
@@ -60,26 +60,26 @@ struct OriginalColumns {
     columns: Json<Value>,
 }
 
-/// The pretty-printed body of a dead letter, if its envelope has one.
+/// Reads the pretty-printed body of a dead letter, if its envelope has one.
 pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
     let query = statement(BODY).bind(dead_letter);
-    let found: Option<StoredBody> = tx.optional("read the body", query).await?;
-    Ok(found.and_then(|found| found.body))
+    let stored: Option<StoredBody> = tx.optional("read the body", query).await?;
+    Ok(stored.and_then(|stored| stored.body))
 }
 
-/// Inserts the edited message where a replay would put `old`. The original dead letter is
+/// Inserts the edited message where a replay would put `original`. The original dead letter is
 /// unchanged.
 pub async fn send(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    old: &MessageToRequeue,
+    original: &MessageToRequeue,
     edit: &BodyEdit,
     restore_priority: bool,
 ) -> Result<EditOutcome> {
-    let draft = Uuid::now_v7();
+    let draft_id = Uuid::now_v7();
     let created = statement(DRAFT)
-        .bind(old.dead_letter_id)
-        .bind(draft)
+        .bind(original.dead_letter_id)
+        .bind(draft_id)
         .bind(edit.message_id)
         .bind(edit.old_body.clone())
         .bind(edit.new_body.clone())
@@ -94,24 +94,24 @@ pub async fn send(
         return Ok(EditOutcome::Moved);
     }
 
-    let new = MessageToRequeue {
-        dead_letter_id: draft,
+    let edited = MessageToRequeue {
+        dead_letter_id: draft_id,
         message_id: edit.message_id,
         image: None,
-        inferred: inherited_columns(tx, old, restore_priority).await?,
-        ..old.clone()
+        inferred: fetch_inherited_columns(tx, original, restore_priority).await?,
+        ..original.clone()
     };
     if tx.capabilities().recovery().follows_message {
-        recover_unlinked(tx, table, new).await?;
+        recover_unlinked(tx, table, edited).await?;
     } else {
-        let inserted = replay::requeue(tx, table, &[new], restore_priority).await?;
+        let inserted = replay::requeue(tx, table, &[edited], restore_priority).await?;
         if !inserted.contains(&edit.message_id) {
             return Err(Error::bug("the edited message already exists"));
         }
     }
 
-    let doing = "clean up after the edit";
-    let discarded = rows::remove(tx, doing, "wh_dead_letters", vec![draft]).await?;
+    let error_context = "clean up after the edit";
+    let discarded = rows::remove(tx, error_context, "wh_dead_letters", vec![draft_id]).await?;
     if discarded.is_empty() {
         return Err(Error::bug("the edit's dead letter no longer exists"));
     }
@@ -119,14 +119,15 @@ pub async fn send(
     Ok(EditOutcome::Done)
 }
 
-/// The columns to copy from the old message, because neither the new body nor the event store has
-/// them.
-async fn inherited_columns(
+/// Reads the columns to copy from the original message, because neither the new body nor the event
+/// store has them.
+async fn fetch_inherited_columns(
     tx: &mut ReadTx<'_>,
-    old: &MessageToRequeue,
+    original: &MessageToRequeue,
     restore_priority: bool,
 ) -> Result<Value> {
-    let query = bind_replays(statement(COLUMNS), std::slice::from_ref(old)).bind(restore_priority);
+    let query =
+        bind_replays(statement(COLUMNS), std::slice::from_ref(original)).bind(restore_priority);
     let row: OriginalColumns = tx.row("read the original message", query).await?;
     let Json(mut columns) = row.columns;
 
@@ -141,16 +142,21 @@ async fn inherited_columns(
 async fn recover_unlinked(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
-    new: MessageToRequeue,
+    edited: MessageToRequeue,
 ) -> Result<()> {
-    const LINK: &str = "recovered_from_dead_letter_id";
+    const LINK_COLUMN: &str = "recovered_from_dead_letter_id";
 
-    let message_id = new.message_id;
+    let message_id = edited.message_id;
     let partitions = recovery::partitions(tx).await?;
-    recovery::recover(tx, table, &[new], partitions).await?;
+    recovery::recover(tx, table, &[edited], partitions).await?;
 
-    rows::named([(message_id, json!({LINK: null}))].into_iter())
-        .update(tx, "turn it into a new message", "wh_outbox", &[LINK])
+    rows::named([(message_id, json!({LINK_COLUMN: null}))].into_iter())
+        .update(
+            tx,
+            "turn it into a new message",
+            "wh_outbox",
+            &[LINK_COLUMN],
+        )
         .await?;
     Ok(())
 }

@@ -19,72 +19,75 @@ queries! {
     IMPORTED = [include_str!("imports/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
 }
 
-/// Inserts exported dead letters, and returns what a later undo needs to know about each new one.
+/// Inserts exported dead letters, and returns the record that a later undo needs for each new one.
 ///
-/// With `hold`, unsettled ones are inserted as held, with `entry` in their notes. A dead letter is
+/// With `hold`, unsettled ones are inserted as held, with `note` in their notes. A dead letter is
 /// skipped if it exists, or if the broker already delivered its message. Fails (1) if a stored row
 /// differs from the export.
 pub async fn import(
     tx: &mut AuditedTx<'_>,
     lines: &[String],
-    arrivals: &[&ImportCandidate],
+    candidates: &[&ImportCandidate],
     hold: bool,
-    entry: OperatorNote<'_>,
+    note: OperatorNote<'_>,
 ) -> Result<BTreeMap<Uuid, Value>> {
-    let messages: Vec<Uuid> = arrivals.iter().map(|arrival| arrival.source_id).collect();
-    let others = linked::snapshot(tx, &messages).await?;
-    let mut before = CollectiveProgress::default();
-    before
+    let messages: Vec<Uuid> = candidates
+        .iter()
+        .map(|candidate| candidate.source_id)
+        .collect();
+    let linked_images = linked::snapshot(tx, &messages).await?;
+    let mut progress_before = CollectiveProgress::default();
+    progress_before
         .read(
             tx,
-            arrivals
+            candidates
                 .iter()
-                .filter_map(|arrival| arrival.collective_event),
+                .filter_map(|candidate| candidate.collective_event),
         )
         .await?;
 
     // The insert marks an event as abandoned even if its dead letter is recovered, and nothing
     // would clear that mark.
-    let mut unmarked = CollectiveProgress::default();
-    let recovered_events = arrivals
+    let mut progress_to_restore = CollectiveProgress::default();
+    let recovered_events = candidates
         .iter()
-        .filter(|arrival| arrival.recovered)
-        .filter_map(|arrival| arrival.collective_event);
-    unmarked.read(tx, recovered_events).await?;
+        .filter(|candidate| candidate.recovered)
+        .filter_map(|candidate| candidate.collective_event);
+    progress_to_restore.read(tx, recovered_events).await?;
 
     let imported = statement(IMPORTED)
         .bind(lines.to_vec())
         .bind(hold)
-        .bind(entry.actor.to_owned())
-        .bind(entry.text.to_owned());
-    let doing = "insert the dead letters";
+        .bind(note.actor.to_owned())
+        .bind(note.text.to_owned());
+    let error_context = "insert the dead letters";
     let inserted = imported
-        .insert(tx, doing, "wh_dead_letters", &InsertColumns::Known)
+        .insert(tx, error_context, "wh_dead_letters", &InsertColumns::Known)
         .await?;
-    linked::restore(tx, others).await?;
-    unmarked.write(tx).await?;
+    linked::restore(tx, linked_images).await?;
+    progress_to_restore.write(tx).await?;
 
     let states = dispositions::current_states(tx, &inserted).await?;
     let query = statement(IMPORT_LOOK).bind(lines.to_vec());
     let stored: Vec<ImportCandidate> = tx.rows("verify the result", query).await?;
 
     let mut records = BTreeMap::new();
-    for arrival in stored {
-        let id = arrival.dead_letter_id;
+    for candidate in stored {
+        let id = candidate.dead_letter_id;
         let Some(LetterState { state, .. }) = states.get(&id) else {
             continue;
         };
 
-        let must_be_held = hold && arrival.open;
+        let must_be_held = hold && candidate.open;
         let is_held = state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
-        if !arrival.same || (must_be_held && !is_held) {
+        if !candidate.same || (must_be_held && !is_held) {
             return Err(result_check::deviation(&format!(
                 "dead letter {id} differs from its export"
             )));
         }
 
         let mut after = json!({"dead_letter_id": id, "left": state});
-        before.record(arrival.collective_event, &mut after);
+        progress_before.record(candidate.collective_event, &mut after);
         records.insert(id, after);
     }
     Ok(records)

@@ -1,4 +1,4 @@
-//! Older dead letters that are settled when their message gets a new one.
+//! Preserves the older dead letters that the service settles when their message gets a new one.
 //!
 //! Since October 2026, a trigger changes those that are recovering or recovered to held
 //! (facts §1.9, §6.32). Code that inserts a dead letter must preserve or record them.
@@ -26,8 +26,8 @@ struct LinkedLetterRow {
     image: Json<Value>,
 }
 
-/// Images of the dead letters that new ones for these messages would settle. Empty if the service
-/// has no such trigger.
+/// Reads the images of the dead letters that new ones for these messages would settle. Returns
+/// nothing if the service has no such trigger.
 pub async fn snapshot(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
     if messages.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(Vec::new());
@@ -40,8 +40,8 @@ pub async fn snapshot(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Valu
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 
-/// Restores the images from [`snapshot`], except where somebody has made a decision since. Returns the
-/// changed ids.
+/// Restores the images from [`snapshot`], except for dead letters that an operator has decided on
+/// since. Returns the changed ids.
 pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<Uuid>> {
     if images.is_empty() {
         return Ok(Vec::new());
@@ -54,10 +54,10 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     let wait = true;
     dead_letters::lock(tx, &ids, wait).await?;
 
-    let doing = "restore the messages' other dead letters";
+    let error_context = "restore the messages' other dead letters";
     let restored = statement(RELINKED)
         .bind(images)
-        .update(tx, doing, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECIDED)
         .await?;
     Ok(restored.into_iter().collect())
 }

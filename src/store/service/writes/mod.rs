@@ -1,5 +1,8 @@
 //! Every statement that changes the service's tables, and the checks around them. These functions
 //! take ids and values, and make no decisions.
+//!
+//! An image is a whole row as JSON, and a before-image is the one that the audit log saved before a
+//! change. "Fails (N)" gives the exit code of an error.
 
 pub mod campaigns;
 pub mod dispositions;

@@ -1,8 +1,8 @@
 //! Preserves the progress of collective events (facts §1.16).
 //!
 //! The service's triggers mark an event's progress rows as abandoned when its dead letter is
-//! inserted, and delete the abandoned rows along with it. Without them the event is applied again
-//! from the first row.
+//! inserted, and delete the abandoned rows along with the dead letter. Without its progress rows,
+//! the event is applied again from the start.
 
 use std::collections::BTreeMap;
 
@@ -53,7 +53,7 @@ pub fn collective_event(row: &WorkRow) -> Option<Uuid> {
     }
 }
 
-/// The collective events of those dead letters that have one, by dead letter.
+/// Reads the collective event of each dead letter that has one.
 pub async fn events_by_dead_letter(
     tx: &mut ReadTx<'_>,
     letters: Vec<Uuid>,
@@ -111,9 +111,10 @@ impl CollectiveProgress {
             .is_some_and(|rows| rows.iter().any(is_partial))
     }
 
-    /// Undoes the marks of an event's dead letter. `saved` has the rows from before it was
-    /// inserted, unless an older version made the record. Only the marks are taken from them,
-    /// because the event may have made progress since.
+    /// Clears the `abandoned` marks that inserting an event's dead letter set.
+    ///
+    /// `saved` has the rows from before the insert, unless an older version of whizbang made the
+    /// record. Only their marks are used, because the event may have made progress since.
     pub fn unmark(&mut self, event: Uuid, saved: Option<&[Value]>) {
         let Some(rows) = self.0.get_mut(&event) else {
             return;

@@ -87,9 +87,9 @@ queries! {
 #[derive(Clone, Debug, Default)]
 pub struct RowsToMove {
     pub ids: Vec<Uuid>,
-    /// The ids that their dead letters get.
+    /// The ids of the new dead letters.
     pub dead_letter_ids: Vec<Uuid>,
-    /// The reasons that their dead letters get, as the service numbers them.
+    /// The failure reasons of the new dead letters, as the service numbers them.
     pub failure_reasons: Vec<i32>,
 }
 
@@ -98,28 +98,32 @@ struct GenerationRow {
     generation: String,
 }
 
-/// The generation of the service's newest dead letter, or else the application that last migrated
-/// the schema.
+/// Finds the generation for new dead letters: that of the service's newest dead letter, or else the
+/// application that last migrated the schema.
 pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
     let has_several_services = capabilities.services.len() > 1;
     let is_shared = capabilities.dead_letters_in_public && has_several_services;
     let has_versions = capabilities.column("wh_schema_versions", "application_version");
 
-    let doing = "look up the generation";
-    let mut found: Option<GenerationRow> = None;
+    let error_context = "look up the generation";
+    let mut latest: Option<GenerationRow> = None;
     if has_several_services {
         // The table may contain other services' dead letters, or copies of them (facts §0).
-        found = tx.optional(doing, statement(GENERATION_OF_OWN)).await?;
+        latest = tx
+            .optional(error_context, statement(GENERATION_OF_OWN))
+            .await?;
     }
-    if found.is_none() && !is_shared {
-        found = tx.optional(doing, statement(GENERATION)).await?;
+    if latest.is_none() && !is_shared {
+        latest = tx.optional(error_context, statement(GENERATION)).await?;
     }
-    if found.is_none() && has_versions {
-        found = tx.optional(doing, statement(GENERATION_OF_SCHEMA)).await?;
+    if latest.is_none() && has_versions {
+        latest = tx
+            .optional(error_context, statement(GENERATION_OF_SCHEMA))
+            .await?;
     }
 
-    Ok(found.map(|row| row.generation))
+    Ok(latest.map(|row| row.generation))
 }
 
 #[derive(FromRow)]
@@ -127,7 +131,7 @@ struct LibraryVersionRow {
     version: Option<String>,
 }
 
-/// The Whizbang version of the live instances, if they all report the same one.
+/// Reads the Whizbang version of the live instances, if they all report the same one.
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let find = statement(LIBRARY_VERSIONS).bind(live);
@@ -141,7 +145,7 @@ pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     Ok(versions.remove(0).version)
 }
 
-/// The events that are missing from the event store.
+/// Finds which of these events are missing from the event store.
 pub async fn events_gone(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     if events.is_empty() {
         return Ok(BTreeSet::new());
@@ -181,15 +185,15 @@ pub async fn move_rows(
             dead_letter_ids: vec![dead_letter_id],
             failure_reasons: vec![reason],
         };
-        if let Err(why) = try_move(tx, table, &row, generation).await? {
-            refused.insert(id, why);
+        if let Err(reason) = try_move(tx, table, &row, generation).await? {
+            refused.insert(id, reason);
         }
     }
 
     Ok(refused)
 }
 
-/// Moves all rows or none. The inner error is the reason for none.
+/// Moves all rows or none. The inner error is the reason why none moved.
 async fn try_move(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -217,9 +221,9 @@ async fn try_move(
 
 fn move_query(tx: &ReadTx<'_>, table: WorkTable, rows: &RowsToMove, generation: &str) -> Statement {
     let capabilities = tx.capabilities();
-    // The function never adds the error of an outbox row. For the other tables it began to at about
-    // the time this column was added (facts §0: 118 to 121). If that guess is wrong,
-    // `correct_texts` corrects the result.
+    // The function never adds the error of an outbox row. For the other tables, it started adding
+    // the error at about the time this column appeared (facts §0: 118 to 121). If that guess is
+    // wrong, `correct_texts` corrects the result.
     let adds_error = table != WorkTable::Outbox
         && capabilities.column("wh_message_deduplication", "observation_count");
     statement(MOVE)
@@ -266,10 +270,10 @@ const ERROR_COLUMNS: [&str; 3] = [
 
 /// Fails (1) unless the rows became these dead letters as planned and the service settled the older
 /// ones, from which it would otherwise recover the messages.
-pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
+pub async fn check(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let query = statement(DEVIATIONS)
         .bind(tx.operation_id())
-        .bind(letters.to_vec())
+        .bind(dead_letter_ids.to_vec())
         .bind(tx.capabilities().recovery().follows_message);
     result_check::expect_no_deviations(tx, [query]).await
 }

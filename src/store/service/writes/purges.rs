@@ -93,9 +93,9 @@ pub async fn purged(
         .bind(purge)
         .bind(ids.to_vec())
         .bind(service);
-    let found: Vec<PurgedLetter> = tx.rows("read the purged dead letters", query).await?;
+    let rows: Vec<PurgedLetter> = tx.rows("read the purged dead letters", query).await?;
 
-    Ok(found
+    Ok(rows
         .into_iter()
         .map(|row| (row.dead_letter_id, row))
         .collect())
@@ -109,7 +109,7 @@ pub async fn restore(
     purged: &[&PurgedLetter],
 ) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
-    let others = linked::snapshot(tx, &messages).await?;
+    let linked_images = linked::snapshot(tx, &messages).await?;
     let progress = progress_to_restore(tx, purged).await?;
 
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
@@ -118,7 +118,7 @@ pub async fn restore(
     let restored = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", purge, items)
         .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
         .await?;
-    linked::restore(tx, others).await?;
+    linked::restore(tx, linked_images).await?;
     progress.write(tx).await?;
 
     let unchanged = purged
@@ -130,10 +130,10 @@ pub async fn restore(
     Ok(restored)
 }
 
-/// The progress that the collective events should have after the restore.
+/// Computes the progress that the collective events should have after the restore.
 ///
-/// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up,
-/// the marks stay if the purge saved nothing better.
+/// The insert marks the progress as abandoned, even for a recovered dead letter. For a dead letter
+/// that was given up, the marks stay unless the purge saved the progress rows.
 async fn progress_to_restore(
     tx: &mut ReadTx<'_>,
     purged: &[&PurgedLetter],

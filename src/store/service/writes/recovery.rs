@@ -111,12 +111,12 @@ pub async fn recover(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     replays: &[MessageToRequeue],
-    partitions: i32,
+    partition_count: i32,
 ) -> Result<()> {
     if table == WorkTable::Outbox {
         complete_envelopes(tx, replays).await?;
     }
-    call_recovery(tx, table, replays, partitions).await?;
+    call_recovery(tx, table, replays, partition_count).await?;
     if table == WorkTable::Outbox {
         set_positions(tx, replays).await?;
     }
@@ -127,13 +127,14 @@ fn dead_letter_ids(replays: &[MessageToRequeue]) -> Vec<Uuid> {
     replays.iter().map(|replay| replay.dead_letter_id).collect()
 }
 
+/// Adds the columns that the service's recovery needs to the dead letters' envelopes.
 async fn complete_envelopes(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> Result<()> {
     // The message keeps its own priority. This flag only affects rows that we insert ourselves.
     let restore_priority = false;
-    let doing = "complete the dead letters";
+    let error_context = "complete the dead letters";
     bind_replays(statement(COMPLETED), replays)
         .bind(restore_priority)
-        .update(tx, doing, "wh_dead_letters", &["envelope"])
+        .update(tx, error_context, "wh_dead_letters", &["envelope"])
         .await?;
     Ok(())
 }
@@ -143,9 +144,9 @@ async fn call_recovery(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     replays: &[MessageToRequeue],
-    partitions: i32,
+    partition_count: i32,
 ) -> Result<()> {
-    let doing = "recover the dead letters through the service";
+    let error_context = "recover the dead letters through the service";
     let letters = dead_letter_ids(replays);
     let due_now = false;
     let make_pending = statement(MAKE_PENDING)
@@ -156,13 +157,13 @@ async fn call_recovery(
         let restore_priority = true;
         bind_replays(statement(STORE_INBOX), replays)
             .bind(restore_priority)
-            .bind(partitions)
+            .bind(partition_count)
     } else {
-        statement(RECOVER).bind(letters).bind(partitions)
+        statement(RECOVER).bind(letters).bind(partition_count)
     };
-    let [_, results] = tx.batch(doing, [make_pending, recover]).await?;
+    let [_, results] = tx.batch(error_context, [make_pending, recover]).await?;
 
-    let declined: Vec<Uuid> = read::<RecoveryResultRow>(doing, &results)?
+    let declined: Vec<Uuid> = read::<RecoveryResultRow>(error_context, &results)?
         .iter()
         .filter(|row| row.recovered != Some(true))
         .map(|row| row.id)
@@ -200,12 +201,12 @@ async fn verify(
     result_check::expect_no_deviations(tx, queries).await
 }
 
-/// Makes dead letters due so that the running service recovers them, since only it knows an inbox
-/// message's handler and whether it is an event. Their recovery attempts are reset, because with
-/// none left they would be held immediately.
+/// Makes dead letters due so that the running service recovers them, since only the service knows
+/// an inbox message's handler and whether it is an event. Their recovery attempts are reset,
+/// because with none left they would be held immediately.
 ///
-/// Each dead letter comes with the stream of its message. It is stored too, because the service
-/// takes the stream from the dead letter, and an import from a broker may lack it.
+/// `letters` pairs each dead letter id with the stream of its message. The stream is stored too,
+/// because the service takes it from the dead letter, and an import from a broker may lack it.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|&(id, _)| id).collect();
     let due_now = true;
@@ -223,17 +224,17 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
         }
         (id, columns)
     });
-    let doing = "hand the dead letters to the service";
+    let error_context = "hand the dead letters to the service";
     let updated = rows::named(values)
-        .update(tx, doing, "wh_dead_letters", &handed_over_columns())
+        .update(tx, error_context, "wh_dead_letters", &handed_over_columns())
         .await?;
 
-    let due = dispositions::current_states(tx, &updated)
+    let due_count = dispositions::current_states(tx, &updated)
         .await?
         .values()
         .filter(|letter| letter.state["recovery_status"] == RecoveryStatus::PENDING.as_i32())
         .count();
-    if due != letters.len() {
+    if due_count != letters.len() {
         return Err(result_check::deviation(
             "a dead letter handed to the service for recovery is not due",
         ));
@@ -258,7 +259,7 @@ async fn set_positions(tx: &mut AuditedTx<'_>, replays: &[MessageToRequeue]) -> 
     Ok(())
 }
 
-/// Images of dead letters after recovery, which an undo uses to detect later changes.
+/// Reads the images of dead letters after recovery, which an undo uses to detect later changes.
 pub async fn current_images(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],

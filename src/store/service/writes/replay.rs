@@ -80,11 +80,11 @@ struct RecoveryObserves {
 pub struct MessageToRequeue {
     pub dead_letter_id: Uuid,
     pub message_id: Uuid,
-    /// created_at or received_at.
+    /// The row's new created_at or received_at.
     pub placed_at: Instant,
     /// The position in the stream, if the schema stores positions and the message does not go last.
     pub position: Option<i64>,
-    /// Operation and item of the before-image.
+    /// The operation id and item ordinal of the before-image.
     pub image: Option<(Uuid, i32)>,
     /// Inferred columns, by name.
     pub inferred: Value,
@@ -202,7 +202,7 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
         .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
         .await?;
 
-    let recovered = dispositions::current_states(tx, &settled)
+    let recovered_count = dispositions::current_states(tx, &settled)
         .await?
         .values()
         .filter(|letter| {
@@ -210,7 +210,7 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
                 && !letter.state["recovered_at"].is_null()
         })
         .count();
-    if recovered != dead_letters.len() {
+    if recovered_count != dead_letters.len() {
         return Err(result_check::deviation(
             "a message was requeued, but its dead letter is not marked as recovered",
         ));
@@ -244,12 +244,12 @@ pub async fn supersede(
     tx.execute("give up the older dead letters", give_up)
         .await?;
 
-    let doing = "record why they were given up";
+    let error_context = "record why they were given up";
     let noted = statement(NOTED_SUPERSEDED)
         .bind(given_up.to_vec())
         .bind(replayed.to_vec())
         .bind(tx.operation_id())
-        .update(tx, doing, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECIDED)
         .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
@@ -270,6 +270,7 @@ pub struct ObservationChange {
 }
 
 impl ObservationChange {
+    /// The change as it is stored in the audit log.
     pub fn recorded(self) -> Value {
         json!({"before": self.before, "after": self.after})
     }
@@ -299,11 +300,11 @@ pub async fn observe(
     let counts = observed
         .iter()
         .map(|row| (row.id, json!({"observation_count": row.after})));
-    let doing = "count the observation";
+    let error_context = "count the observation";
     rows::named(counts)
         .update(
             tx,
-            doing,
+            error_context,
             "wh_message_deduplication",
             &["observation_count"],
         )
@@ -314,11 +315,17 @@ pub async fn observe(
 
 /// Keeps the service from counting these messages until this transaction ends.
 pub(super) async fn lock_observations(tx: &mut AuditedTx<'_>, messages: &[Uuid]) -> Result<()> {
-    let doing = "lock the observation counts";
+    let error_context = "lock the observation counts";
     let wait = true;
-    rows::lock(tx, doing, "wh_message_deduplication", messages, wait)
-        .await
-        .map(drop)
+    rows::lock(
+        tx,
+        error_context,
+        "wh_message_deduplication",
+        messages,
+        wait,
+    )
+    .await
+    .map(drop)
 }
 
 /// Whether the service counts how often it sees a message.

@@ -1,4 +1,5 @@
-//! Holds dead letters until the transaction's operation reaches them.
+//! Reserves dead letters for an operation, by holding them until the operation reaches them. The
+//! members of an operation are the dead letters that it selected.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
@@ -43,45 +44,50 @@ struct ReservedRow {
     notes: String,
 }
 
-/// Reserves the next `limit` members from ordinal `from`. The hold survives deploys. Skips dead
+/// Reserves the next `limit` members from ordinal `first_ordinal`. The hold survives deploys. Skips dead
 /// letters that are locked, held indefinitely, given up, recovered or recovering.
 pub(in crate::store) async fn reserve(
     tx: &mut AuditedTx<'_>,
-    from: i32,
+    first_ordinal: i32,
     limit: i64,
-    entry: OperatorNote<'_>,
+    note: OperatorNote<'_>,
 ) -> Result<ReservedBatch> {
-    let next = statement(TO_RESERVE)
+    let members = statement(TO_RESERVE)
         .bind(tx.operation_id())
-        .bind(from)
+        .bind(first_ordinal)
         .bind(limit);
-    let next: Vec<MemberToReserve> = tx.rows("claim the next dead letters", next).await?;
-    let (Some(first), Some(last)) = (next.first(), next.last()) else {
+    let members: Vec<MemberToReserve> = tx.rows("claim the next dead letters", members).await?;
+    let (Some(first), Some(last)) = (members.first(), members.last()) else {
         return Ok(ReservedBatch {
             last: None,
             held: 0,
         });
     };
 
-    let ids: Vec<Uuid> = next.iter().map(|member| member.id).collect();
+    let ids: Vec<Uuid> = members.iter().map(|member| member.id).collect();
     let wait = false;
     let locked = dead_letters::lock(tx, &ids, wait).await?;
 
     let reserve = statement(RESERVE)
         .bind(tx.operation_id())
-        .bind(next.iter().map(|member| member.ordinal).collect::<Vec<_>>())
+        .bind(
+            members
+                .iter()
+                .map(|member| member.ordinal)
+                .collect::<Vec<_>>(),
+        )
         .bind(first.ordinal)
         .bind(last.ordinal)
         .bind(locked.into_iter().collect::<Vec<_>>())
-        .bind(entry.actor.to_owned())
-        .bind(entry.text.to_owned());
+        .bind(note.actor.to_owned())
+        .bind(note.text.to_owned());
     let reserved: Vec<ReservedRow> = tx.rows("save the dead letters' state", reserve).await?;
 
     let hold = |letter: &ReservedRow| {
         let held = json!({
             "recovery_status": RecoveryStatus::HELD.as_i32(),
             "operator_disposition": Disposition::HOLD_INDEFINITELY.as_i32(),
-            "operator_actor": entry.actor,
+            "operator_actor": note.actor,
             "operator_notes": letter.notes,
         });
         (letter.id, held)

@@ -33,7 +33,7 @@ pub struct RowDifference {
     /// Whether the row exists.
     pub here: bool,
     pub columns: Vec<String>,
-    /// Whether the service would recover the dead letter by itself once it is restored.
+    /// Whether the service would recover the dead letter automatically once it is restored.
     #[sqlx(default)]
     pub due: bool,
 }
@@ -48,7 +48,14 @@ pub async fn rows(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<ByOrdinal<RowDifference>> {
-    compare(tx, rows_sql(tx, table), operation, ordinals, Vec::new()).await
+    compare(
+        tx,
+        rows_statement(tx, table),
+        operation,
+        ordinals,
+        Vec::new(),
+    )
+    .await
 }
 
 /// Compares dead letters with the state in which `operation` left them.
@@ -57,7 +64,14 @@ pub async fn dead_letters(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<ByOrdinal<RowDifference>> {
-    compare(tx, dead_letters_sql(), operation, ordinals, Vec::new()).await
+    compare(
+        tx,
+        dead_letters_statement(),
+        operation,
+        ordinals,
+        Vec::new(),
+    )
+    .await
 }
 
 /// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead
@@ -68,15 +82,15 @@ pub fn compare_query(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Statement {
-    let sql = table.map_or_else(dead_letters_sql, |table| rows_sql(tx, table));
+    let sql = table.map_or_else(dead_letters_statement, |table| rows_statement(tx, table));
     sql.bind(operation).bind(ordinals).bind(Vec::<Value>::new())
 }
 
-fn dead_letters_sql() -> Statement {
+fn dead_letters_statement() -> Statement {
     statement(DEAD_LETTERS).for_table("wh_dead_letters")
 }
 
-fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
+fn rows_statement(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
     let sql = match table {
         WorkTable::Inbox if tx.capabilities().split_inbox() => INBOX_SPLIT,
         _ => ROWS,
@@ -122,12 +136,12 @@ pub async fn change_rows(
     change: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<BTreeSet<Uuid>>,
 ) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = items.iter().map(|item| item.message_id).collect();
-    let letters = linked::snapshot(tx, &messages).await?;
+    let linked_images = linked::snapshot(tx, &messages).await?;
     let changed = change(tx).await?;
     items.retain(|item| changed.contains(&item.message_id));
     check_rows(tx, table, operation, items).await?;
 
-    if linked::snapshot(tx, &messages).await? != letters {
+    if linked::snapshot(tx, &messages).await? != linked_images {
         return Err(deviation("one of the message's dead letters also changed"));
     }
     Ok(changed)
@@ -140,7 +154,7 @@ pub async fn check_rows(
     operation: Uuid,
     items: Vec<AssignedValues>,
 ) -> Result<()> {
-    let sql = rows_sql(tx, table);
+    let sql = rows_statement(tx, table);
     let tables: &[&str] = match table {
         WorkTable::Inbox => &["wh_inbox", "wh_inbox_state"],
         _ => &[table.wh_name()],
@@ -150,20 +164,21 @@ pub async fn check_rows(
         .map(|item| (item.ordinal, item.columns))
         .collect();
 
-    check(tx, sql, tables, operation, items).await
+    expect_no_differences(tx, sql, tables, operation, items).await
 }
 
-/// Fails (1) unless each dead letter equals its before-image plus the assigned values.
+/// Fails (1) unless each dead letter equals its before-image plus the assigned values. `items`
+/// pairs each ordinal with those values.
 pub async fn check_dead_letters(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,
     items: Vec<(i32, Value)>,
 ) -> Result<()> {
-    let sql = dead_letters_sql();
-    check(tx, sql, &["wh_dead_letters"], operation, items).await
+    let sql = dead_letters_statement();
+    expect_no_differences(tx, sql, &["wh_dead_letters"], operation, items).await
 }
 
-async fn check(
+async fn expect_no_differences(
     tx: &mut AuditedTx<'_>,
     sql: Statement,
     tables: &[&str],
@@ -201,9 +216,9 @@ pub(super) async fn expect_no_deviations<const N: usize>(
     tx: &mut AuditedTx<'_>,
     queries: [Statement; N],
 ) -> Result<()> {
-    let doing = "verify the result";
-    for rows in tx.batch(doing, queries).await? {
-        let deviations: Vec<DeviationRow> = read(doing, &rows)?;
+    let error_context = "verify the result";
+    for rows in tx.batch(error_context, queries).await? {
+        let deviations: Vec<DeviationRow> = read(error_context, &rows)?;
         if let Some(DeviationRow { id, wrong }) = deviations.iter().min_by_key(|row| row.id) {
             return Err(deviation(&format!("dead letter {id}: {wrong}")));
         }
@@ -211,8 +226,8 @@ pub(super) async fn expect_no_deviations<const N: usize>(
     Ok(())
 }
 
-/// The error for a change whose result differs from its plan.
-pub(in crate::store) fn deviation(what: &str) -> Error {
-    let message = format!("the result in the database differs from the plan: {what}");
+/// Builds the error for a change whose result differs from its plan.
+pub(in crate::store) fn deviation(detail: &str) -> Error {
+    let message = format!("the result in the database differs from the plan: {detail}");
     Error::new(ExitStatus::Failed, message).hint(format!("run {}", command!("doctor")))
 }

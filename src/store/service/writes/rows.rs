@@ -50,24 +50,26 @@ queries! {
         needs: ["wh_inbox_state"], tables: ["wh_inbox"];
 }
 
-/// Follows a part that defines `given`: the keys and new values of rows.
+/// Updates rows. It follows a part that defines `given`, the keys and new values of the rows.
 pub(super) const UPDATE: &str = include_str!("rows/update.sql");
+/// Like [`UPDATE`], but inserts the rows.
 pub(super) const INSERT: &str = include_str!("rows/insert.sql");
-/// Takes the place of [`INSERT`] where [`is_split`].
+/// Replaces [`INSERT`] for a table that [`is_split`].
 pub(super) const INSERT_SPLIT: &str = include_str!("rows/insert_inbox.sql");
 
 const NAMED: &str = include_str!("rows/named.sql");
 const RECORDED: &str = include_str!("rows/recorded.sql");
 
-/// An update from explicit keys and values.
+/// Builds an update from explicit keys and values.
 pub(super) fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Statement {
     let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
     statement(UPDATE_NAMED).bind(keys).bind(values)
 }
 
-/// An update from the before-images of an operation's items, each with values that override it.
+/// Builds an update from the before-images of an operation's items. Each ordinal is paired with
+/// values that override its image.
 pub(super) fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Statement {
-    from_record(UPDATE_RECORDED, operation, items)
+    bind_before_images(UPDATE_RECORDED, operation, items)
 }
 
 /// Like [`recorded`], for an insert into `table`.
@@ -82,10 +84,10 @@ pub(super) fn recorded_insert(
     } else {
         INSERT_RECORDED
     };
-    from_record(query, operation, items)
+    bind_before_images(query, operation, items)
 }
 
-fn from_record(
+fn bind_before_images(
     query: Query,
     operation: Uuid,
     items: impl Iterator<Item = (i32, Value)>,
@@ -108,17 +110,17 @@ impl Statement {
     pub(super) async fn update(
         self,
         tx: &mut AuditedTx<'_>,
-        doing: &str,
+        error_context: &str,
         table: &str,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
         debug_assert!(self.ends_in(UPDATE), "the query is not an update");
-        let present = tx
+        let existing_columns = tx
             .capabilities()
             .columns(table)
             .filter(|column| columns.contains(column));
-        let update = self.for_table(table).columns("", present);
-        tx.ids(doing, update).await
+        let update = self.for_table(table).columns("", existing_columns);
+        tx.ids(error_context, update).await
     }
 
     /// Updates the work state columns, which a split inbox keeps in `wh_inbox_state`. Returns the
@@ -126,7 +128,7 @@ impl Statement {
     pub(super) async fn update_work(
         self,
         tx: &mut AuditedTx<'_>,
-        doing: &str,
+        error_context: &str,
         table: WorkTable,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
@@ -135,17 +137,17 @@ impl Statement {
         } else {
             table.wh_name()
         };
-        self.update(tx, doing, table, columns).await
+        self.update(tx, error_context, table, columns).await
     }
 
-    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on the columns that `writes`
+    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on the columns that `insert_columns`
     /// selects. Skips rows that exist, and returns the inserted keys.
     pub(super) async fn insert(
         self,
         tx: &mut AuditedTx<'_>,
-        doing: &str,
+        error_context: &str,
         table: &str,
-        writes: &InsertColumns,
+        insert_columns: &InsertColumns,
     ) -> Result<BTreeSet<Uuid>> {
         let schema = tx.capabilities();
         let ending = if is_split(schema, table) {
@@ -160,15 +162,15 @@ impl Statement {
 
         let insert = self
             .for_table(table)
-            .columns("state_", writes.in_table(schema, "wh_inbox_state"))
-            .columns("", writes.in_table(schema, table));
-        tx.ids(doing, insert).await
+            .columns("state_", insert_columns.in_table(schema, "wh_inbox_state"))
+            .columns("", insert_columns.in_table(schema, table));
+        tx.ids(error_context, insert).await
     }
 }
 
 /// The columns that an insert writes. All others get their defaults.
 pub(in crate::store) enum InsertColumns {
-    /// Those that this program knows.
+    /// The columns that this program knows.
     Known,
     /// These columns, including any that this program does not know.
     Recorded(BTreeSet<String>),
@@ -193,7 +195,7 @@ impl InsertColumns {
 /// timeout. Otherwise it skips rows that others hold.
 pub(in crate::store) async fn lock(
     tx: &mut AuditedTx<'_>,
-    doing: &str,
+    error_context: &str,
     table: &str,
     keys: &[Uuid],
     wait: bool,
@@ -209,7 +211,7 @@ pub(in crate::store) async fn lock(
     };
     tx.forget_prefetched();
     tx.ids(
-        doing,
+        error_context,
         statement(sql)
             .for_table(table)
             .wait_for_locks(wait)
@@ -221,10 +223,10 @@ pub(in crate::store) async fn lock(
 /// Deletes rows and returns the keys that existed.
 pub(in crate::store) async fn remove(
     tx: &mut AuditedTx<'_>,
-    doing: &str,
+    error_context: &str,
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    tx.ids(doing, statement(REMOVE).for_table(table).bind(keys))
+    tx.ids(error_context, statement(REMOVE).for_table(table).bind(keys))
         .await
 }

@@ -38,10 +38,11 @@ pub(super) const SCHEDULE: [&str; 5] = [
     "failures",
 ];
 
-/// Values that clear the lease and, if `attempts` is set, the attempt and failure counts.
-pub(super) fn reset(attempts: bool) -> Value {
+/// Builds the column values that clear a row's lease and, with `reset_attempts`, its attempt and
+/// failure counts.
+pub(super) fn reset(reset_attempts: bool) -> Value {
     let mut values = json!({"instance_id": null, "lease_expiry": null});
-    if attempts {
+    if reset_attempts {
         values["attempts"] = json!(0);
         values["failures"] = json!(0);
     }
@@ -60,8 +61,8 @@ pub async fn release(
         .await
 }
 
-/// Gives inbox rows a new received_at, from which the service counts the days until it deletes them
-/// (facts §6.11).
+/// Gives inbox rows a new received_at, which restarts the retention period after which the service
+/// deletes them (facts §6.11).
 pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -> Result<()> {
     let values = ids
         .iter()

@@ -15,7 +15,7 @@ queries! {
 
 /// The tables that our changes are known to write. An undo restores them, or warns about what it
 /// can't restore.
-const EXPECTED: [&str; 14] = [
+const EXPECTED_TABLES: [&str; 14] = [
     "wh_outbox",
     "wh_inbox",
     "wh_inbox_state",
@@ -27,16 +27,16 @@ const EXPECTED: [&str; 14] = [
     "wh_event_store",
     "wh_event_body",
     "wh_stream_lifecycle",
-    // The service rebuilds these by itself.
+    // The service rebuilds these automatically.
     "wh_active_streams",
     "wh_doorbell_queue",
     "wh_notify_state",
 ];
 
-/// The counts for the tables that we don't expect to be written, or `None` if the server doesn't
-/// count.
+/// The write counts of the tables that we don't expect to be written, or `None` if the server
+/// doesn't collect them.
 ///
-/// They may include earlier transactions of the session, so only a difference has a meaning.
+/// The counts may include earlier transactions of the session, so only differences are meaningful.
 pub struct TableWrites(Option<BTreeMap<String, i64>>);
 
 #[derive(FromRow)]
@@ -48,9 +48,9 @@ struct TableWriteRow {
 
 impl TableWrites {
     pub async fn read(tx: &mut ReadTx<'_>) -> Result<Self> {
-        let doing = "check which tables were written";
-        let [rows] = tx.batch(doing, [statement(TABLE_WRITES)]).await?;
-        let counts: Vec<TableWriteRow> = read(doing, &rows)?;
+        let error_context = "check which tables were written";
+        let [rows] = tx.batch(error_context, [statement(TABLE_WRITES)]).await?;
+        let counts: Vec<TableWriteRow> = read(error_context, &rows)?;
         if !counts.iter().all(|count| count.counting) {
             return Ok(Self(None));
         }
@@ -58,7 +58,7 @@ impl TableWrites {
         let unexpected = counts
             .into_iter()
             .filter_map(|count| count.name.zip(count.rows))
-            .filter(|(name, _)| !EXPECTED.contains(&name.as_str()))
+            .filter(|(name, _)| !EXPECTED_TABLES.contains(&name.as_str()))
             .collect();
         Ok(Self(Some(unexpected)))
     }

@@ -80,9 +80,9 @@ impl Store {
     /// Runs the trial and rolls it back. Returns the unexpected behaviour, if any.
     pub async fn run_trial(&mut self, service: &str) -> Result<Option<String>> {
         let mut tx = self.begin(Some(service), TxAccess::Write).await?;
-        let found = run(&mut tx).await;
+        let problem = run(&mut tx).await;
         self.rollback().await?;
-        found
+        problem
     }
 }
 
@@ -137,14 +137,14 @@ pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>>
 
 async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let message = Uuid::now_v7();
-    let first = Uuid::now_v7();
-    let second = Uuid::now_v7();
+    let first_dead_letter = Uuid::now_v7();
+    let second_dead_letter = Uuid::now_v7();
     let follows_message = tx.capabilities().recovery().follows_message;
     insert_dummy_row(tx, message).await?;
 
     let row = statement(ROW).bind(message);
     let RowImage { image: before } = tx.row("read the row", row).await?;
-    if !call_function(tx, to_dead_letters(first, message)).await? {
+    if !call_function(tx, move_query(first_dead_letter, message)).await? {
         return Ok(Some("a row was not dead-lettered".to_owned()));
     }
 
@@ -153,11 +153,11 @@ async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     } else {
         RECOVER
     };
-    if !call_function(tx, statement(recover).bind(first)).await? {
+    if !call_function(tx, statement(recover).bind(first_dead_letter)).await? {
         return Ok(Some("a dead letter was not recovered".to_owned()));
     }
 
-    let recovered = read_state(tx, first).await?;
+    let recovered = read_state(tx, first_dead_letter).await?;
     let Some(Json(after)) = recovered.image else {
         return Ok(Some("a recovered message was not in its table".to_owned()));
     };
@@ -176,22 +176,22 @@ async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     }
 
     if follows_message
-        && let Some(changed) = PRESERVED_COLUMNS
+        && let Some(changed_column) = PRESERVED_COLUMNS
             .into_iter()
             .find(|&column| before.get(column) != after.get(column))
     {
         return Ok(Some(format!(
-            "a recovered message had a different {changed}"
+            "a recovered message had a different {changed_column}"
         )));
     }
 
-    if !call_function(tx, to_dead_letters(second, message)).await? {
+    if !call_function(tx, move_query(second_dead_letter, message)).await? {
         return Ok(Some(
             "a recovered message was not dead-lettered again".to_owned(),
         ));
     }
 
-    let superseded = read_state(tx, first).await?;
+    let superseded = read_state(tx, first_dead_letter).await?;
     Ok(check_superseded(
         &superseded,
         recovered.operator_disposition,
@@ -199,7 +199,7 @@ async fn move_and_recover(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     ))
 }
 
-/// Describes what is unexpected about a dead letter whose message has got a newer one.
+/// Checks a dead letter whose message has a newer one, and describes anything unexpected.
 fn check_superseded(
     state: &TrialState,
     earlier_disposition: i32,
@@ -224,7 +224,7 @@ fn check_superseded(
     ))
 }
 
-/// Inserts an outbox row that belongs to no stream and that nobody may claim.
+/// Inserts an outbox row that belongs to no stream and that no instance may claim.
 async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     let image = json!({
         "message_id": message,
@@ -254,7 +254,7 @@ async fn insert_dummy_row(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         .map(drop)
 }
 
-fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
+fn move_query(dead_letter: Uuid, message: Uuid) -> Statement {
     statement(MOVE).bind(dead_letter).bind(message)
 }
 

@@ -25,7 +25,7 @@ use crate::store::service::schema::columns;
 
 queries! {
     TOUCHED = [include_str!("undo/touched.sql")];
-    OTHERS = [include_str!("undo/others.sql")];
+    SETTLED_BY_PROMOTION = [include_str!("undo/others.sql")];
     FLAG_REWINDS = [include_str!("undo/flag_rewinds.sql")];
     NO_LONGER_SUPERSEDED = [include_str!("undo/no_longer_superseded.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
@@ -44,13 +44,14 @@ struct OrdinalRow {
     ordinal: i32,
 }
 
+/// Runs `query` and collects its `ordinal` column.
 pub(in crate::store) async fn ordinals(
     tx: &mut ReadTx<'_>,
-    doing: &str,
+    error_context: &str,
     query: Statement,
 ) -> Result<BTreeSet<i32>> {
-    let found: Vec<OrdinalRow> = tx.rows(doing, query).await?;
-    Ok(found.into_iter().map(|row| row.ordinal).collect())
+    let rows: Vec<OrdinalRow> = tx.rows(error_context, query).await?;
+    Ok(rows.into_iter().map(|row| row.ordinal).collect())
 }
 
 /// The rows that an item changed.
@@ -74,7 +75,7 @@ struct TouchedRows {
     progress: Option<Json<Vec<Value>>>,
 }
 
-async fn touched(
+async fn fetch_touched(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     ordinals: &[i32],
@@ -91,7 +92,7 @@ fn without_overrides(
 }
 
 /// The ordinals of the items whose dead letters are in `letters`.
-fn ordinals_of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
+fn ordinals_of_dead_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
     items
         .iter()
         .filter(|item| {
@@ -114,10 +115,10 @@ pub async fn restore_rows(
     items: &[(i32, Uuid)],
     reset_attempts: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let doing = "restore the rows";
+    let error_context = "restore the rows";
     let ordinals: Vec<i32> = items.iter().map(|(ordinal, _)| *ordinal).collect();
     let inbox = if table == WorkTable::Inbox {
-        touched(tx, operation, &ordinals).await?
+        fetch_touched(tx, operation, &ordinals).await?
     } else {
         Vec::new()
     };
@@ -156,14 +157,14 @@ pub async fn restore_rows(
             .filter(|ordinal| !stateless.contains_key(ordinal))
             .map(|&ordinal| (ordinal, overrides.clone()));
         rows::recorded(operation, stateful)
-            .update_work(tx, doing, table, &SCHEDULE)
+            .update_work(tx, error_context, table, &SCHEDULE)
             .await
     };
     let mut restored = result_check::change_rows(tx, table, operation, assigned, restore).await?;
 
     if !stateless.is_empty() {
         let keys = stateless.into_values().collect();
-        restored.extend(rows::remove(tx, doing, "wh_inbox_state", keys).await?);
+        restored.extend(rows::remove(tx, error_context, "wh_inbox_state", keys).await?);
     }
 
     Ok(restored)
@@ -202,17 +203,17 @@ pub async fn requeue_promoted(
     .await;
 
     let columns = InsertColumns::Recorded(columns::image_columns(tx, operation, &ordinals).await?);
-    let overrides = items
-        .iter()
-        .map(|&(ordinal, _, at)| (ordinal, requeued_values(table, at, reset_attempts)));
+    let overrides = items.iter().map(|&(ordinal, _, placed_at)| {
+        (ordinal, requeued_values(table, placed_at, reset_attempts))
+    });
     let inserted = rows::recorded_insert(tx.capabilities(), table.wh_name(), operation, overrides)
         .insert(tx, "requeue the messages", table.wh_name(), &columns)
         .await?;
 
-    let mut letters = touched(tx, operation, &ordinals).await?;
+    let mut letters = fetch_touched(tx, operation, &ordinals).await?;
     letters.retain(|item| inserted.contains(&item.message_id));
     let may_be_collective = table == WorkTable::Perspective;
-    let removed = remove_letters(tx, &letters, may_be_collective).await?;
+    let removed = remove_dead_letters(tx, &letters, may_be_collective).await?;
     if removed.len() != inserted.len() {
         return Err(Error::bug(
             "a message was requeued, but its dead letter could not be removed",
@@ -228,10 +229,10 @@ pub async fn requeue_promoted(
     let assigned = items
         .iter()
         .filter(|(_, message, _)| inserted.contains(message))
-        .map(|&(ordinal, message_id, at)| AssignedValues {
+        .map(|&(ordinal, message_id, placed_at)| AssignedValues {
             ordinal,
             message_id,
-            columns: requeued_values(table, at, reset_attempts),
+            columns: requeued_values(table, placed_at, reset_attempts),
         })
         .collect();
     result_check::check_rows(tx, table, operation, assigned).await?;
@@ -248,18 +249,19 @@ fn settled_letters_query(
     ordinals: &[i32],
     messages: &BTreeSet<Uuid>,
 ) -> Statement {
-    items_query(OTHERS, operation, ordinals).bind(messages.iter().copied().collect::<Vec<_>>())
+    items_query(SETTLED_BY_PROMOTION, operation, ordinals)
+        .bind(messages.iter().copied().collect::<Vec<_>>())
 }
 
-/// A row returns without a lease, at the position that the plan chose.
-fn requeued_values(table: WorkTable, at: Instant, reset_attempts: bool) -> Value {
+/// Builds the values of a requeued row: no lease, and the position that the plan chose.
+fn requeued_values(table: WorkTable, placed_at: Instant, reset_attempts: bool) -> Value {
     let time_column = if table == WorkTable::Inbox {
         "received_at"
     } else {
         "created_at"
     };
     let mut values = reset(reset_attempts);
-    values[time_column] = image(at);
+    values[time_column] = image(placed_at);
     values
 }
 
@@ -273,7 +275,7 @@ async fn flag_rewinds(tx: &mut AuditedTx<'_>, requeued: &BTreeSet<Uuid>) -> Resu
 
 /// Deletes the dead letters that these items inserted, and keeps the progress of their collective
 /// events.
-async fn remove_letters(
+async fn remove_dead_letters(
     tx: &mut AuditedTx<'_>,
     items: &[TouchedRows],
     may_be_collective: bool,
@@ -298,7 +300,7 @@ async fn remove_letters(
     Ok(removed)
 }
 
-/// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead
+/// Deletes the rows that a replay (or an edit, if `is_edit`) inserted, and restores their dead
 /// letters. Returns the reverted items.
 ///
 /// `recreate` lists the items whose dead letters must be reinserted. A dead letter that cannot be
@@ -309,10 +311,10 @@ pub async fn revert_replay(
     operation: Uuid,
     items: &[i32],
     recreate: &[i32],
-    edited: bool,
+    is_edit: bool,
 ) -> Result<BTreeSet<i32>> {
-    let touched = touched(tx, operation, items).await?;
-    let recreated = recreate_letters(tx, operation, &touched, recreate).await?;
+    let touched = fetch_touched(tx, operation, items).await?;
+    let recreated = recreate_dead_letters(tx, operation, &touched, recreate).await?;
 
     // If the broker has delivered the dead letter again, it cannot be recreated and the row stays.
     let (handed_over, inserted): (Vec<&TouchedRows>, Vec<&TouchedRows>) = touched
@@ -328,15 +330,15 @@ pub async fn revert_replay(
     }
 
     let ordinals: Vec<i32> = removed.iter().copied().collect();
-    let columns: &[&str] = if edited { &DECIDED } else { &REPLAYED };
-    if restore_letters(tx, operation, &ordinals, columns).await? != removed {
+    let columns: &[&str] = if is_edit { &DECIDED } else { &REPLAYED };
+    if restore_dead_letters(tx, operation, &ordinals, columns).await? != removed {
         return Err(Error::bug(
             "a row was removed, but its dead letter could not be restored",
         ));
     }
 
     let ordinals: Vec<i32> = handed_over.iter().map(|item| item.ordinal).collect();
-    let withdrawn = restore_letters(tx, operation, &ordinals, &handed_over_columns()).await?;
+    let withdrawn = restore_dead_letters(tx, operation, &ordinals, &handed_over_columns()).await?;
 
     let reverted: BTreeSet<i32> = removed.union(&withdrawn).copied().collect();
     restore_superseded(tx, operation, &touched, &reverted).await?;
@@ -347,7 +349,7 @@ pub async fn revert_replay(
 }
 
 /// Reinserts the dead letters of the items `ordinals`, and returns the items for which that worked.
-async fn recreate_letters(
+async fn recreate_dead_letters(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,
     touched: &[TouchedRows],
@@ -362,7 +364,7 @@ async fn recreate_letters(
         .filter(|item| ordinals.contains(&item.ordinal))
         .map(|item| item.message_id)
         .collect();
-    let others = linked::snapshot(tx, &messages).await?;
+    let linked_images = linked::snapshot(tx, &messages).await?;
 
     let columns = InsertColumns::Recorded(columns::image_columns(tx, operation, ordinals).await?);
     let items = without_overrides(ordinals.iter().copied());
@@ -370,8 +372,8 @@ async fn recreate_letters(
         .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
         .await?;
 
-    linked::restore(tx, others).await?;
-    Ok(ordinals_of_letters(touched, &letters))
+    linked::restore(tx, linked_images).await?;
+    Ok(ordinals_of_dead_letters(touched, &letters))
 }
 
 /// Deletes the work rows of `items`, and returns the items whose rows existed.
@@ -408,10 +410,10 @@ async fn restore_superseded(
     let wait = true;
     dead_letters::lock(tx, &superseded, wait).await?;
 
-    let doing = "restore the older dead letters";
+    let error_context = "restore the older dead letters";
     let ordinals: Vec<i32> = reverted.iter().copied().collect();
     items_query(NO_LONGER_SUPERSEDED, operation, &ordinals)
-        .update(tx, doing, "wh_dead_letters", &DECIDED)
+        .update(tx, error_context, "wh_dead_letters", &DECIDED)
         .await?;
     Ok(())
 }
@@ -430,12 +432,12 @@ async fn restore_observations(
         .collect();
     replay::lock_observations(tx, &messages).await?;
 
-    let doing = "undo the observations";
+    let error_context = "undo the observations";
     let ordinals: Vec<i32> = reverted.iter().copied().collect();
     items_query(UNOBSERVED, operation, &ordinals)
         .update(
             tx,
-            doing,
+            error_context,
             "wh_message_deduplication",
             &["observation_count"],
         )
@@ -473,7 +475,7 @@ pub async fn restore_decisions(
     operation: Uuid,
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    restore_letters(tx, operation, items, &DECIDED).await
+    restore_dead_letters(tx, operation, items, &DECIDED).await
 }
 
 /// The columns that change when a replay hands a dead letter to the service.
@@ -482,7 +484,7 @@ pub(super) fn handed_over_columns() -> Vec<&'static str> {
 }
 
 /// Restores `columns` of dead letters from their before-images, and verifies the result.
-async fn restore_letters(
+async fn restore_dead_letters(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,
     items: &[i32],
@@ -495,7 +497,7 @@ async fn restore_letters(
     let letters = rows::recorded(operation, without_overrides(items.iter().copied()))
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
-    let restored = ordinals_of_letters(&touched(tx, operation, items).await?, &letters);
+    let restored = ordinals_of_dead_letters(&fetch_touched(tx, operation, items).await?, &letters);
 
     let as_before = without_overrides(restored.iter().copied()).collect();
     result_check::check_dead_letters(tx, operation, as_before).await?;
@@ -508,8 +510,8 @@ pub async fn remove_imported(
     operation: Uuid,
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
-    let touched = touched(tx, operation, items).await?;
+    let touched = fetch_touched(tx, operation, items).await?;
     let may_be_collective = true;
-    let removed = remove_letters(tx, &touched, may_be_collective).await?;
-    Ok(ordinals_of_letters(&touched, &removed))
+    let removed = remove_dead_letters(tx, &touched, may_be_collective).await?;
+    Ok(ordinals_of_dead_letters(&touched, &removed))
 }

@@ -40,10 +40,10 @@ queries! {
         FROM unnest($2::uuid[]) AS instance (instance_id)"];
 }
 
-/// Wakes instances that look for due dead letters.
+/// The notification payload that makes instances look for due dead letters.
 pub const DEAD_LETTER: &str = "deadletter";
 
-/// Who is woken.
+/// The instances that a change notifies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WokenInstances {
     /// The owner of every stream.
@@ -55,7 +55,8 @@ pub enum WokenInstances {
 }
 
 impl WokenInstances {
-    /// A short phrase for reports. It must also be true of a dry run, which wakes nobody.
+    /// Describes the notification for reports. The wording must also be true of a dry run, which
+    /// sends none.
     pub fn phrase(self) -> String {
         match self {
             Self::Owners => "the instance that owns the stream is notified".to_owned(),
@@ -77,21 +78,22 @@ pub async fn work(
 ) -> Result<WokenInstances> {
     let stream_ids: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let stream_ids: Vec<Uuid> = stream_ids.into_iter().collect();
-    let doing = "notify the stream owners";
+    let error_context = "notify the stream owners";
     let owners = statement(OWNERS).bind(table.name()).bind(&stream_ids);
 
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().table("wh_partition_ownership");
     let by_map = statement_if(may_have_map, BY_MAP);
-    let instances = instances::list_query(tx).doing(instances::DOING);
-    let [instances, owners, by_map] = tx.batch(doing, [instances, owners, by_map]).await?;
+    let instances = instances::list_query(tx).doing(instances::ERROR_CONTEXT);
+    let [instances, owners, by_map] = tx.batch(error_context, [instances, owners, by_map]).await?;
 
-    let live: Vec<Uuid> = instances::live_among(read(instances::DOING, &instances)?).collect();
+    let live: Vec<Uuid> =
+        instances::live_among(read(instances::ERROR_CONTEXT, &instances)?).collect();
     if live.is_empty() {
         return Ok(WokenInstances::Nobody);
     }
 
-    let owners: Vec<Uuid> = read_ids(doing, &owners)?;
+    let owners: Vec<Uuid> = read_ids(error_context, &owners)?;
     let all_owned =
         owners.len() == stream_ids.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
@@ -111,9 +113,9 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<u
 
 /// Sends the notifications that the service's functions queued in a committed transaction. Errors
 /// are ignored, because the change succeeded and the next call by any instance sends them.
-pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: StoreTimeouts) {
+pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, timeouts: StoreTimeouts) {
     if committed.capabilities().function("ring_doorbells") {
-        committed.requeue_settings(limits);
+        committed.requeue_settings(timeouts);
         let _ = committed
             .batch("send the queued notifications", [statement(QUEUED)])
             .await;
