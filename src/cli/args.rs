@@ -1,4 +1,4 @@
-//! The command line: the tree of commands.
+//! Defines the top-level commands, and dispatches to their implementations.
 
 use clap::{CommandFactory, Parser, Subcommand};
 
@@ -142,7 +142,7 @@ pub enum TopLevelCommand {
 }
 
 impl TopLevelCommand {
-    /// Runs a command that needs no database. Returns `None` for all others.
+    /// Runs the command if it needs no database, and otherwise returns `None`.
     pub fn run_offline(
         &self,
         console: &mut Console,
@@ -163,11 +163,11 @@ impl TopLevelCommand {
 
     /// Runs a command on the database.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let may_read_a_part = self.allows_partial_reads();
-        if may_read_a_part {
-            let for_people =
+        let allows_partial_reads = self.allows_partial_reads();
+        if allows_partial_reads {
+            let is_human_readable =
                 context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
-            partial_reads::choose_depth(context, for_people)?;
+            partial_reads::choose_depth(context, is_human_readable)?;
         }
 
         match Box::pin(self.dispatch(context)).await {
@@ -175,12 +175,12 @@ impl TopLevelCommand {
                 partial_reads::warn(context);
                 Ok(conclusion)
             }
-            Err(error) if may_read_a_part => Err(partial_reads::suggest_quick(context, error)),
+            Err(error) if allows_partial_reads => Err(partial_reads::suggest_quick(context, error)),
             Err(error) => Err(error),
         }
     }
 
-    /// Whether a partial read of a very large table can answer the command. Never true of a change.
+    /// Whether the command may read only part of a very large table. Changes never may.
     fn allows_partial_reads(&self) -> bool {
         use commands::{dlq, stream};
 
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn every_command_is_declared_and_only_changes_take_a_reason() {
-        fn check(command: &clap::Command, path: &str) {
+        fn assert_in_catalog(command: &clap::Command, path: &str) {
             if !command.has_subcommands() {
                 let takes_reason = command
                     .get_arguments()
@@ -271,11 +271,11 @@ mod tests {
                 for name in
                     std::iter::once(subcommand.get_name()).chain(subcommand.get_visible_aliases())
                 {
-                    check(subcommand, format!("{path} {name}").trim_start());
+                    assert_in_catalog(subcommand, format!("{path} {name}").trim_start());
                 }
             }
         }
 
-        check(&Cli::full_command(), "");
+        assert_in_catalog(&Cli::full_command(), "");
     }
 }

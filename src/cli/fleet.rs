@@ -1,4 +1,4 @@
-//! What each command does with `--fleet`.
+//! Runs a command with `--fleet`. Reads are merged across services, and changes are only previewed.
 
 use clap::CommandFactory;
 
@@ -28,7 +28,7 @@ pub(super) fn run(
     let argv = launch.argv.clone();
     let mut fleet = Fleet::new(name, launch, console)?;
     let status = match command {
-        // It has its own exit codes, and a database that does not answer is one of its findings.
+        // `check` has its own exit codes, and reports an unreachable database as a finding.
         TopLevelCommand::Check(check) => return check.run_fleet(&mut fleet),
         TopLevelCommand::Metrics(metrics) => metrics.run_fleet(&mut fleet),
         TopLevelCommand::Report(report) => {
@@ -44,7 +44,7 @@ pub(super) fn run(
             let refusal =
                 Error::usage("importing one file into each service would duplicate its messages")
                     .hint("choose the service that the file belongs to");
-            Err(offer_each(&mut fleet, refusal, &argv))
+            Err(suggest_for_each_service(&mut fleet, refusal, &argv))
         }
         TopLevelCommand::Reconcile(_) => {
             let refusal = Error::usage(
@@ -54,9 +54,9 @@ pub(super) fn run(
                 "{} shows which services have stuck sagas",
                 command!("saga stuck")
             ));
-            Err(offer_each(&mut fleet, refusal, &argv))
+            Err(suggest_for_each_service(&mut fleet, refusal, &argv))
         }
-        _ if is_change(path) => propose(&mut fleet, &argv),
+        _ if is_change(path) => preview_change(&mut fleet, &argv),
         _ => {
             let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
             fleet.run_read_only(outline, async |context| {
@@ -68,13 +68,13 @@ pub(super) fn run(
     Ok(fleet.conclude(status).into())
 }
 
-/// Adds to `refusal` the same command line for each service of the fleet.
-fn offer_each(fleet: &mut Fleet<'_>, refusal: Error, argv: &[String]) -> Error {
-    let command = suggest::SuggestedCommand::new(words_for_one_service(argv, &[]).join(" "));
+/// Adds hints to `refusal` that repeat the command line for each service of the fleet.
+fn suggest_for_each_service(fleet: &mut Fleet<'_>, refusal: Error, argv: &[String]) -> Error {
+    let command = suggest::SuggestedCommand::new(args_for_one_service(argv, &[]).join(" "));
     fleet.offer_each(refusal, &command)
 }
 
-/// The report to merge, if the command runs unchanged on each database.
+/// Returns the kind of report to merge, if the command can run unchanged on each database.
 fn merged_report(path: &str) -> Option<ReportOutline> {
     let path = if path.is_empty() { "overview" } else { path };
     let report = catalog::find(path)?.fleet_report?;
@@ -82,34 +82,36 @@ fn merged_report(path: &str) -> Option<ReportOutline> {
 }
 
 /// Previews a change on each service, and prints the commands that would apply it.
-fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
+fn preview_change(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     // After `--`, a `--dry-run` would be read as an id, and the change would be made.
-    if argv.iter().any(|word| word == "--") {
+    if argv.iter().any(|arg| arg == "--") {
         return Err(Error::usage("`--` cannot be used in a change with --fleet").hint("remove it"));
     }
 
-    let mut dry_run = without(
+    let mut dry_run_argv = remove_flags(
         argv,
         &["--dry-run", "--plan-only", "--follow", "--report"],
         &[],
     );
-    dry_run.push("--dry-run".to_owned());
+    dry_run_argv.push("--dry-run".to_owned());
 
-    let command = |previewed: PreviewCounts| {
-        let mut words = words_for_one_service(argv, &["--dry-run"]);
-        // By the time the command is pasted, another change may be the last one.
+    let command_for_service = |previewed: PreviewCounts| {
+        let mut args = args_for_one_service(argv, &["--dry-run"]);
+        // Name the operation, because another change may be the last one when the command is run.
         if let Some(id) = previewed.last_change
-            && let Some(undo) = words.iter().position(|word| word == "undo")
+            && let Some(undo_index) = args.iter().position(|arg| arg == "undo")
         {
-            words.insert(undo + 1, id.to_string());
+            args.insert(undo_index + 1, id.to_string());
         }
 
-        suggest::SuggestedCommand::new(words.join(" "))
+        suggest::SuggestedCommand::new(args.join(" "))
     };
-    let status = fleet.propose(command, async |context| run_line(&dry_run, context).await)?;
+    let status = fleet.propose(command_for_service, async |context| {
+        run_line(&dry_run_argv, context).await
+    })?;
 
-    // As for one database, a dry run succeeds whatever it finds.
-    let is_dry_run = argv.iter().any(|word| word == "--dry-run");
+    // As on a single database, a dry run succeeds whatever it finds.
+    let is_dry_run = argv.iter().any(|arg| arg == "--dry-run");
     Ok(if is_dry_run && status != ExitStatus::Empty {
         ExitStatus::Ok
     } else {
@@ -117,10 +119,10 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     })
 }
 
-/// The quoted words to repeat for one service: without `switches`, and without the options of scope
-/// and output.
-fn words_for_one_service(argv: &[String], switches: &[&str]) -> Vec<String> {
-    let mut words = without(
+/// Builds the quoted arguments that repeat the command for one service. This removes `switches`
+/// and the options that select the scope and the output format.
+fn args_for_one_service(argv: &[String], switches: &[&str]) -> Vec<String> {
+    let mut args = remove_flags(
         &argv[1..],
         switches,
         &["--fleet", "--schema", "--output", "-o", "--columns"],
@@ -128,29 +130,30 @@ fn words_for_one_service(argv: &[String], switches: &[&str]) -> Vec<String> {
 
     // A printed command begins with its name, so flags that were typed before it go to the end.
     let cli = Cli::command();
-    let is_actor_name = |index: usize| index > 0 && words[index - 1] == "--actor";
-    let command_start = (0..words.len())
-        .find(|&index| !is_actor_name(index) && cli.find_subcommand(&words[index]).is_some());
-    words.rotate_left(command_start.unwrap_or(0));
+    let is_actor_name = |index: usize| index > 0 && args[index - 1] == "--actor";
+    let command_start = (0..args.len())
+        .find(|&index| !is_actor_name(index) && cli.find_subcommand(&args[index]).is_some());
+    args.rotate_left(command_start.unwrap_or(0));
 
-    words.iter().map(|word| quote_argument(word)).collect()
+    args.iter().map(|arg| quote_argument(arg)).collect()
 }
 
-/// A command line without some `switches`, and without some `options` and their values.
-fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> {
-    let mut words = argv.iter();
+/// Removes flags from a command line: `switches`, which take no value, and `options` with their
+/// values.
+fn remove_flags(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> {
+    let mut args = argv.iter();
     let mut kept = Vec::new();
-    while let Some(word) = words.next() {
+    while let Some(arg) = args.next() {
         // `--option=value` or `-ovalue`.
         let is_joined = |option: &&str| {
-            word.strip_prefix(option)
+            arg.strip_prefix(option)
                 .is_some_and(|value| value.starts_with('=') || !option.starts_with("--"))
         };
 
-        if options.contains(&word.as_str()) {
-            words.next();
-        } else if !switches.contains(&word.as_str()) && !options.iter().any(is_joined) {
-            kept.push(word.clone());
+        if options.contains(&arg.as_str()) {
+            args.next();
+        } else if !switches.contains(&arg.as_str()) && !options.iter().any(is_joined) {
+            kept.push(arg.clone());
         }
     }
 
@@ -176,14 +179,14 @@ mod tests {
     #[test]
     fn a_repeated_command_begins_with_its_name() {
         let argv = ["whizbang", "stream", "--utc", "park", "1"].map(str::to_owned);
-        assert_eq!(words_for_one_service(&argv, &[]), argv[1..]);
+        assert_eq!(args_for_one_service(&argv, &[]), argv[1..]);
 
         let argv = [
             "whizbang", "--fleet", "a", "--actor", "undo", "dlq", "hold", "--all",
         ]
         .map(str::to_owned);
         assert_eq!(
-            words_for_one_service(&argv, &[]),
+            args_for_one_service(&argv, &[]),
             ["dlq", "hold", "--all", "--actor", "undo"]
         );
     }
@@ -193,7 +196,7 @@ mod tests {
         let argv = "--fleet a replay --fleet=a -ojson -o json --fleets --dry-run --all".split(' ');
         let argv: Vec<String> = argv.map(str::to_owned).collect();
         assert_eq!(
-            without(&argv, &["--dry-run"], &["--fleet", "-o"]),
+            remove_flags(&argv, &["--dry-run"], &["--fleet", "-o"]),
             ["replay", "--fleets", "--all"]
         );
     }

@@ -1,4 +1,4 @@
-//! From the arguments to the exit code: parse, run the command, print what went wrong.
+//! The entry point: parses the arguments, runs the command, and maps its result to an exit code.
 
 pub mod args;
 mod fleet;
@@ -43,17 +43,17 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitS
     set_program_name(argv.first());
 
     if let Some(shell) = env.var(COMPLETION_VARIABLE).map(str::to_owned) {
-        let answer = completions::answer(&shell, Cli::full_command(), &argv, env);
+        let candidates = completions::answer(&shell, Cli::full_command(), &argv, env);
         // Ignore errors, because the shell may have gone away.
         let _ = streams
             .stdout
-            .write_all(answer.as_bytes())
+            .write_all(candidates.as_bytes())
             .and_then(|()| streams.stdout.flush());
         return ExitStatus::Ok;
     }
 
     // A panic has its own exit code. The hook has already printed the message.
-    let run = AssertUnwindSafe(|| run_command(&argv, env, streams));
+    let run = AssertUnwindSafe(|| parse_and_run(&argv, env, streams));
     catch_unwind(run).unwrap_or_else(|_| {
         if is_check(&argv) {
             ExitStatus::CHECK_UNKNOWN
@@ -63,7 +63,7 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: StandardStreams) -> ExitS
     })
 }
 
-fn run_command(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitStatus {
+fn parse_and_run(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitStatus {
     let on_terminal = streams.stdin_is_terminal && streams.stderr_is_terminal;
     let short_ids = ShortIds::from_argv(argv, on_terminal);
     let cli = match Cli::try_parse_from(short_ids.with_placeholders(argv)) {
@@ -75,8 +75,8 @@ fn run_command(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitSta
     let env = env.with_terminal(streams.stderr_is_terminal);
     let clock = StartClock::from_env(&env);
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
-    let layout = layout(&cli.globals, &env, &streams, now);
-    let colour_notes = colour(
+    let layout = build_layout(&cli.globals, &env, &streams, now);
+    let colour_notes = should_use_colour(
         cli.globals.output.no_color,
         &env,
         streams.stderr_is_terminal,
@@ -88,10 +88,11 @@ fn run_command(argv: &[OsString], env: Env, streams: StandardStreams) -> ExitSta
 
     clock
         .and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock))
-        .unwrap_or_else(|error| fail(&mut console, &error, if_unreachable, argv))
+        .unwrap_or_else(|error| report_error(&mut console, &error, if_unreachable, argv))
 }
 
-/// The state that `check` reports if it can't reach the server. It is `None` for other commands.
+/// Returns the state that `check` reports if it can't reach the server, or `None` for any other
+/// command.
 fn state_if_unreachable(command: &TopLevelCommand) -> Option<CheckState> {
     match command {
         TopLevelCommand::Check(check) => Some(check.unreachable()),
@@ -100,7 +101,7 @@ fn state_if_unreachable(command: &TopLevelCommand) -> Option<CheckState> {
 }
 
 /// Prints an error and returns its exit code.
-fn fail(
+fn report_error(
     console: &mut Console,
     error: &Error,
     if_unreachable: Option<CheckState>,
@@ -109,7 +110,7 @@ fn fail(
     match if_unreachable {
         Some(state) => check::report_failure(console, error, state),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
-        None if is_closed_pipe(error) && only_displays(argv) => ExitStatus::Ok,
+        None if is_closed_pipe(error) && is_display_only(argv) => ExitStatus::Ok,
         None => {
             if !is_closed_pipe(error) {
                 console.error(error);
@@ -119,8 +120,8 @@ fn fail(
     }
 }
 
-/// Whether a command neither changes anything nor answers by its exit code.
-fn only_displays(argv: &[OsString]) -> bool {
+/// Whether a command only displays data: it changes nothing, and its exit code carries no result.
+fn is_display_only(argv: &[OsString]) -> bool {
     matches!(
         catalog::effect(&command_path(argv)),
         CommandEffect::Reads | CommandEffect::Local
@@ -152,7 +153,8 @@ fn execute(
     let Cli { globals, command } = cli;
     let command = command.unwrap_or(TopLevelCommand::Overview(OverviewArgs::default()));
 
-    // These two are the same for every fleet, and must work when the configuration does not.
+    // `help` and `config check` don't depend on the fleet, and must work even if the configuration
+    // is broken.
     let ignores_fleet = matches!(
         command,
         TopLevelCommand::Help(_) | TopLevelCommand::Config(config::ConfigCommand::Check(_))
@@ -173,11 +175,11 @@ fn execute(
     let launch = Launch {
         globals,
         env,
-        argv: lossy_words(argv),
+        argv: to_lossy_strings(argv),
         clock,
         hard_limit,
     };
-    let notification = notification(&command).map(|request| (request, launch.clone()));
+    let notification = notify_options(&command).map(|options| (options, launch.clone()));
     let if_unreachable = state_if_unreachable(&command);
 
     let result = match (launch.globals.connection.fleet.clone(), command) {
@@ -189,23 +191,23 @@ fn execute(
     // Print the result before posting it, which may take a while.
     let status = match &result {
         Ok(conclusion) => conclusion.status,
-        Err(error) => fail(console, error, if_unreachable, argv),
+        Err(error) => report_error(console, error, if_unreachable, argv),
     };
-    if let Some((request, launch)) = &notification {
-        notify::send(request, &result, launch, console);
+    if let Some((options, launch)) = &notification {
+        notify::send(options, &result, launch, console);
     }
 
     Ok(status)
 }
 
-fn lossy_words(argv: &[OsString]) -> Vec<String> {
+fn to_lossy_strings(argv: &[OsString]) -> Vec<String> {
     argv.iter()
         .map(|word| word.to_string_lossy().into_owned())
         .collect()
 }
 
-/// What the command's `--notify` asks for.
-fn notification(command: &TopLevelCommand) -> Option<notify::NotifyOptions> {
+/// Returns the notification settings, if the command was given `--notify`.
+fn notify_options(command: &TopLevelCommand) -> Option<notify::NotifyOptions> {
     let (webhook, source, job) = match command {
         TopLevelCommand::Check(check) => (&check.notify, "check", Some(check.job())),
         TopLevelCommand::Runbook(runbook) => (
@@ -239,16 +241,16 @@ fn run_on_database(
     };
 
     let run = async |context: &mut Context<'_>| {
-        let expanded = if short_ids.is_empty() {
+        let expanded_argv = if short_ids.is_empty() {
             None
         } else {
             Some(short_ids.expand(context).await?)
         };
         if is_change {
-            requester::choose_route(context, expanded.as_deref().unwrap_or(argv)).await?;
+            requester::choose_route(context, expanded_argv.as_deref().unwrap_or(argv)).await?;
         }
 
-        match expanded {
+        match expanded_argv {
             Some(argv) => run_line(&argv, context).await,
             None => command.run(context).await,
         }
@@ -343,7 +345,7 @@ fn handle_parse_error(
         let mut program = help::with_pages(Cli::full_command(), |name| {
             argv.iter().any(|word| word == name)
         });
-        let shown = program
+        let page = program
             .try_get_matches_from_mut(argv)
             .err()
             .unwrap_or(error);
@@ -351,7 +353,7 @@ fn handle_parse_error(
         // The process is about to end, and freeing the whole command tree would take a quarter of
         // its time.
         std::mem::forget(program);
-        return print_page(&shown, is_help, streams);
+        return print_page(&page, is_help, streams);
     }
 
     report_usage_error(&error, argv, env, streams)
@@ -366,7 +368,7 @@ fn report_usage_error(
     // The output flags couldn't be parsed, so the defaults apply.
     let no_color = false;
     let quiet = false;
-    let colour_notes = colour(no_color, env, streams.stderr_is_terminal);
+    let colour_notes = should_use_colour(no_color, env, streams.stderr_is_terminal);
     let layout = Layout {
         format: Format::Table,
         columns: None,
@@ -394,7 +396,7 @@ fn report_usage_error(
 
 /// Detects an error caused by a multi-word reason without quotes.
 fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
-    unquoted_reason::detect(&lossy_words(argv), |word| {
+    unquoted_reason::detect(&to_lossy_strings(argv), |word| {
         [ContextKind::InvalidArg, ContextKind::InvalidValue]
             .into_iter()
             .filter_map(|kind| error.get(kind))
@@ -405,14 +407,14 @@ fn unquoted_reason_error(error: &clap::Error, argv: &[OsString]) -> Option<Error
 /// Prints help to standard output if it was requested, and to standard error if arguments were
 /// missing.
 fn print_page(page: &clap::Error, was_requested: bool, mut streams: StandardStreams) -> ExitStatus {
-    let (out, terminal) = if was_requested {
+    let (out, is_terminal) = if was_requested {
         (&mut streams.stdout, streams.stdout_is_terminal)
     } else {
         (&mut streams.stderr, streams.stderr_is_terminal)
     };
 
     let styled = page.render();
-    let text = if terminal {
+    let text = if is_terminal {
         with_program_name(&styled.ansi().to_string())
     } else {
         with_program_name(&styled.to_string())
@@ -427,7 +429,12 @@ fn print_page(page: &clap::Error, was_requested: bool, mut streams: StandardStre
     }
 }
 
-fn layout(globals: &GlobalArgs, env: &Env, streams: &StandardStreams, now: Instant) -> Layout {
+fn build_layout(
+    globals: &GlobalArgs,
+    env: &Env,
+    streams: &StandardStreams,
+    now: Instant,
+) -> Layout {
     let output = &globals.output;
     Layout {
         format: output.format,
@@ -442,18 +449,19 @@ fn layout(globals: &GlobalArgs, env: &Env, streams: &StandardStreams, now: Insta
         height: streams.stdout_rows,
         // Choosing a time zone implies absolute times.
         absolute: output.wide || output.utc || output.local,
-        colour: colour(output.no_color, env, streams.stdout_is_terminal),
+        colour: should_use_colour(output.no_color, env, streams.stdout_is_terminal),
         local: output.local,
         several_services: globals.connection.all_schemas || globals.connection.schemas.len() > 1,
         now,
     }
 }
 
-/// NO_COLOR and --no-color win over CLICOLOR_FORCE, which wins over the kind of stream.
-fn colour(no_color: bool, env: &Env, terminal: bool) -> bool {
+/// Decides whether to colour a stream. `NO_COLOR` and `--no-color` override `CLICOLOR_FORCE`, which
+/// overrides terminal detection.
+fn should_use_colour(no_color: bool, env: &Env, is_terminal: bool) -> bool {
     let is_set = |name: &str| env.var(name).is_some_and(|value| !value.is_empty());
-    let forced = is_set("CLICOLOR_FORCE") && env.var("CLICOLOR_FORCE") != Some("0");
-    !no_color && !is_set("NO_COLOR") && (forced || terminal)
+    let is_forced = is_set("CLICOLOR_FORCE") && env.var("CLICOLOR_FORCE") != Some("0");
+    !no_color && !is_set("NO_COLOR") && (is_forced || is_terminal)
 }
 
 #[cfg(test)]
@@ -462,14 +470,14 @@ mod tests {
 
     #[test]
     fn a_command_with_a_meaningful_exit_code_does_more_than_display() {
-        let shows =
-            |line: &str| only_displays(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
+        let is_display_line =
+            |line: &str| is_display_only(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
         for line in [
             "whizbang",
             "whizbang --wide dlq list --limit 5",
             "whizbang watch -o ndjson",
         ] {
-            assert!(shows(line), "{line}");
+            assert!(is_display_line(line), "{line}");
         }
 
         for line in [
@@ -477,7 +485,7 @@ mod tests {
             "whizbang -q audit verify",
             "whizbang runbook nightly.toml",
         ] {
-            assert!(!shows(line), "{line}");
+            assert!(!is_display_line(line), "{line}");
         }
     }
 }

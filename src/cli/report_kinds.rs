@@ -1,4 +1,4 @@
-//! Every kind of report, for docs/fields.md and the tests.
+//! The registry of report kinds, which `--fleet`, docs/fields.md and the tests use.
 
 use crate::output::format::ReportOutline;
 

@@ -1,5 +1,5 @@
-//! Decides whether a command becomes a request, and puts its command line into the only form that a
-//! runner accepts.
+//! Sends a change to a runner if the role may only request changes, and normalizes its command line
+//! to the form that a runner accepts.
 
 use std::ffi::OsString;
 
@@ -19,12 +19,13 @@ use crate::session::context::{ChangeRoute, Context};
 use crate::settings::{Origin, Sourced};
 use crate::store::operator::requests;
 
-/// These flags act on the requester's side.
+/// Flags that the requester handles itself, and doesn't send to the runner.
 const LOCAL_FLAGS: [&str; 4] = ["--yes", "--follow", "--report", "--dry-run"];
-/// These flags need direct access to the database.
-const DIRECT_FLAGS: [&str; 2] = ["--break-glass", "--reserve"];
-/// An approver's decision must come from their own database role, and needs no write privilege.
-const DECISIONS: [&str; 2] = ["operation approve", "operation reject"];
+/// Flags that need direct access to the database.
+const DIRECT_ACCESS_FLAGS: [&str; 2] = ["--break-glass", "--reserve"];
+/// Commands that never go to a runner. An approver's decision must come from their own database
+/// role, and needs no write privilege.
+const APPROVAL_COMMANDS: [&str; 2] = ["operation approve", "operation reject"];
 
 /// Routes a change to a runner if this role is a requester. Fails at once if no runner would
 /// execute it.
@@ -45,7 +46,7 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
     let parts = parse_parts(argv, context.now())?;
     let is_dry_run = parts.has("--dry-run") || (parts.path == "reconcile" && !parts.has("--apply"));
     match to_request(parts.clone()) {
-        Err(_) if is_dry_run || DECISIONS.contains(&parts.path.as_str()) => return Ok(()),
+        Err(_) if is_dry_run || APPROVAL_COMMANDS.contains(&parts.path.as_str()) => return Ok(()),
         Err(error) => return Err(error),
         Ok(_) if runners.alive == 0 && !is_dry_run && parts.path != "operation cancel" => {
             return Err(no_runner());
@@ -64,11 +65,11 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
     Ok(())
 }
 
-/// The part of a command that a runner executes. Fails with forbidden (9) if it needs direct
-/// access.
+/// Converts a command to the request that a runner executes. Fails with [`ExitStatus::Forbidden`]
+/// if the command needs direct access.
 pub(super) fn to_request(mut parts: CommandParts) -> Result<CommandParts> {
-    if let Some(what) = needs_direct_access(&parts) {
-        let message = format!("`{what}` can't be sent to a runner");
+    if let Some(command_or_flag) = find_unrequestable(&parts) {
+        let message = format!("`{command_or_flag}` can't be sent to a runner");
         return Err(
             Error::new(ExitStatus::Forbidden, message).hint("use a role with direct access")
         );
@@ -80,14 +81,14 @@ pub(super) fn to_request(mut parts: CommandParts) -> Result<CommandParts> {
     Ok(parts)
 }
 
-/// The command or flag that a runner won't execute, if there is one.
-fn needs_direct_access(parts: &CommandParts) -> Option<&str> {
+/// Finds a command or flag that a runner won't execute.
+fn find_unrequestable(parts: &CommandParts) -> Option<&str> {
     let can_be_requested = catalog::find(&parts.path)
         .is_some_and(|command| command.can_be_requested)
         && (parts.path != "check" || parts.has("--ack"));
 
     if can_be_requested {
-        DIRECT_FLAGS.into_iter().find(|flag| parts.has(flag))
+        DIRECT_ACCESS_FLAGS.into_iter().find(|flag| parts.has(flag))
     } else if parts.path == "reconcile" {
         Some("reconcile --apply")
     } else {
@@ -95,7 +96,7 @@ fn needs_direct_access(parts: &CommandParts) -> Option<&str> {
     }
 }
 
-/// Parses a command line, and returns its own arguments without the global flags.
+/// Parses a command line into the command's path and its own arguments, without the global flags.
 pub(super) fn parse_parts(
     argv: &[impl Into<OsString> + Clone],
     now: Instant,
@@ -127,10 +128,12 @@ pub(super) fn parse_parts(
         }
 
         match flag_name(argument) {
-            None => parts.positionals.extend(values(argument, matches, now)),
+            None => parts
+                .positionals
+                .extend(argument_values(argument, matches, now)),
             Some(flag) if !argument.get_action().takes_values() => parts.options.push(flag),
             Some(flag) => {
-                for value in values(argument, matches, now) {
+                for value in argument_values(argument, matches, now) {
                     parts.options.push(format!("{flag}={value}"));
                 }
             }
@@ -150,9 +153,9 @@ fn flag_name(argument: &Arg) -> Option<String> {
 
 /// The values of an argument. Local times get an offset, because the runner may be in another time
 /// zone.
-fn values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<String> {
+fn argument_values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<String> {
     let value_name = argument.get_value_names().and_then(|names| names.first());
-    let day = match value_name.map(|name| name.as_str()) {
+    let default_day = match value_name.map(|name| name.as_str()) {
         Some("TIME") => Some(LocalDay::Next),
         Some("TIME|DURATION") => Some(LocalDay::Last),
         _ => None,
@@ -164,9 +167,9 @@ fn values(argument: &Arg, matches: &ArgMatches, now: Instant) -> Vec<String> {
     raw_values
         .map(|value| {
             let value = value.to_string_lossy().into_owned();
-            match (day, value.parse()) {
-                (Some(day), Ok(time @ TypedTime::Local(..))) => time
-                    .with_default_day(day)
+            match (default_day, value.parse()) {
+                (Some(default_day), Ok(time @ TypedTime::Local(..))) => time
+                    .with_default_day(default_day)
                     .resolve(now)
                     .map_or(value, |time| time.rfc3339()),
                 _ => value,

@@ -41,6 +41,8 @@ const CLEANUP_INTERVAL: Duration = Duration::from_secs(3600);
 const MAX_CONCURRENT_REQUESTS: usize = 8;
 /// How long requests get to commit or roll back after SIGTERM. Kubernetes waits 30 seconds.
 const GRACE_PERIOD: Duration = Duration::from_secs(20);
+/// How often to check for finished requests during the grace period.
+const SHUTDOWN_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The flags that `operation resume` needs again. It finds the others in the plan.
 const RESUMED_FLAGS: [&str; 5] = [
@@ -51,26 +53,27 @@ const RESUMED_FLAGS: [&str; 5] = [
     "--allow-unknown-schema",
 ];
 
-/// The threads of the running requests. Each ends with a line for the log.
+/// The threads of the running requests, by request id. Each returns a line for the log.
 type RequestThreads = BTreeMap<Uuid, JoinHandle<String>>;
 
 pub(super) fn run(args: &RunnerArgs, launch: Launch, console: &mut Console) -> Result<Conclusion> {
+    // Configured commands must not prompt, even if the runner was started on a terminal.
     let launch = Launch {
         env: launch.env.with_terminal(false),
         ..launch
     };
-    let id = Uuid::now_v7();
+    let runner_id = Uuid::now_v7();
     let mut threads = RequestThreads::new();
     let result = launch.clone().run(console, async |context| {
-        serve(id, args, &launch, context, &mut threads).await
+        serve(runner_id, args, &launch, context, &mut threads).await
     });
 
-    // The threads have received the signal too. Another runner continues what they leave
-    // unfinished.
+    // The request threads have received the signal too, so give them time to finish. Another runner
+    // takes over any request that they leave unfinished.
     let stopped_at = Instant::now();
     while !threads.is_empty() && stopped_at.elapsed() < GRACE_PERIOD {
         log_finished(&mut threads, console);
-        thread::sleep(Duration::from_millis(20));
+        thread::sleep(SHUTDOWN_POLL_INTERVAL);
     }
 
     match result {
@@ -83,7 +86,7 @@ pub(super) fn run(args: &RunnerArgs, launch: Launch, console: &mut Console) -> R
                 ..launch
             };
             let _ = launch.run(console, async |context| {
-                context.store.retire_runner(id).await
+                context.store.retire_runner(runner_id).await
             });
         }
         _ => {}
@@ -92,6 +95,7 @@ pub(super) fn run(args: &RunnerArgs, launch: Launch, console: &mut Console) -> R
     Ok(ExitStatus::Ok.into())
 }
 
+/// Polls for requests and starts them, until interrupted or, with `--once`, until none are left.
 async fn serve(
     id: Uuid,
     args: &RunnerArgs,
@@ -108,7 +112,7 @@ async fn serve(
         ));
     }
 
-    let mut last_cleanup: Option<Instant> = None;
+    let mut last_cleanup_at: Option<Instant> = None;
     let mut is_failing = false;
     loop {
         log_finished(threads, context.console);
@@ -142,13 +146,13 @@ async fn serve(
         }
 
         for request in claimed {
-            start(request, &runner, launch, context, threads);
+            spawn_request(request, &runner, launch, context, threads);
         }
 
-        if last_cleanup.is_none_or(|time| time.elapsed() > CLEANUP_INTERVAL) {
+        if last_cleanup_at.is_none_or(|time| time.elapsed() > CLEANUP_INTERVAL) {
             let cleanup = context.store.forget_old_requests(&runner.service).await;
             if cleanup.is_ok() {
-                last_cleanup = Some(Instant::now());
+                last_cleanup_at = Some(Instant::now());
             }
         }
 
@@ -215,7 +219,7 @@ fn log_finished(threads: &mut RequestThreads, console: &mut Console) {
 
 /// Starts the thread of a request. A request that gets no reply, for whatever reason, is claimed
 /// again by a later poll.
-fn start(
+fn spawn_request(
     request: ClaimedRequest,
     runner: &RunnerRegistration,
     launch: &Launch,
@@ -230,7 +234,7 @@ fn start(
 
     let spawned = thread::Builder::new()
         .stack_size(STACK_SIZE)
-        .spawn(move || handle(&request, runner_id, launch, layout));
+        .spawn(move || handle_request(&request, runner_id, launch, layout));
     match spawned {
         Ok(thread) => {
             threads.insert(id, thread);
@@ -242,12 +246,18 @@ fn start(
 }
 
 /// Executes a request and stores its reply. Returns a line for the log.
-fn handle(request: &ClaimedRequest, runner_id: Uuid, mut launch: Launch, layout: Layout) -> String {
-    // JSON of another shape has no command, and is refused below.
+fn handle_request(
+    request: &ClaimedRequest,
+    runner_id: Uuid,
+    mut launch: Launch,
+    layout: Layout,
+) -> String {
+    // Malformed JSON yields an empty command, which `validate_request` refuses.
     let submission: RunnerSubmission = serde_json::from_str(&request.command).unwrap_or_default();
     let presentation = &submission.presentation;
+    let ignore_case = false;
     let layout = Layout {
-        format: Format::from_str(&presentation.format, false).unwrap_or_default(),
+        format: Format::from_str(&presentation.format, ignore_case).unwrap_or_default(),
         columns: presentation.columns.clone(),
         width: presentation.width.map(usize::from),
         wide: presentation.wide,
@@ -272,7 +282,7 @@ fn handle(request: &ClaimedRequest, runner_id: Uuid, mut launch: Launch, layout:
 
         let reply = match execute(request, &submission, context).await {
             Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
-            result => reply(context, result),
+            result => build_reply(context, result),
         };
         let summary = match &reply.error {
             Some(error) => format!("exit code {}: {error}", reply.exit_code),
@@ -287,27 +297,31 @@ fn handle(request: &ClaimedRequest, runner_id: Uuid, mut launch: Launch, layout:
     format!("of role {}: {summary}", request.database_role)
 }
 
+/// Validates a request and runs its command, or continues an earlier attempt at it.
 async fn execute(
     request: &ClaimedRequest,
     submission: &RunnerSubmission,
     context: &mut Context<'_>,
 ) -> Result<Conclusion> {
     let id = request.request_id;
-    let started = read_operation(context, id).await?;
+    let earlier_attempt = load_operation(context, id).await?;
 
     // Relative times count from now, not from the runner's start.
     context.adopt_server_clock();
-    let mut command = validate(&submission.words, context)?;
+    let mut command = validate_request(&submission.words, context)?;
 
     let actor = submission
         .actor
         .clone()
         .unwrap_or_else(|| request.database_role.clone());
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
-    context.argv = redact_argv(&with_program(command.words()), &context.settings.redactor());
+    context.argv = redact_argv(
+        &prepend_program(command.words()),
+        &context.settings.redactor(),
+    );
 
     if catalog::effect(&command.path) == CommandEffect::Continues {
-        let (id, operation) = own_operation(request, &command, context).await?;
+        let (id, operation) = load_own_operation(request, &command, context).await?;
         if context.is_takeover() && command.path != "operation cancel" {
             if !operation.is_open() {
                 let is_plan_only = false;
@@ -321,7 +335,7 @@ async fn execute(
 
     let is_plan_only = command.has("--plan-only");
     // If an earlier attempt has started the operation, its members are fixed. Continue with those.
-    if let Some(operation) = started {
+    if let Some(operation) = earlier_attempt {
         let needs_apply = is_plan_only || operation.awaits || operation.decision.is_some();
         if !operation.is_open() || operation.plan_digest.is_none() || needs_apply {
             return report_earlier_attempt(context, id, &operation, is_plan_only).await;
@@ -333,7 +347,7 @@ async fn execute(
     if !is_plan_only {
         command.options.push("--yes".to_owned());
     }
-    run_line(&with_program(command.words()), context).await
+    run_line(&prepend_program(command.words()), context).await
 }
 
 /// Turns the command that started an operation into the one that resumes it.
@@ -349,32 +363,32 @@ fn resume_command(mut command: CommandParts, id: Uuid) -> CommandParts {
     command
 }
 
-fn with_program(mut words: Vec<String>) -> Vec<String> {
-    words.insert(0, program().to_owned());
-    words
+fn prepend_program(mut args: Vec<String>) -> Vec<String> {
+    args.insert(0, program().to_owned());
+    args
 }
 
-fn forbidden(why: &str) -> Error {
+fn refusal_error(why: &str) -> Error {
     Error::new(
         ExitStatus::Forbidden,
         format!("the request was refused because {why}"),
     )
 }
 
-/// Accepts only what a requester's whizbang would send: a command that can be requested, without
-/// global flags or files.
-fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
-    let parsed = parse_parts(&with_program(words.to_vec()), context.now())
+/// Parses a request, accepting only what whizbang itself would send: a command that can be
+/// requested, without global flags or files.
+fn validate_request(args: &[String], context: &Context<'_>) -> Result<CommandParts> {
+    let parsed = parse_parts(&prepend_program(args.to_vec()), context.now())
         .map_err(|error| error.hint("the runner may be an older version of whizbang"))?;
     let command = to_request(parsed)?;
 
     // The order of options doesn't matter, but every word must be one that `parse_parts` kept.
     let mut kept = command.words();
-    let mut received = words.to_vec();
+    let mut received = args.to_vec();
     kept.sort_unstable();
     received.sort_unstable();
     if kept != received {
-        return Err(forbidden(
+        return Err(refusal_error(
             "it has global flags, or options that are not written as `--name=value`",
         ));
     }
@@ -385,15 +399,15 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
         ids => ids,
     };
     if ids.iter().any(|word| word.starts_with('@')) {
-        return Err(forbidden("it names a file"));
+        return Err(refusal_error("it names a file"));
     }
 
     Ok(command)
 }
 
-/// Requesters may continue only what they requested. Anyone else's plan has options that no runner
-/// has checked.
-async fn own_operation(
+/// Loads the operation that `command` continues, and checks that the same role requested it. Any
+/// other plan has options that no runner has checked.
+async fn load_own_operation(
     request: &ClaimedRequest,
     command: &CommandParts,
     context: &mut Context<'_>,
@@ -406,12 +420,12 @@ async fn own_operation(
 
     // Cancelling and the audit log rely on the id that the database read from the request.
     if id != request.operation_id {
-        return Err(forbidden(
+        return Err(refusal_error(
             "it doesn't end with the operation's id in lowercase, with dashes",
         ));
     }
 
-    if let Some(operation) = read_operation(context, id).await?
+    if let Some(operation) = load_operation(context, id).await?
         && operation.database_role == request.database_role
         && operation.selection.get("runner").is_some()
     {
@@ -426,16 +440,17 @@ async fn own_operation(
         .hint("ask whoever started it, or use a role with direct access"))
 }
 
-async fn read_operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
+async fn load_operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<OperationProgress>> {
     context
         .store
         .read(async |tx| bulk::operation(tx, id).await)
         .await
 }
 
-fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> RunnerReply {
+/// Builds the reply from the command's result and its recorded output.
+fn build_reply(context: &mut Context<'_>, result: Result<Conclusion>) -> RunnerReply {
     let transcript = match std::mem::take(&mut context.route) {
-        ChangeRoute::OnRunner(requested) => requested.transcript,
+        ChangeRoute::OnRunner(request) => request.transcript,
         ChangeRoute::Direct | ChangeRoute::ToRunner(_) => Transcript::default(),
     };
 

@@ -19,16 +19,17 @@ use crate::store::ReadTx;
 use crate::store::service::messages::short_ids::{self, IdSpace, MAX_CANDIDATES, ShortIdCandidate};
 
 /// The time allowed for finding one id.
-const TIMEOUT: Duration = Duration::from_secs(2);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Changes that run without a confirmation prompt.
-const UNCONFIRMED: [&str; 2] = ["operation cancel", "operation reject"];
+const UNPROMPTED_CHANGES: [&str; 2] = ["operation cancel", "operation reject"];
 
 /// The abbreviated ids of a command line.
 #[derive(Default)]
 pub(super) struct ShortIds {
     /// The command, such as `dlq show`.
     path: String,
+    /// The parsed abbreviations, by the word that was typed.
     words: BTreeMap<String, ShortId>,
     argv: Vec<OsString>,
 }
@@ -40,7 +41,7 @@ impl ShortIds {
         // Building the whole command tree takes a few milliseconds, so check the words first.
         let has_short_id = argv
             .iter()
-            .any(|word| ShortId::parse(value_of(&word.to_string_lossy())).is_some());
+            .any(|word| ShortId::parse(strip_flag_name(&word.to_string_lossy())).is_some());
         if !has_short_id {
             return Self::default();
         }
@@ -58,12 +59,12 @@ impl ShortIds {
             return Self::default();
         };
 
-        let is_confirmed = on_terminal
+        let will_prompt = on_terminal
             && globals.output.format == Format::Table
             && !is_set(command_matches, "yes")
-            && !UNCONFIRMED.contains(&path.as_str());
+            && !UNPROMPTED_CHANGES.contains(&path.as_str());
         let is_safe =
-            !catalog::is_change(&path) || is_set(command_matches, "dry_run") || is_confirmed;
+            !catalog::is_change(&path) || is_set(command_matches, "dry_run") || will_prompt;
         if !is_safe || globals.connection.fleet.is_some() {
             return Self::default();
         }
@@ -87,7 +88,8 @@ impl ShortIds {
         self.words.is_empty()
     }
 
-    /// A command line that parses, so that all other mistakes are reported before connecting.
+    /// Replaces the abbreviations with nil ids. The result can be parsed, so that any other mistake
+    /// is reported before connecting.
     pub fn with_placeholders(&self, argv: &[OsString]) -> Vec<OsString> {
         let placeholders = self
             .words
@@ -97,24 +99,24 @@ impl ShortIds {
         replace_ids(argv, &placeholders)
     }
 
-    /// The command line with whole ids. A word that matches nothing stays, and the command reports
-    /// it.
+    /// Returns the command line with whole ids. An abbreviation that matches nothing is left for
+    /// the command to report.
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
         let mut full_ids = BTreeMap::new();
-        for (word, short) in &self.words {
-            let mut found = match self.path.split(' ').next() {
-                Some("saga") => search_sagas(context, word, short).await?,
-                _ => search(context, id_spaces(&self.path), word, short).await?,
+        for (word, short_id) in &self.words {
+            let mut candidates = match self.path.split(' ').next() {
+                Some("saga") => search_sagas(context, word, short_id).await?,
+                _ => search_id_spaces(context, id_spaces(&self.path), word, short_id).await?,
             };
-            found.sort_by_key(|candidate| candidate.id);
-            found.dedup_by_key(|candidate| candidate.id);
+            candidates.sort_by_key(|candidate| candidate.id);
+            candidates.dedup_by_key(|candidate| candidate.id);
 
-            match found.as_slice() {
+            match candidates.as_slice() {
                 [] => {}
                 [only] => {
                     full_ids.insert(word.as_str(), only.id);
                 }
-                several => return Err(ambiguous(word, several)),
+                several => return Err(ambiguous_id_error(word, several)),
             }
         }
 
@@ -122,7 +124,7 @@ impl ShortIds {
     }
 }
 
-/// What the ids of a command can name.
+/// The kinds of object that a command's ids can refer to.
 fn id_spaces(path: &str) -> &'static [IdSpace] {
     match path.split(' ').next() {
         Some("undo" | "operation") => &[IdSpace::Operations],
@@ -133,21 +135,21 @@ fn id_spaces(path: &str) -> &'static [IdSpace] {
     }
 }
 
-async fn search(
+async fn search_id_spaces(
     context: &mut Context<'_>,
     spaces: &[IdSpace],
     word: &str,
-    short: &ShortId,
+    short_id: &ShortId,
 ) -> Result<Vec<ShortIdCandidate>> {
-    let deadline = Instant::now() + TIMEOUT;
-    let mut found = Vec::new();
+    let deadline = Instant::now() + SEARCH_TIMEOUT;
+    let mut candidates = Vec::new();
     for &space in spaces {
         let search = async |tx: &mut ReadTx<'_>| {
             let remaining = deadline
                 .saturating_duration_since(Instant::now())
                 .max(Duration::from_millis(1));
-            let candidates = short_ids::candidates(tx, space, short, remaining).await?;
-            candidates.ok_or_else(|| {
+            let in_space = short_ids::candidates(tx, space, short_id, remaining).await?;
+            in_space.ok_or_else(|| {
                 let message = format!("the search for '{word}' timed out");
                 Error::new(ExitStatus::Timeout, message).hint("use the whole id")
             })
@@ -155,23 +157,24 @@ async fn search(
 
         match space {
             IdSpace::Messages => {
-                found.extend(context.store.read_each(search).await?.into_iter().flatten());
+                candidates.extend(context.store.read_each(search).await?.into_iter().flatten());
             }
             // The audit log can be read without a service.
             IdSpace::Operations | IdSpace::Findings => {
-                found.extend(context.store.read_bare(search).await?);
+                candidates.extend(context.store.read_bare(search).await?);
             }
         }
     }
 
-    Ok(found)
+    Ok(candidates)
 }
 
-/// Saga ids are free text, so a word that is itself the id of a saga is left alone.
+/// Finds the sagas that match an abbreviation. Saga ids are free text, so a word that is itself a
+/// saga's id has no candidates.
 async fn search_sagas(
     context: &mut Context<'_>,
     word: &str,
-    short: &ShortId,
+    short_id: &ShortId,
 ) -> Result<Vec<ShortIdCandidate>> {
     let definitions = SagaFlags::default().definitions(context, None).await?;
     let exact_matches = sources::find(context, &definitions, &word.into()).await?;
@@ -179,13 +182,13 @@ async fn search_sagas(
         return Ok(Vec::new());
     }
 
-    let mut found = Vec::new();
+    let mut candidates = Vec::new();
     let status = sources::each(context, &definitions, |definition, saga, _| {
         if let Ok(id) = parse_uuid(&saga.saga_id)
-            && short.matches(id)
+            && short_id.matches(id)
         {
             let kind = format!("saga: {}", definition.name);
-            found.push(ShortIdCandidate { id, kind });
+            candidates.push(ShortIdCandidate { id, kind });
         }
     })
     .await?;
@@ -194,10 +197,10 @@ async fn search_sagas(
     if status != ExitStatus::Ok {
         return Ok(Vec::new());
     }
-    Ok(found)
+    Ok(candidates)
 }
 
-fn ambiguous(word: &str, candidates: &[ShortIdCandidate]) -> Error {
+fn ambiguous_id_error(word: &str, candidates: &[ShortIdCandidate]) -> Error {
     let count = if candidates.len() < MAX_CANDIDATES {
         candidates.len().to_string()
     } else {
@@ -236,8 +239,8 @@ fn with_ids_as_text(command: clap::Command) -> clap::Command {
     command.mut_args(as_text).mut_subcommands(with_ids_as_text)
 }
 
-/// The value in `--flag=value`, or else the word itself.
-fn value_of(word: &str) -> &str {
+/// Returns the value in `--flag=value`, or else the whole word.
+fn strip_flag_name(word: &str) -> &str {
     word.strip_prefix("--")
         .and_then(|flag| flag.split_once('='))
         .map_or(word, |(_, value)| value)
@@ -246,7 +249,7 @@ fn value_of(word: &str) -> &str {
 /// Replaces each value that is a key of `ids`, whether it stands alone or follows `--flag=`.
 fn replace_ids(argv: &[OsString], ids: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
     let replace = |word: &str| {
-        let value = value_of(word);
+        let value = strip_flag_name(word);
         let flag = word.strip_suffix(value)?;
         let id = ids.get(value)?;
         Some(OsString::from(format!("{flag}{id}")))

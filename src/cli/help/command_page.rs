@@ -1,4 +1,4 @@
-//! The page of one command.
+//! Renders the help page of one command.
 
 use std::collections::HashSet;
 
@@ -9,7 +9,11 @@ use super::flags::{everyday_flags, own_flags, section, table};
 use super::{PageLength, WIDTH, heading};
 use crate::output::format::wrap;
 
-/// Global flags are listed only on the first page.
+/// The most examples on a short page.
+const MAX_SHORT_EXAMPLES: usize = 3;
+/// The most examples on the page of a command that has subcommands.
+const MAX_SUBCOMMAND_EXAMPLES: usize = 2;
+/// Refers to the first page, which is the only one that lists the global flags.
 const GLOBAL_FLAGS_HINT: &str = "Global flags (output, connection, timeouts): whizbang --help";
 
 /// Renders the page of a command, which must already be built.
@@ -19,7 +23,7 @@ pub(super) fn page(command: &mut Command, length: PageLength) -> String {
     let full_name = command.get_bin_name().unwrap_or_else(|| command.get_name());
     let path = full_name.split_once(' ').map_or("", |(_, path)| path);
 
-    let mut text = about(command, length);
+    let mut text = about_section(command, length);
     text.push_str(&examples_section(command, path, length));
     text.push_str(&format!("\n{} {usage}\n", heading("Usage")));
     text.push_str(&subcommands_section(command));
@@ -33,7 +37,7 @@ pub(super) fn page(command: &mut Command, length: PageLength) -> String {
         PageLength::Long => {
             text.push_str(&by_heading(&other_flags));
             text.push('\n');
-            text.push_str(&extra_help(command));
+            text.push_str(&extra_help_section(command));
         }
         PageLength::Short if other_flags.is_empty() => text.push('\n'),
         PageLength::Short => {
@@ -45,7 +49,7 @@ pub(super) fn page(command: &mut Command, length: PageLength) -> String {
     text + GLOBAL_FLAGS_HINT + "\n"
 }
 
-fn about(command: &Command, length: PageLength) -> String {
+fn about_section(command: &Command, length: PageLength) -> String {
     let about = match length {
         PageLength::Short => command.get_about(),
         PageLength::Long => command.get_long_about().or(command.get_about()),
@@ -60,11 +64,11 @@ fn about(command: &Command, length: PageLength) -> String {
 }
 
 fn examples_section(command: &Command, path: &str, length: PageLength) -> String {
-    let shown = if command.has_subcommands() {
+    let selected = if command.has_subcommands() {
         subcommand_examples(path)
     } else {
         let limit = match length {
-            PageLength::Short => 3,
+            PageLength::Short => MAX_SHORT_EXAMPLES,
             PageLength::Long => usize::MAX,
         };
         examples()
@@ -72,24 +76,24 @@ fn examples_section(command: &Command, path: &str, length: PageLength) -> String
             .take(limit)
             .collect()
     };
-    if shown.is_empty() {
+    if selected.is_empty() {
         return String::new();
     }
 
     let mut text = format!("\n{}\n", heading("Examples"));
-    for example in shown {
+    for example in selected {
         text.push_str(&format!("  {}\n    {}\n", example.purpose, example.line));
     }
     text
 }
 
-/// The first example of each subcommand of `path`, up to two in all.
+/// Selects the first example of each of the first few subcommands of `path`.
 fn subcommand_examples(path: &str) -> Vec<HelpExample> {
     let prefix = format!("{path} ");
     let mut seen = HashSet::new();
     examples()
         .filter(|example| example.command.starts_with(&prefix) && seen.insert(example.command))
-        .take(2)
+        .take(MAX_SUBCOMMAND_EXAMPLES)
         .collect()
 }
 
@@ -114,8 +118,8 @@ pub(super) fn summary(command: &Command) -> String {
         .unwrap_or_default()
 }
 
-/// The text after the flags, such as a file format. Lines that fit keep their indentation.
-fn extra_help(command: &Command) -> String {
+/// Renders the text after the flags, such as a file format. Lines that fit keep their indentation.
+fn extra_help_section(command: &Command) -> String {
     let Some(help) = command.get_after_long_help() else {
         return String::new();
     };

@@ -1,9 +1,12 @@
-//! Reads the examples from `examples.txt`.
+//! Parses the help examples in `examples.txt`.
+//!
+//! In that file, `[command]` starts a command's examples, an unindented line states a purpose, an
+//! indented line is a command line, and `#` starts a comment.
 
-/// A command line that can be pasted, and what it is for.
+/// An example command line and its purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HelpExample {
-    /// The command that it is an example of, such as `dlq list`.
+    /// The command that the example illustrates, such as `dlq list`.
     pub command: &'static str,
     pub purpose: &'static str,
     pub line: &'static str,

@@ -1,4 +1,5 @@
-//! The first help page, which has the commands for an incident, and the list of all commands.
+//! Renders the top-level help page, which shows the commands for an incident, and the list of all
+//! commands.
 
 use clap::{Arg, Command};
 
@@ -9,7 +10,7 @@ use crate::invocation::catalog::TOPICS;
 use crate::output::format::wrap;
 
 /// The commands an on-call engineer needs: first to investigate, then to act.
-const INCIDENT: [(&str, &[&str]); 2] = [
+const INCIDENT_COMMANDS: [(&str, &[&str]); 2] = [
     (
         "Investigate",
         &[
@@ -26,8 +27,8 @@ const INCIDENT: [(&str, &[&str]); 2] = [
     ("Act", &["retry", "replay", "park", "promote", "undo"]),
 ];
 
-/// Subcommands that repeat a top-level command.
-const DUPLICATES: [(&str, &str); 2] = [("dlq", "replay"), ("operation", "undo")];
+/// Subcommands that repeat a top-level command, as (parent, name). `help all` omits them.
+const DUPLICATE_SUBCOMMANDS: [(&str, &str); 2] = [("dlq", "replay"), ("operation", "undo")];
 
 pub(super) fn page(program: &Command, length: PageLength) -> String {
     let mut text = program
@@ -39,10 +40,10 @@ pub(super) fn page(program: &Command, length: PageLength) -> String {
         "\n{usage} whizbang [COMMAND]        (default: overview)\n"
     ));
 
-    for (title, paths) in INCIDENT {
+    for (title, paths) in INCIDENT_COMMANDS {
         let lines: Vec<_> = paths
             .iter()
-            .filter_map(|path| command_line(program, path))
+            .filter_map(|path| name_and_summary(program, path))
             .collect();
         text.push_str(&format!("\n{}\n{}", heading(title), table(&lines)));
     }
@@ -65,15 +66,14 @@ Try it out:    whizbang demo          (no database needed)\n",
     text + &by_heading(&flags)
 }
 
-/// Returns a command's name and summary.
-fn command_line(program: &Command, path: &str) -> Option<(String, String)> {
+fn name_and_summary(program: &Command, path: &str) -> Option<(String, String)> {
     let command = path
         .split(' ')
         .try_fold(program, |parent, name| parent.find_subcommand(name))?;
     Some((path.to_owned(), summary(command)))
 }
 
-/// The page of `help all`: every visible command, by topic.
+/// Renders the page of `help all`: every visible command, by topic.
 pub(super) fn every_command(program: &Command) -> String {
     let mut text = String::new();
     for (title, commands) in TOPICS {
@@ -88,7 +88,7 @@ pub(super) fn every_command(program: &Command) -> String {
             if let Some(command) =
                 visible_subcommands(program).find(|command| command.get_name() == name)
             {
-                text.push_str(&command_entry(command));
+                text.push_str(&render_command_entry(command));
             }
         }
         text.push('\n');
@@ -97,8 +97,8 @@ pub(super) fn every_command(program: &Command) -> String {
     text + "Command help: whizbang help dlq list\n"
 }
 
-/// A command's name and summary, followed by the names of its subcommands.
-fn command_entry(command: &Command) -> String {
+/// Renders a command's name and summary, followed by the names of its subcommands.
+fn render_command_entry(command: &Command) -> String {
     const INDENT: usize = 19;
 
     let name = command.get_name();
@@ -106,7 +106,7 @@ fn command_entry(command: &Command) -> String {
 
     let subcommands: Vec<&str> = visible_subcommands(command)
         .map(Command::get_name)
-        .filter(|subcommand| !DUPLICATES.contains(&(name, subcommand)))
+        .filter(|subcommand| !DUPLICATE_SUBCOMMANDS.contains(&(name, subcommand)))
         .collect();
     if !subcommands.is_empty() {
         for line in wrap(&subcommands.join(", "), WIDTH - INDENT) {

@@ -1,4 +1,4 @@
-//! Flags and arguments as lines of a page.
+//! Selects and formats the flags and arguments for a help page.
 
 use clap::{Arg, ArgAction, Command};
 
@@ -7,10 +7,12 @@ use super::{WIDTH, heading};
 use crate::output::format::wrap;
 
 /// The column where descriptions start, unless all flags are shorter.
-const COLUMN: usize = 26;
-/// A command with at most this many flags shows all of them.
-const FEW_FLAGS: usize = 8;
-/// Short help always shows these flags of a change.
+const DESCRIPTION_COLUMN: usize = 26;
+/// The space around a name: two columns of indentation, and two before the description.
+const NAME_PADDING: usize = 4;
+/// Short help shows all of a command's flags if it has at most this many.
+const MAX_UNFILTERED_FLAGS: usize = 8;
+/// The flags that short help always shows for a command that makes changes.
 const BASIC_CHANGE_FLAGS: [&str; 3] = ["reason", "dry_run", "yes"];
 
 /// The command's visible arguments and flags, without the global ones.
@@ -29,7 +31,7 @@ pub(super) fn is_builtin(arg: &Arg) -> bool {
 /// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in
 /// examples, and the basic change flags.
 pub(super) fn everyday_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> {
-    if flags.len() <= FEW_FLAGS {
+    if flags.len() <= MAX_UNFILTERED_FLAGS {
         return flags.to_vec();
     }
 
@@ -52,7 +54,7 @@ pub(super) fn everyday_flags<'c>(path: &str, flags: &[&'c Arg]) -> Vec<&'c Arg> 
         .collect()
 }
 
-/// A section of a page, with a blank line before it.
+/// Renders a titled list of flags, preceded by a blank line. Returns nothing if there are no flags.
 pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
     if flags.is_empty() {
         return String::new();
@@ -60,7 +62,7 @@ pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
 
     let lines: Vec<(String, String)> = flags
         .iter()
-        .map(|arg| (name(arg), description(arg)))
+        .map(|arg| (format_name(arg), format_description(arg)))
         .collect();
     format!("\n{}\n{}", heading(title), table(&lines))
 }
@@ -71,9 +73,9 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
     let widest = lines
         .iter()
         .map(|(name, _)| name.len())
-        .filter(|width| *width <= COLUMN - 4)
+        .filter(|width| *width <= DESCRIPTION_COLUMN - NAME_PADDING)
         .max();
-    let column = widest.unwrap_or(COLUMN - 4) + 4;
+    let column = widest.unwrap_or(DESCRIPTION_COLUMN - NAME_PADDING) + NAME_PADDING;
     let mut text = String::new();
 
     for (name, description) in lines {
@@ -93,7 +95,7 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
 }
 
 /// Formats a flag or an argument, such as `-w, --warning RANGE` or `[ID]..`.
-fn name(arg: &Arg) -> String {
+fn format_name(arg: &Arg) -> String {
     if arg.is_positional() {
         let value = value_names(arg);
         let ellipsis = match arg.get_action() {
@@ -126,7 +128,7 @@ fn value_names(arg: &Arg) -> String {
     names.join(" ")
 }
 
-fn description(arg: &Arg) -> String {
+fn format_description(arg: &Arg) -> String {
     let mut description = arg.get_help().map(ToString::to_string).unwrap_or_default();
 
     let values: Vec<String> = arg

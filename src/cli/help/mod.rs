@@ -21,7 +21,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::invocation::suggest::{command, with_program_name};
 use crate::output::terminal::Console;
 
-/// The width that every page fits.
+/// The maximum width of a help page.
 const WIDTH: usize = 80;
 
 #[derive(Args, Clone, Debug)]
@@ -72,13 +72,13 @@ fn find_command<'c>(program: &'c mut Command, words: &[&str]) -> Result<&'c mut 
     for (index, word) in words.iter().enumerate() {
         command = command
             .find_subcommand_mut(word)
-            .ok_or_else(|| unknown_command(words, index))?;
+            .ok_or_else(|| unknown_command_error(words, index))?;
     }
     Ok(command)
 }
 
-/// The error for `words`, of which the one at `index` is the first that names no command.
-fn unknown_command(words: &[&str], index: usize) -> Error {
+/// Builds the error for an unknown command. `index` is that of the first unknown word.
+fn unknown_command_error(words: &[&str], index: usize) -> Error {
     let parent = words[..index].join(" ");
     let hint = if parent.is_empty() {
         format!("run {} to list all commands", command!("help all"))
@@ -96,11 +96,11 @@ fn unknown_command(words: &[&str], index: usize) -> Error {
 pub fn with_pages(program: Command, is_wanted: impl Fn(&str) -> bool) -> Command {
     let short = first_page::page(&program, PageLength::Short);
     let long = first_page::page(&program, PageLength::Long);
-    attach(program, short, long, &is_wanted)
+    attach_pages(program, short, long, &is_wanted)
 }
 
-/// Attaches both pages, and leaves it to clap to pick one.
-fn attach(
+/// Attaches the short and long pages to a command and its subcommands. Clap picks which to show.
+fn attach_pages(
     command: Command,
     short: String,
     long: String,
@@ -118,6 +118,6 @@ fn attach(
 
         let short = command_page::page(&mut subcommand, PageLength::Short);
         let long = command_page::page(&mut subcommand, PageLength::Long);
-        attach(subcommand, short, long, is_wanted)
+        attach_pages(subcommand, short, long, is_wanted)
     })
 }

@@ -9,15 +9,17 @@ use crate::base::ids::MalformedId;
 use crate::error::Error;
 use crate::invocation::suggest::{self, command, quote};
 
-/// Turns an error of clap into a usage error with hints.
+const MAX_SUGGESTIONS: usize = 3;
+
+/// Converts a clap error to a usage error with hints.
 pub fn explain(program: &Command, error: &clap::Error) -> Error {
     let explained = match error.kind() {
-        ErrorKind::InvalidSubcommand => unknown_command(program, error),
-        ErrorKind::UnknownArgument => unknown_argument(error),
-        ErrorKind::MissingRequiredArgument => Some(missing_argument(error)),
-        ErrorKind::InvalidValue => invalid_value(error),
-        ErrorKind::ValueValidation => unparsable_value(error),
-        ErrorKind::ArgumentConflict => conflict(error),
+        ErrorKind::InvalidSubcommand => explain_unknown_command(program, error),
+        ErrorKind::UnknownArgument => explain_unknown_argument(error),
+        ErrorKind::MissingRequiredArgument => Some(explain_missing_argument(error)),
+        ErrorKind::InvalidValue => explain_invalid_value(error),
+        ErrorKind::ValueValidation => explain_unparsable_value(error),
+        ErrorKind::ArgumentConflict => explain_conflict(error),
         _ => None,
     };
 
@@ -29,7 +31,7 @@ pub fn explain(program: &Command, error: &clap::Error) -> Error {
     })
 }
 
-fn unknown_command(program: &Command, error: &clap::Error) -> Option<Error> {
+fn explain_unknown_command(program: &Command, error: &clap::Error) -> Option<Error> {
     let command = failed_command(error);
     let word = context_value(error, ContextKind::InvalidSubcommand)?;
 
@@ -38,10 +40,10 @@ fn unknown_command(program: &Command, error: &clap::Error) -> Option<Error> {
         .map(|name| format!("`{command} {name}`"))
         .collect();
     if suggestions.is_empty() {
-        suggestions = anagrams(program, &command, &word);
+        suggestions = suggest_anagrams(program, &command, &word);
     }
-    // `whizbang groups` for `whizbang dlq groups`.
-    find_nested(program, &word, suggest::program(), &mut suggestions);
+    // Suggest `whizbang dlq groups` for `whizbang groups`.
+    suggest_nested_commands(program, &word, suggest::program(), &mut suggestions);
 
     let hint = if !suggestions.is_empty() {
         format!("did you mean {}?", suggestions.join(" or "))
@@ -53,7 +55,7 @@ fn unknown_command(program: &Command, error: &clap::Error) -> Option<Error> {
     Some(Error::usage(format!("unknown command `{command} {word}`")).hint(hint))
 }
 
-fn unknown_argument(error: &clap::Error) -> Option<Error> {
+fn explain_unknown_argument(error: &clap::Error) -> Option<Error> {
     let command = failed_command(error);
     let word = context_value(error, ContextKind::InvalidArg)?;
 
@@ -67,15 +69,15 @@ fn unknown_argument(error: &clap::Error) -> Option<Error> {
     Some(Error::usage(format!("`{command}` {problem} {word}")).hint(hint))
 }
 
-fn missing_argument(error: &clap::Error) -> Error {
+fn explain_missing_argument(error: &clap::Error) -> Error {
     let command = failed_command(error);
     let missing = context_values(error, ContextKind::InvalidArg).join(" and ");
     Error::usage(format!("`{command}` needs {}", without_brackets(&missing)))
         .hint(format!("run `{command} -h` for examples"))
 }
 
-/// A value that is missing, or isn't one of the flag's possible values.
-fn invalid_value(error: &clap::Error) -> Option<Error> {
+/// Explains a value that is missing, or isn't one of the flag's possible values.
+fn explain_invalid_value(error: &clap::Error) -> Option<Error> {
     let flag = bare_name(&context_value(error, ContextKind::InvalidArg)?);
     let value = context_value(error, ContextKind::InvalidValue)?;
 
@@ -95,7 +97,7 @@ fn invalid_value(error: &clap::Error) -> Option<Error> {
     Some(explained)
 }
 
-fn unparsable_value(error: &clap::Error) -> Option<Error> {
+fn explain_unparsable_value(error: &clap::Error) -> Option<Error> {
     let flag = bare_name(&context_value(error, ContextKind::InvalidArg)?);
     let value = context_value(error, ContextKind::InvalidValue)?;
     let cause = error.source()?;
@@ -110,7 +112,7 @@ fn unparsable_value(error: &clap::Error) -> Option<Error> {
     Some(explained)
 }
 
-fn conflict(error: &clap::Error) -> Option<Error> {
+fn explain_conflict(error: &clap::Error) -> Option<Error> {
     let flag = context_value(error, ContextKind::InvalidArg)?;
     let other = context_value(error, ContextKind::PriorArg)?;
     if flag == other {
@@ -174,7 +176,7 @@ fn bare_name(argument: &str) -> String {
 
 /// Finds subcommands of `parent` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses
 /// this typo in short words.
-fn anagrams(program: &Command, parent: &str, word: &str) -> Vec<String> {
+fn suggest_anagrams(program: &Command, parent: &str, word: &str) -> Vec<String> {
     let command = parent
         .split(' ')
         .skip(1)
@@ -197,17 +199,22 @@ fn sorted_letters(word: &str) -> Vec<char> {
     letters
 }
 
-/// Adds the subcommands called `name` at any depth, until there are three suggestions.
-fn find_nested(parent: &Command, name: &str, path: &str, suggestions: &mut Vec<String>) {
+/// Adds the subcommands called `name`, at any depth, to `suggestions`.
+fn suggest_nested_commands(
+    parent: &Command,
+    name: &str,
+    path: &str,
+    suggestions: &mut Vec<String>,
+) {
     for subcommand in parent.get_subcommands() {
         let path = format!("{path} {}", subcommand.get_name());
         let suggestion = format!("`{path}`");
         if subcommand.get_name() == name
             && !suggestions.contains(&suggestion)
-            && suggestions.len() < 3
+            && suggestions.len() < MAX_SUGGESTIONS
         {
             suggestions.push(suggestion);
         }
-        find_nested(subcommand, name, &path, suggestions);
+        suggest_nested_commands(subcommand, name, &path, suggestions);
     }
 }

@@ -26,11 +26,12 @@ use crate::session::context::Context;
 use crate::store::operator::repairs;
 use crate::store::service::sagas;
 
+/// One reason why a saga needs reconciling.
 #[derive(Clone, Debug)]
 pub struct SagaProblem {
     /// The invariant that does not hold.
     pub invariant: String,
-    /// `None` defers to the policies of the saga's other problems.
+    /// How to repair the problem. `None` defers to the policies of the saga's other problems.
     pub policy: Option<RepairPolicy>,
     /// What is wrong, for the report.
     pub description: String,
@@ -44,6 +45,7 @@ enum Urgency {
     Critical,
     /// Another invariant is violated, the ledger differs, or a repair can be resumed.
     Inconsistent,
+    /// The saga is only past its deadline.
     Late,
 }
 
@@ -51,23 +53,23 @@ enum Urgency {
 #[derive(Default)]
 pub struct SagaCase {
     pub saga_id: String,
-    /// `None` if no saga has this id.
+    /// The saga, or `None` if no saga has this id.
     pub saga: Option<Saga>,
     pub standing: Option<SagaStatus>,
     pub problems: Vec<SagaProblem>,
-    /// Since when the saga has been past its deadline plus the settle time.
+    /// When the saga passed its deadline plus the settle time, if it has.
     pub overdue: Option<Instant>,
-    /// Its open repair, if any.
     pub open_repair: Option<RecordedRepair>,
-    /// What the participants say.
+    /// The participants' answers to the probes.
     pub answers: Vec<ParticipantAnswer>,
-    /// `None` until the participants have been asked.
+    /// The proposed action, or `None` until the saga has been probed.
     pub proposal: Option<RepairProposal>,
+    /// The outcome of the repair, if this run attempted one.
     pub repaired: Option<RepairReport>,
 }
 
 impl SagaCase {
-    /// The problem that decides the repair: the one whose policy leaves the most to people.
+    /// The problem that decides the repair, which is the one with the most cautious policy.
     pub fn deciding_problem(&self) -> Option<&SagaProblem> {
         let with_policy = |policy| {
             self.problems
@@ -162,12 +164,13 @@ impl SagaCase {
     }
 }
 
+/// The cases of one run, and counts of the sagas that could not be fully checked.
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// By urgency. Within one urgency, those that are not overdue come first, then the longest
-    /// overdue.
+    /// The cases, most urgent first. Within one urgency, those that are not overdue come first,
+    /// then the longest overdue.
     pub cases: Vec<SagaCase>,
-    /// Cases beyond the limit.
+    /// The number of cases beyond the limit.
     pub left_out: u64,
     /// Sagas that have no id, or that may or may not be overdue.
     pub unknown: u64,
@@ -252,7 +255,7 @@ impl<'s> SagaScan<'s> {
             .ledger
             .as_mut()
             .and_then(|ledger| ledger.compare(definition, &saga));
-        let differs = match comparison {
+        let differs_from_ledger = match comparison {
             Some(comparison) if comparison.difference == LedgerDifference::NotYetReported => {
                 self.reconciliation.not_yet_reported += 1;
                 false
@@ -264,7 +267,7 @@ impl<'s> SagaScan<'s> {
             None => false,
         };
 
-        if overdue.is_some() || differs {
+        if overdue.is_some() || differs_from_ledger {
             let saga_id = saga.saga_id.clone();
             let case = SagaCase {
                 saga: Some(saga),
@@ -309,8 +312,8 @@ fn saga_violation(saga_id: &str, details: Value) -> Violation {
     }
 }
 
-/// Finds all problems and records them as findings. Those that a person has resolved do not become
-/// cases.
+/// Finds all problems and records them as findings. Findings that an operator has resolved don't
+/// become cases.
 pub(super) async fn find(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
@@ -359,13 +362,16 @@ pub(super) async fn find(
     add_repairs_and_sagas(context, definition, &mut cases).await?;
 
     reconciliation.left_out = cases.len().saturating_sub(limit) as u64;
-    reconciliation.cases = by_urgency(definition, cases);
+    reconciliation.cases = into_sorted_cases(definition, cases);
     reconciliation.cases.truncate(limit);
     Ok(reconciliation)
 }
 
-/// Fills in each case's id and standing, and sorts them as [`Reconciliation::cases`] describes.
-fn by_urgency(definition: &SagaDefinition, cases: BTreeMap<String, SagaCase>) -> Vec<SagaCase> {
+/// Fills in each case's id and status, and sorts them as [`Reconciliation::cases`] describes.
+fn into_sorted_cases(
+    definition: &SagaDefinition,
+    cases: BTreeMap<String, SagaCase>,
+) -> Vec<SagaCase> {
     let mut cases: Vec<SagaCase> = cases
         .into_iter()
         .map(|(saga_id, case)| SagaCase {
@@ -382,8 +388,7 @@ fn by_urgency(definition: &SagaDefinition, cases: BTreeMap<String, SagaCase>) ->
     cases
 }
 
-/// Records violations of a built-in `check` as findings, and returns those that nobody has
-/// resolved.
+/// Records violations of a built-in `check` as findings, and returns the unresolved ones.
 async fn record_findings(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
@@ -400,7 +405,7 @@ async fn record_findings(
     }
 
     let recorded_policy = policy.unwrap_or(RepairPolicy::Human);
-    let open = findings::record(
+    let unresolved = findings::record(
         context,
         definition,
         service,
@@ -416,7 +421,7 @@ async fn record_findings(
         Urgency::Inconsistent
     };
     let mut problems = Vec::new();
-    for violation in open {
+    for violation in unresolved {
         let problem = SagaProblem {
             invariant: definition.own_invariant(check),
             policy,
@@ -480,24 +485,24 @@ async fn add_repairs_and_sagas(
     definition: &SagaDefinition,
     cases: &mut BTreeMap<String, SagaCase>,
 ) -> Result<()> {
-    let open = context
+    let open_repairs = context
         .store
         .read(async |tx| repairs::for_sagas(tx, &definition.name, None).await)
         .await?;
-    for open_repair in open {
+    for open_repair in open_repairs {
         let case = cases.entry(open_repair.saga_id.clone()).or_default();
         case.open_repair = Some(open_repair);
     }
 
-    let missing: Vec<String> = cases
+    let missing_ids: Vec<String> = cases
         .iter()
         .filter(|(_, case)| case.saga.is_none())
         .map(|(id, _)| id.clone())
         .collect();
-    if !missing.is_empty() {
+    if !missing_ids.is_empty() {
         let sagas = context
             .store
-            .read(async |tx| sagas::find(tx, definition, &missing).await)
+            .read(async |tx| sagas::find(tx, definition, &missing_ids).await)
             .await?;
         for saga in sagas {
             let case = cases.entry(saga.saga_id.clone()).or_default();
@@ -523,26 +528,24 @@ impl Reconciliation {
         &mut self,
         context: &mut Context<'_>,
         definition: &SagaDefinition,
-        questions: &mut Prober,
+        prober: &mut Prober,
         limits: ReconcileLimits,
     ) -> Result<()> {
         let probes_per_saga = definition.probes.len() as u64;
-        let sagas = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64;
-        let mut remaining = sagas * probes_per_saga;
+        let saga_count = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64;
+        let mut remaining_probes = saga_count * probes_per_saga;
         let progress = context
             .console
-            .progress("probing participants", Some(remaining));
+            .progress("probing participants", Some(remaining_probes));
 
         for case in &mut self.cases {
-            if limits.too_many_unanswered(*questions, remaining) {
+            if limits.too_many_unanswered(*prober, remaining_probes) {
                 break;
             }
 
             if case.saga.is_some() {
-                case.answers = questions
-                    .probe_all(context, definition, &case.saga_id)
-                    .await?;
-                remaining -= probes_per_saga;
+                case.answers = prober.probe_all(context, definition, &case.saga_id).await?;
+                remaining_probes -= probes_per_saga;
                 progress.add(probes_per_saga);
             }
 

@@ -69,31 +69,33 @@ impl LedgerFlags {
         };
         let as_of = parse_as_of(as_of, context.now())?;
 
-        let name = path.display().to_string();
+        let file_name = path.display().to_string();
         let mut amounts = AmountColumn::default();
-        let lines = self.read_lines(path, &name, &mut amounts)?;
+        let lines = self.read_lines(path, &file_name, &mut amounts)?;
         if lines.is_empty() {
             return Err(Error::usage(format!(
-                "{name} has a header row but no payments; findings were not updated"
+                "{file_name} has a header row but no payments; findings were not updated"
             )));
         }
 
-        let decimal = amounts.detect_mark(self.decimal).map_err(|(line, why)| {
-            error_at(&name, line, Some(&self.amount), &why)
-                .hint("specify `--decimal point` or `--decimal comma`")
-        })?;
+        let decimal = amounts
+            .detect_mark(self.decimal)
+            .map_err(|(line, problem)| {
+                error_at(&file_name, line, Some(&self.amount), &problem)
+                    .hint("specify `--decimal point` or `--decimal comma`")
+            })?;
         if let Some((text, line)) = decimal.resolved_ambiguity {
             let mark = decimal.mark.name();
             context.console.note(&format!(
-                "{name}: reading '{text}' with a {mark} because line {line} uses one"
+                "{file_name}: reading '{text}' with a {mark} because line {line} uses one"
             ));
         }
 
-        let mut ledger = ProviderLedger::new(&name, as_of);
+        let mut ledger = ProviderLedger::new(&file_name, as_of);
         for payment in lines {
-            let money = parse(&payment.amount, decimal.mark).map_err(|why| {
-                let why = format!("'{}' is {why}", payment.amount);
-                error_at(&name, payment.line, Some(&self.amount), &why)
+            let money = parse(&payment.amount, decimal.mark).map_err(|problem| {
+                let problem = format!("'{}' is {problem}", payment.amount);
+                error_at(&file_name, payment.line, Some(&self.amount), &problem)
             })?;
             ledger.add(
                 payment.line,
@@ -105,33 +107,33 @@ impl LedgerFlags {
         Ok(Some(ledger))
     }
 
-    /// Reads the lines of the report, and shows each amount to `amounts`.
+    /// Reads the lines of the report. `amounts` observes each amount, to detect the decimal mark.
     fn read_lines(
         &self,
         path: &Path,
-        name: &str,
+        file_name: &str,
         amounts: &mut AmountColumn,
     ) -> Result<Vec<LedgerLine>> {
         let source = File::open(path)
             .and_then(utf8_reader)
-            .map_err(|error| unreadable(name, error))?;
-        let mut records = RecordReader::new(name, source, LEDGER_ROW_BYTES)?;
+            .map_err(|error| unreadable(file_name, error))?;
+        let mut records = RecordReader::new(file_name, source, LEDGER_ROW_BYTES)?;
 
         let mut required = vec![self.key.as_str(), self.amount.as_str()];
         required.extend(self.currency.as_deref());
-        let heading =
+        let header =
             TableHeader::find(&mut records, &required).map_err(|error| match error.hints() {
                 [] => error,
                 _ => error.hint("choose different columns with --key, --amount and --currency"),
             })?;
-        let key_index = heading.index_of(&self.key);
-        let amount_index = heading.index_of(&self.amount);
-        let currency_index = heading.index_of(self.currency.as_deref().unwrap_or("currency"));
+        let key_index = header.index_of(&self.key);
+        let amount_index = header.index_of(&self.amount);
+        let currency_index = header.index_of(self.currency.as_deref().unwrap_or("currency"));
 
         let mut lines = Vec::new();
         while records.next_record()? {
-            let row = records.text().and_then(|text| heading.fields(text));
-            let Some(row) = row.map_err(|why| records.error(None, &why))? else {
+            let row = records.text().and_then(|text| header.fields(text));
+            let Some(row) = row.map_err(|problem| records.error(None, &problem))? else {
                 continue;
             };
             let field = |index: Option<usize>| {
@@ -149,8 +151,8 @@ impl LedgerFlags {
             }
 
             let amount = field(amount_index);
-            if let Err(why) = amounts.observe(line, &amount) {
-                return Err(records.error(Some(&self.amount), &format!("'{amount}' is {why}")));
+            if let Err(problem) = amounts.observe(line, &amount) {
+                return Err(records.error(Some(&self.amount), &format!("'{amount}' is {problem}")));
             }
 
             let currency = Some(field(currency_index)).filter(|text| !text.is_empty());
@@ -166,7 +168,8 @@ impl LedgerFlags {
 }
 
 fn parse_as_of(text: &str, now: Instant) -> Result<Instant> {
-    let as_of = parse_time(text, now).map_err(|why| Error::usage(format!("--as-of: {why}")))?;
+    let as_of =
+        parse_time(text, now).map_err(|problem| Error::usage(format!("--as-of: {problem}")))?;
     if as_of > now {
         return Err(Error::usage("--as-of can't be in the future")
             .hint("pass the time when the report was generated"));

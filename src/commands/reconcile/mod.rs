@@ -1,5 +1,5 @@
-//! `whizbang reconcile`: finds what sagas of one kind left undone, asks the participants, and
-//! proposes or makes the repairs.
+//! `whizbang reconcile`: finds the sagas of one kind that left work undone, probes their
+//! participants, and proposes or makes the repairs.
 
 mod cases;
 mod ledger;
@@ -85,18 +85,18 @@ struct ReconcileLimits {
 impl ReconcileLimits {
     /// Whether too many probes are unanswered to repair anything, even if the `remaining` ones all
     /// get answers.
-    fn too_many_unanswered(self, questions: Prober, remaining: u64) -> bool {
-        questions.unknown * 100 > u64::from(self.unknown) * (questions.probes_run + remaining)
+    fn too_many_unanswered(self, prober: Prober, remaining: u64) -> bool {
+        prober.unknown * 100 > u64::from(self.unknown) * (prober.probes_run + remaining)
     }
 }
 
-/// What a run does about the repairs that it proposes.
+/// What a run does with the repairs that it proposes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum RepairIntent {
-    /// Leave them to another run.
+    /// Only report the repairs.
     Propose,
     Apply,
-    /// Refuse them, because the participants do not answer.
+    /// Skip the repairs, because too many probes got no answer.
     Refuse,
 }
 
@@ -112,6 +112,7 @@ impl ReconcileArgs {
         } else {
             None
         };
+        // Reject unknown columns before doing any work.
         context.console.layout().select_columns(&report::KIND)?;
         warn_of_unused(
             context.console,
@@ -122,7 +123,7 @@ impl ReconcileArgs {
 
         let service = context
             .store
-            .read(async |tx| checked_service(tx, apply))
+            .read(async |tx| require_service(tx, apply))
             .await?;
         let lock_name = format!("reconcile {service} {}", definition.name);
         let Some(mut lock) = self.alone.lock(context, &[lock_name]).await? else {
@@ -130,63 +131,51 @@ impl ReconcileArgs {
         };
 
         let limits = self.limits();
-        let mut found = cases::find(context, &definition, &service, ledger, limits.cases).await?;
-        if apply && let Some((invariant, error)) = found.unchecked.pop() {
-            return Err(unchecked_invariant(&invariant, error));
+        let mut result = cases::find(context, &definition, &service, ledger, limits.cases).await?;
+        if apply && let Some((invariant, error)) = result.unchecked.pop() {
+            return Err(unchecked_invariant_error(&invariant, error));
         }
 
-        let mut questions = Prober::with_rate(self.rate);
-        found
-            .probe(context, &definition, &mut questions, limits)
+        let mut prober = Prober::with_rate(self.rate);
+        result
+            .probe(context, &definition, &mut prober, limits)
             .await?;
-        if limits.too_many_unanswered(questions, 0) {
-            report::report(
-                context,
-                &definition,
-                &found,
-                questions,
-                RepairIntent::Refuse,
-            )?;
+        if limits.too_many_unanswered(prober, 0) {
+            report::report(context, &definition, &result, prober, RepairIntent::Refuse)?;
             context
                 .console
-                .warn(&self.participant_down_warning(&found, questions));
+                .warn(&self.participant_down_warning(&result, prober));
             return Ok(ExitStatus::Failed);
         }
 
-        let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
+        let proposed = result.cases.iter().filter(|case| case.is_repair()).count() as u64;
         check_expected(proposed, self.change.expect)?;
         let Some(reason) = reason else {
-            return report::report(
-                context,
-                &definition,
-                &found,
-                questions,
-                RepairIntent::Propose,
-            );
+            return report::report(context, &definition, &result, prober, RepairIntent::Propose);
         };
 
         OneStepChange::with_reason(context, ChangeAction::Reconcile, &reason, self.change.yes)?
             .service(&service)
-            .items(repairs::preview(&definition, &found, limits))
+            .items(repairs::preview(&definition, &result, limits))
             .prompt(PromptPolicy::OnTerminal)
             .approve(context)
             .await?;
         repairs::make(
             context,
             &definition,
-            &mut found,
+            &mut result,
             &reason,
-            &mut questions,
+            &mut prober,
             limits,
             &mut lock,
         )
         .await?;
 
         findings::record_failed_compensations(context, &definition, &service).await?;
-        if found.any_repaired() {
+        if result.any_repaired() {
             refresh_findings(context, &definition, &service).await;
         }
-        report::report(context, &definition, &found, questions, RepairIntent::Apply)
+        report::report(context, &definition, &result, prober, RepairIntent::Apply)
     }
 
     fn limits(&self) -> ReconcileLimits {
@@ -197,29 +186,30 @@ impl ReconcileArgs {
         }
     }
 
-    fn participant_down_warning(&self, found: &Reconciliation, questions: Prober) -> String {
+    fn participant_down_warning(&self, result: &Reconciliation, prober: Prober) -> String {
         let Prober {
-            probes_run: asked,
+            probes_run,
             unknown,
             ..
-        } = questions;
+        } = prober;
         let mut warning = format!(
             "repairs were skipped because a participant seems to be down: \
-         {unknown} of {asked} probes got no answer, and --max-unknown allows {}%",
+             {unknown} of {probes_run} probes got no answer, and --max-unknown allows {}%",
             self.max_unknown
         );
 
-        let unprobed = found.unprobed();
-        if unprobed > 0 {
-            let sagas = counted(unprobed, "remaining saga was", "remaining sagas were");
+        let unprobed_count = result.unprobed();
+        if unprobed_count > 0 {
+            let sagas = counted(unprobed_count, "remaining saga was", "remaining sagas were");
             warning.push_str(&format!("; {sagas} not probed"));
         }
         warning
     }
 }
 
-/// Returns the service's name, if our schema can record its findings and, to `apply`, its repairs.
-fn checked_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
+/// Returns the service's name. Fails unless the operator schema can record findings and, if `apply`
+/// is set, repairs.
+fn require_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
     let capabilities = tx.capabilities();
     if apply {
         capabilities.require_repairs()?;
@@ -228,7 +218,7 @@ fn checked_service(tx: &ReadTx<'_>, apply: bool) -> Result<String> {
     Ok(capabilities.service.clone())
 }
 
-fn unchecked_invariant(invariant: &str, error: Error) -> Error {
+fn unchecked_invariant_error(invariant: &str, error: Error) -> Error {
     let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
     query_failure(error, &unknown, &format!("the invariant {invariant}"))
 }
@@ -241,6 +231,7 @@ pub(super) async fn refresh_findings(
     definition: &SagaDefinition,
     service: &str,
 ) {
+    // Only the findings are needed, so there is no ledger and no case is kept.
     if let Err(error) = cases::find(context, definition, service, None, 0).await {
         let cause = error.with_causes();
         context.console.warn(&format!(
@@ -249,8 +240,8 @@ pub(super) async fn refresh_findings(
     }
 }
 
-/// The exit code for these repair results. If all were skipped, that counts as partial (3) rather
-/// than as a conflict.
+/// Computes the exit status for these repair results. Skipping every repair counts as a partial
+/// success rather than as a conflict.
 fn status(results: &[ItemResult]) -> ExitStatus {
     match repair::status(results) {
         ExitStatus::Conflict => ExitStatus::Partial,

@@ -12,15 +12,15 @@ use crate::sagas::repair::{self, RepairInitiator, RepairTask};
 use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
 
-/// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit
-/// allows.
-fn due(found: &Reconciliation, limits: ReconcileLimits) -> Vec<usize> {
-    let mut new_repairs = 0;
+/// Selects the indexes of the cases to work on: every unfinished repair, and as many new ones as
+/// the limit allows.
+fn select_due_cases(reconciliation: &Reconciliation, limits: ReconcileLimits) -> Vec<usize> {
+    let mut new_repair_count = 0;
     let mut due = Vec::new();
-    for (index, case) in found.cases.iter().enumerate() {
+    for (index, case) in reconciliation.cases.iter().enumerate() {
         let is_due = if case.is_repair() {
-            new_repairs += 1;
-            new_repairs <= limits.repairs
+            new_repair_count += 1;
+            new_repair_count <= limits.repairs
         } else {
             case.resumable().is_some()
         };
@@ -34,14 +34,14 @@ fn due(found: &Reconciliation, limits: ReconcileLimits) -> Vec<usize> {
 /// Describes the repairs that [`make`] would attempt, followed by those that exceed the limit.
 pub(super) fn preview(
     definition: &SagaDefinition,
-    found: &Reconciliation,
+    reconciliation: &Reconciliation,
     limits: ReconcileLimits,
 ) -> Vec<ItemOutcome> {
-    let due = due(found, limits);
+    let due = select_due_cases(reconciliation, limits);
     let mut outcomes = Vec::new();
     for &index in &due {
-        let case = &found.cases[index];
-        if let Some(task) = task(definition, case) {
+        let case = &reconciliation.cases[index];
+        if let Some(task) = build_task(definition, case) {
             let message = format!("{} ({})", task.repair, super::report::message(case));
             outcomes.push(ItemOutcome::new(
                 &case.saga_id,
@@ -55,7 +55,7 @@ pub(super) fn preview(
         "left for the next run (--max-repairs is {})",
         limits.repairs
     );
-    for (index, case) in found.cases.iter().enumerate() {
+    for (index, case) in reconciliation.cases.iter().enumerate() {
         if case.is_repair() && !due.contains(&index) {
             outcomes.push(ItemOutcome::new(
                 &case.saga_id,
@@ -69,38 +69,38 @@ pub(super) fn preview(
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
 ///
-/// Fails with unavailable (8) if the connection or the lock is lost. The next run resumes what was
-/// begun.
+/// Fails with `ExitStatus::Unavailable` if the connection or the lock is lost. The next run resumes
+/// any repair that was interrupted.
 pub(super) async fn make(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    found: &mut Reconciliation,
+    reconciliation: &mut Reconciliation,
     reason: &ActionReason,
-    questions: &mut Prober,
+    prober: &mut Prober,
     limits: ReconcileLimits,
     lock: &mut NamedLock,
 ) -> Result<()> {
-    for index in due(found, limits) {
-        let case = &mut found.cases[index];
-        if limits.too_many_unanswered(*questions, 0) {
+    for index in select_due_cases(reconciliation, limits) {
+        let case = &mut reconciliation.cases[index];
+        if limits.too_many_unanswered(*prober, 0) {
             return Ok(());
         }
 
         lock.still_held().await?;
-        let Some(task) = task(definition, case) else {
+        let Some(task) = build_task(definition, case) else {
             continue;
         };
 
-        let repaired = repair::run(context, &task, reason, questions).await?;
+        let repaired = repair::run(context, &task, reason, prober).await?;
         case.repaired = Some(repaired);
     }
     Ok(())
 }
 
 /// Builds the task for a case. A resumed repair keeps the invariant that it was started under.
-fn task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<RepairTask<'c>> {
-    let chief = case.deciding_problem();
-    let by = RepairInitiator::Job {
+fn build_task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<RepairTask<'c>> {
+    let deciding_problem = case.deciding_problem();
+    let initiator = RepairInitiator::Job {
         policy: case.policy(),
         overdue: case.overdue.is_some(),
     };
@@ -115,7 +115,7 @@ fn task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<Repair
         {
             (open_repair.invariant.as_str(), open_repair.repair)
         }
-        (_, repair) => (chief?.invariant.as_str(), repair?),
+        (_, repair) => (deciding_problem?.invariant.as_str(), repair?),
     };
 
     Some(RepairTask {
@@ -123,6 +123,6 @@ fn task<'c>(definition: &'c SagaDefinition, case: &'c SagaCase) -> Option<Repair
         saga: case.saga.as_ref()?,
         invariant,
         repair,
-        initiator: by,
+        initiator,
     })
 }

@@ -16,43 +16,51 @@ use crate::output::format::{Column, ReportKind, ReportShape, Summary};
 use crate::sagas::probe::Prober;
 use crate::session::context::Context;
 
+/// Prints the cases with their warnings and next steps, and returns the exit status.
 pub(super) fn report(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    found: &Reconciliation,
-    questions: Prober,
+    reconciliation: &Reconciliation,
+    prober: Prober,
     intent: RepairIntent,
 ) -> Result<ExitStatus> {
     let applied = intent == RepairIntent::Apply;
-    let status = context.emit(&KIND, &found.cases, &summary(found, questions, applied))?;
-    print_warnings(context, found);
-    print_next_steps(context, definition, found, intent);
-    print_omissions(context, found);
+    let status = context.emit(
+        &KIND,
+        &reconciliation.cases,
+        &build_summary(reconciliation, prober, applied),
+    )?;
+    print_warnings(context, reconciliation);
+    print_next_steps(context, definition, reconciliation, intent);
+    print_omissions(context, reconciliation);
 
     let results = if applied {
-        repair_results(found)
+        repair_results(reconciliation)
     } else {
         Vec::new()
     };
     Ok(match super::status(&results) {
-        ExitStatus::Ok if !found.unchecked.is_empty() => ExitStatus::Partial,
+        ExitStatus::Ok if !reconciliation.unchecked.is_empty() => ExitStatus::Partial,
         ExitStatus::Ok => status,
         status => status,
     })
 }
 
-fn summary(found: &Reconciliation, questions: Prober, applied: bool) -> Summary {
+fn build_summary(reconciliation: &Reconciliation, prober: Prober, applied: bool) -> Summary {
     let mut summary = Summary::new();
     for name in ["compensate", "complete", "record", "wait", "human"] {
-        summary.insert(name.to_owned(), json!(count_proposals(found, name)));
+        summary.insert(
+            name.to_owned(),
+            json!(count_proposals(reconciliation, name)),
+        );
     }
     for (name, number) in [
-        ("left_out", found.left_out),
-        ("asked", questions.probes_run),
-        ("unanswered", questions.unknown),
-        ("overdue_unknown", found.unknown),
-        ("not_yet_reported", found.not_yet_reported),
-        ("uncompared", found.uncompared),
+        ("left_out", reconciliation.left_out),
+        ("asked", prober.probes_run),
+        ("unanswered", prober.unknown),
+        ("overdue_unknown", reconciliation.unknown),
+        ("not_yet_reported", reconciliation.not_yet_reported),
+        ("uncompared", reconciliation.uncompared),
     ] {
         summary.insert(name.to_owned(), json!(number));
     }
@@ -60,17 +68,18 @@ fn summary(found: &Reconciliation, questions: Prober, applied: bool) -> Summary 
     summary
 }
 
-fn count_proposals(found: &Reconciliation, name: &str) -> usize {
-    found
+fn count_proposals(reconciliation: &Reconciliation, name: &str) -> usize {
+    reconciliation
         .cases
         .iter()
         .filter(|case| proposal_name(case) == name)
         .count()
 }
 
-/// The result of each repair. One that was proposed but not attempted counts as skipped.
-fn repair_results(found: &Reconciliation) -> Vec<ItemResult> {
-    found
+/// Collects the result of each repair. A repair that was proposed but not attempted counts as
+/// skipped.
+fn repair_results(reconciliation: &Reconciliation) -> Vec<ItemResult> {
+    reconciliation
         .cases
         .iter()
         .filter_map(|case| match &case.repaired {
@@ -81,15 +90,19 @@ fn repair_results(found: &Reconciliation) -> Vec<ItemResult> {
         .collect()
 }
 
-fn print_warnings(context: &mut Context<'_>, found: &Reconciliation) {
-    for (invariant, error) in &found.unchecked {
+fn print_warnings(context: &mut Context<'_>, reconciliation: &Reconciliation) {
+    for (invariant, error) in &reconciliation.unchecked {
         let why = error.with_causes();
         context.console.warn(&format!(
             "no sagas can be repaired because invariant {invariant} could not be checked: {why}"
         ));
     }
 
-    for repaired in found.cases.iter().filter_map(|case| case.repaired.as_ref()) {
+    for repaired in reconciliation
+        .cases
+        .iter()
+        .filter_map(|case| case.repaired.as_ref())
+    {
         let outcome = &repaired.outcome;
         for warning in &outcome.warnings {
             context
@@ -102,37 +115,37 @@ fn print_warnings(context: &mut Context<'_>, found: &Reconciliation) {
 fn print_next_steps(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
-    found: &Reconciliation,
+    reconciliation: &Reconciliation,
     intent: RepairIntent,
 ) {
-    let repairs = found
+    let repair_count = reconciliation
         .cases
         .iter()
         .filter(|case| case.is_repair() && case.repaired.is_none())
         .count();
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
-        RepairIntent::Propose if repairs > 0 && found.unchecked.is_empty() => {
+        RepairIntent::Propose if repair_count > 0 && reconciliation.unchecked.is_empty() => {
             // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(
                 "Nothing was repaired. To apply all proposed repairs, rerun this command with \
-                 `--apply --max-repairs {repairs}`"
+                 `--apply --max-repairs {repair_count}`"
             ));
         }
-        RepairIntent::Apply if repairs > 0 => {
+        RepairIntent::Apply if repair_count > 0 => {
             context.console.note(&format!(
                 "{} left for the next run",
-                counted(repairs, "proposed repair is", "proposed repairs are")
+                counted(repair_count, "proposed repair is", "proposed repairs are")
             ));
         }
         _ => {}
     }
 
-    let for_review = count_proposals(found, "human");
-    if for_review > 0 {
+    let review_count = count_proposals(reconciliation, "human");
+    if review_count > 0 {
         context.console.note(&format!(
             "{} manual review; list open findings with {}",
-            counted(for_review, "saga needs", "sagas need"),
+            counted(review_count, "saga needs", "sagas need"),
             command!(
                 "finding list --saga {} --state open",
                 quote(&definition.name)
@@ -142,7 +155,7 @@ fn print_next_steps(
 }
 
 /// Notes how many sagas were not fully checked, and why.
-fn print_omissions(context: &mut Context<'_>, found: &Reconciliation) {
+fn print_omissions(context: &mut Context<'_>, reconciliation: &Reconciliation) {
     let mut note = |count: u64, why: &str| {
         if count > 0 {
             context
@@ -152,19 +165,19 @@ fn print_omissions(context: &mut Context<'_>, found: &Reconciliation) {
     };
 
     note(
-        found.left_out,
+        reconciliation.left_out,
         "not examined; raise `--limit` to include more",
     );
     note(
-        found.unknown,
+        reconciliation.unknown,
         "not checked for delays because the id or a timestamp is missing",
     );
     note(
-        found.not_yet_reported,
+        reconciliation.not_yet_reported,
         "not in the ledger yet (changed after it was generated)",
     );
     note(
-        found.uncompared,
+        reconciliation.uncompared,
         "not compared with the ledger because of a missing amount, a missing timestamp or a \
          duplicate id",
     );
@@ -180,7 +193,7 @@ fn proposal_name(case: &SagaCase) -> &'static str {
     }
 }
 
-/// Why no repair is made. Empty if one is.
+/// The reason why no repair is proposed, or an empty string if one is.
 fn why_not_repaired(case: &SagaCase) -> &str {
     match &case.proposal {
         Some(RepairProposal::Make(_)) => "",
@@ -190,28 +203,29 @@ fn why_not_repaired(case: &SagaCase) -> &str {
     }
 }
 
-fn answers(case: &SagaCase) -> Vec<String> {
+fn describe_answers(case: &SagaCase) -> Vec<String> {
     case.answers
         .iter()
         .map(|reply| format!("{} {}", reply.probe, reply.answer.name()))
         .collect()
 }
 
-fn problems(case: &SagaCase) -> Vec<String> {
+fn describe_problems(case: &SagaCase) -> Vec<String> {
     case.problems
         .iter()
         .map(|problem| problem.description.clone())
         .collect()
 }
 
+/// Describes the repair's outcome or, if there was none, the problems and the probes' answers.
 pub(super) fn message(case: &SagaCase) -> String {
     if let Some(repaired) = &case.repaired {
         return repaired.outcome.message.clone();
     }
 
     let mut parts = vec![
-        problems(case).join(", "),
-        answers(case).join(", "),
+        describe_problems(case).join(", "),
+        describe_answers(case).join(", "),
         why_not_repaired(case).to_owned(),
     ];
     parts.retain(|part| !part.is_empty());
@@ -277,13 +291,13 @@ pub static KIND: ReportKind<SagaCase> = ReportKind {
             .with_cell(|case| currency(case).into()),
         Column::new("wrong", "what is wrong with it")
             .wide_only()
-            .with_cell(|case| problems(case).into()),
+            .with_cell(|case| describe_problems(case).into()),
         Column::new(
             "probes",
             "each participant's answer: durable, not-durable, repeated or unknown",
         )
         .wide_only()
-        .with_cell(|case| answers(case).into()),
+        .with_cell(|case| describe_answers(case).into()),
         Column::new(
             "repair_state",
             "status of the repair: started, made, unknown, refused, done, compensation-failed or \

@@ -1,4 +1,4 @@
-//! Stacked bars over time, as inline SVG.
+//! Renders a stacked bar chart over time, as inline SVG.
 //!
 //! Widths are percentages and there is no `viewBox`, so the bars fit any screen while the labels
 //! keep their size.
@@ -15,10 +15,17 @@ const AXIS_Y: f64 = 132.0;
 const MAX_BAR_HEIGHT: f64 = 110.0;
 /// The maximum number of labels on the time axis.
 const MAX_LABELS: u64 = 6;
+/// The gap between bars and their minimum width, as percentages of the chart's width.
+const BAR_GAP: f64 = 0.4;
+const MIN_BAR_WIDTH: f64 = 0.5;
+/// The height of the lowest bar, in pixels.
+const MIN_BAR_HEIGHT: f64 = 1.5;
+const SECONDS_PER_DAY: u64 = 86_400;
 
+/// One series of a stacked chart.
 pub(super) struct ChartLayer<'a> {
     pub name: &'static str,
-    /// A class of the style sheet.
+    /// The CSS class that colours the bars.
     pub colour: &'static str,
     pub series: &'a PeriodCounts,
 }
@@ -28,13 +35,13 @@ pub(super) fn chart(
     window: &TimeWindow,
     layers: &[ChartLayer<'_>],
     changes: &[Instant],
-    clock: ReportZone,
+    zone: ReportZone,
 ) -> Html {
     if layers.is_empty() {
         return Html::default();
     }
 
-    let sum = |period: usize| {
+    let period_total = |period: usize| {
         layers
             .iter()
             .map(|layer| layer.series.periods[period])
@@ -42,15 +49,15 @@ pub(super) fn chart(
     };
 
     // Reversed, so that the earliest of equal peaks wins.
-    let peak = (0..window.edges.len() - 1)
+    let peak_period = (0..window.edges.len() - 1)
         .rev()
-        .max_by_key(|period| sum(*period))
+        .max_by_key(|period| period_total(*period))
         .unwrap_or(0);
-    let peak_count = sum(peak);
+    let peak_count = period_total(peak_period);
     if peak_count == 0 {
         return html!(
             "<p class='empty'>None found in this period.{}</p>",
-            note_of_outside(layers)
+            render_outside_note(layers)
         );
     }
 
@@ -58,7 +65,7 @@ pub(super) fn chart(
         "Each bar covers {}. The peak is {}, starting at {}.",
         exact(window.step),
         peak_count,
-        clock.short(window.edges[peak])
+        zone.short(window.edges[peak_period])
     );
     html!(
         "<ul class='legend'>{0}</ul>\
@@ -66,21 +73,21 @@ pub(super) fn chart(
      <line class='grid' x2='100%' y1='{2}' y2='{2}'/>\
      <text y='15'>{3}</text>{4}{5}{6}</svg>\
      <p class='small'>{1}{7}</p>",
-        legend(layers, changes),
+        render_legend(layers, changes),
         caption,
         AXIS_Y - MAX_BAR_HEIGHT,
         peak_count,
-        bars(window, layers, peak_count, clock),
-        axis(window, clock),
-        marks(window, changes),
-        note_of_outside(layers),
+        render_bars(window, layers, peak_count, zone),
+        render_axis(window, zone),
+        render_change_marks(window, changes),
+        render_outside_note(layers),
     )
 }
 
-fn legend(layers: &[ChartLayer<'_>], changes: &[Instant]) -> Html {
-    let mut keys = Vec::new();
+fn render_legend(layers: &[ChartLayer<'_>], changes: &[Instant]) -> Html {
+    let mut entries = Vec::new();
     for layer in layers {
-        keys.push(html!(
+        entries.push(html!(
             "<li><i class='{}'></i>{} <b>{}</b></li>",
             layer.colour,
             layer.name,
@@ -88,12 +95,12 @@ fn legend(layers: &[ChartLayer<'_>], changes: &[Instant]) -> Html {
         ));
     }
     if !changes.is_empty() {
-        keys.push(html!("<li><i class='mark'></i>operator change</li>"));
+        entries.push(html!("<li><i class='mark'></i>operator change</li>"));
     }
-    keys.into_iter().collect()
+    entries.into_iter().collect()
 }
 
-fn marks(window: &TimeWindow, changes: &[Instant]) -> Html {
+fn render_change_marks(window: &TimeWindow, changes: &[Instant]) -> Html {
     changes
         .iter()
         .map(|&time| {
@@ -108,17 +115,18 @@ fn x_percent(window: &TimeWindow, time: Instant) -> f64 {
         / window.length().as_secs_f64()
 }
 
-fn bars(
+fn render_bars(
     window: &TimeWindow,
     layers: &[ChartLayer<'_>],
     peak_count: i64,
-    clock: ReportZone,
+    zone: ReportZone,
 ) -> Html {
     let mut bars = Vec::new();
     for (period, edges) in window.edges.windows(2).enumerate() {
         // Bars have a minimum width and height, so that a short period or a small count stays
         // visible.
-        let width = (x_percent(window, edges[1]) - x_percent(window, edges[0]) - 0.4).max(0.5);
+        let width = (x_percent(window, edges[1]) - x_percent(window, edges[0]) - BAR_GAP)
+            .max(MIN_BAR_WIDTH);
         let mut top = AXIS_Y;
         for layer in layers {
             let count = layer.series.periods[period];
@@ -126,7 +134,7 @@ fn bars(
                 continue;
             }
 
-            let height = (MAX_BAR_HEIGHT * count as f64 / peak_count as f64).max(1.5);
+            let height = (MAX_BAR_HEIGHT * count as f64 / peak_count as f64).max(MIN_BAR_HEIGHT);
             top -= height;
             bars.push(html!(
                 "<rect class='{}' x='{}%' y='{}' width='{}%' height='{}'>\
@@ -136,7 +144,7 @@ fn bars(
                 top,
                 width,
                 height,
-                clock.short(edges[0]),
+                zone.short(edges[0]),
                 count,
                 layer.name,
             ));
@@ -146,17 +154,17 @@ fn bars(
     bars.into_iter().collect()
 }
 
-fn axis(window: &TimeWindow, clock: ReportZone) -> Html {
-    let (step, times) = window.round_times(MAX_LABELS, clock.offset(window.since));
+fn render_axis(window: &TimeWindow, zone: ReportZone) -> Html {
+    let (step, times) = window.round_times(MAX_LABELS, zone.offset(window.since));
     let label = |time: Instant| {
-        let is_day = step.as_secs() >= 86_400 || clock.format(time, "%H%M") == "0000";
+        let is_day = step.as_secs() >= SECONDS_PER_DAY || zone.format(time, "%H%M") == "0000";
         html!(
             "<line x1='{0}%' x2='{0}%' y1='{1}' y2='{2}'/>\
              <text x='{0}%' y='160' text-anchor='middle'>{3}</text>",
             x_percent(window, time),
             AXIS_Y,
             AXIS_Y + 5.0,
-            clock.format(time, if is_day { "%-d %b" } else { "%H:%M" }),
+            zone.format(time, if is_day { "%-d %b" } else { "%H:%M" }),
         )
     };
 
@@ -167,8 +175,8 @@ fn axis(window: &TimeWindow, clock: ReportZone) -> Html {
     )
 }
 
-/// Says how many rows were stored before and after the window.
-fn note_of_outside(layers: &[ChartLayer<'_>]) -> Html {
+/// Renders a note of how many rows were stored before and after the window.
+fn render_outside_note(layers: &[ChartLayer<'_>]) -> Html {
     let before: i64 = layers.iter().map(|layer| layer.series.before).sum();
     let after: i64 = layers.iter().map(|layer| layer.series.after).sum();
 

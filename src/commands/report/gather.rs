@@ -1,5 +1,5 @@
-//! Reads the parts of a report, each in a transaction of its own, so that one that fails hides no
-//! other.
+//! Reads the data for a report. Each part has its own transaction, so that a failure affects only
+//! that part.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -44,22 +44,22 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_LISTED: i64 = 20;
 const MAX_CHARTED_STREAMS: i64 = 500;
 const MAX_CHANGES: usize = 200;
-/// The resolution of the database's times. It turns a limit that excludes its time into one that
-/// includes it.
-const TICK: Duration = Duration::from_micros(1);
+/// The resolution of PostgreSQL's timestamps. Shifting a bound by this much changes whether it is
+/// inclusive.
+const TIME_RESOLUTION: Duration = Duration::from_micros(1);
 
 impl ReportArgs {
-    /// Reads the report of each service in scope. It prints nothing.
+    /// Reads the report of each service in scope, without printing anything.
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
-        let usual_timeout = context.store.limits().statement;
-        let within = self.within.unwrap_or(usual_timeout.min(DEFAULT_TIMEOUT));
+        let previous_timeout = context.store.limits().statement;
+        let timeout = self.within.unwrap_or(previous_timeout.min(DEFAULT_TIMEOUT));
 
         // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
         context
             .store
-            .limit_statements(within.max(Duration::from_millis(1)));
+            .limit_statements(timeout.max(Duration::from_millis(1)));
         let incidents = self.read_services(context).await;
-        context.store.limit_statements(usual_timeout);
+        context.store.limit_statements(previous_timeout);
 
         context.adopt_server_clock();
         incidents
@@ -123,7 +123,7 @@ impl ReportArgs {
         }
 
         let window = reader.window;
-        let deaths = reader
+        let dead_letters = reader
             .read(ReportPart::DeadLetters, "the dead letters", async |tx| {
                 incident::deaths(tx, window).await
             })
@@ -143,7 +143,7 @@ impl ReportArgs {
             read_at: reader.read_at,
             window: window.clone(),
             shared_dead_letters: reader.capabilities.dead_letters_in_public,
-            deaths,
+            deaths: dead_letters,
             stuck: reader.stuck().await,
             backlog: reader.backlog().await,
             errors: reader.errors().await,
@@ -158,15 +158,14 @@ impl ReportArgs {
     }
 }
 
-/// Reads one service, and notes what it could not read.
+/// Reads the parts of one service's report, and records a gap for each part that it can't read.
 pub(super) struct IncidentReader<'r> {
     store: &'r mut Store,
     service: &'r str,
     capabilities: &'r Capabilities,
     read_at: Instant,
     pub window: &'r TimeWindow,
-    /// For errors, which must be redacted before they are normalized: that breaks up tokens and
-    /// checksums.
+    /// Redacts error texts. This must precede normalizing, which breaks up tokens and checksums.
     redactor: &'r Redactor,
     gaps: Vec<ReportGap>,
 }
@@ -176,48 +175,49 @@ impl IncidentReader<'_> {
         self.store.limits().statement
     }
 
-    /// Reads one part, and notes a gap if that fails. `what` completes the sentence
+    /// Reads one part, and notes a gap if that fails. `subject` completes the sentence
     /// "Could not read ...".
     pub async fn read<T>(
         &mut self,
         part: ReportPart,
-        what: &str,
+        subject: &str,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
         match self.store.read_service(self.service, work).await {
             Ok(value) => Some(value),
             Err(error) => {
-                self.note_error(part, what, &error);
+                self.note_error(part, subject, &error);
                 None
             }
         }
     }
 
-    pub fn note_error(&mut self, part: ReportPart, what: &str, error: &Error) {
-        self.note_failure(part, what, Some(error.status()), &error.with_causes());
+    pub fn note_error(&mut self, part: ReportPart, subject: &str, error: &Error) {
+        self.note_failure(part, subject, Some(error.status()), &error.with_causes());
     }
 
     fn note_failure(
         &mut self,
         part: ReportPart,
-        what: &str,
+        subject: &str,
         status: Option<ExitStatus>,
         error: &str,
     ) {
         let why = match status {
             Some(ExitStatus::Timeout) => {
-                let longer = self.within().as_secs().saturating_mul(4).max(60);
+                let seconds = self.within().as_secs().saturating_mul(4).max(60);
                 format!(
-                    "Could not read {what} within {}. Use `--within {longer}s` to allow more time.",
+                    "Could not read {subject} within {}. \
+                     Use `--within {seconds}s` to allow more time.",
                     exact(self.within())
                 )
             }
             None | Some(ExitStatus::Schema | ExitStatus::Forbidden) => {
-                format!("Could not read {what}: {error}")
+                format!("Could not read {subject}: {error}")
             }
             // Mask the error, because the server may quote a value from a row in it.
             Some(_) => format!(
-                "Could not read {what}: {}",
+                "Could not read {subject}: {}",
                 masked(&self.redactor.redact_text(error))
             ),
         };
@@ -229,6 +229,7 @@ impl IncidentReader<'_> {
         });
     }
 
+    /// Records a gap that is not a failure, such as a truncated list.
     pub fn left_out(&mut self, part: ReportPart, why: impl Into<String>) {
         self.gaps.push(ReportGap {
             part,
@@ -237,6 +238,7 @@ impl IncidentReader<'_> {
         });
     }
 
+    /// Reads the most affected tenants and the most affected customers, in that order.
     async fn affected(&mut self) -> Option<(TopRows<AffectedCustomer>, TopRows<AffectedCustomer>)> {
         let window = self.window;
         let rows = self
@@ -245,23 +247,24 @@ impl IncidentReader<'_> {
             })
             .await?;
 
+        // A row without a customer holds the totals of a tenant.
         let (tenants, customers): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| row.customer.is_none());
-        let largest = |rows: Vec<AffectedCustomer>| TopRows {
+        let to_top_rows = |rows: Vec<AffectedCustomer>| TopRows {
             total: rows.first().map_or(0, |row| row.among),
             rows,
         };
 
-        Some((largest(tenants), largest(customers)))
+        Some((to_top_rows(tenants), to_top_rows(customers)))
     }
 
     async fn backlog(&mut self) -> Vec<(WorkTable, PeriodCounts)> {
         let window = self.window;
         let mut tables = Vec::new();
         for table in WorkTable::ALL {
-            let what = format!("the {} backlog", table.name());
+            let subject = format!("the {} backlog", table.name());
             let series = self
-                .read(ReportPart::Backlog, &what, async |tx| {
+                .read(ReportPart::Backlog, &subject, async |tx| {
                     incident::backlog(tx, window, table).await
                 })
                 .await;
@@ -280,18 +283,18 @@ impl IncidentReader<'_> {
             let circumstances = streams::circumstances(tx).await?;
             streams::blocked(tx, &filter, None, &circumstances, MAX_CHARTED_STREAMS).await
         };
-        let found = self
+        let blocked = self
             .read(ReportPart::StuckStreams, "the stuck streams", search)
             .await?;
 
-        if !found.gaps.is_empty() {
+        if !blocked.gaps.is_empty() {
             let timeout = Some(ExitStatus::Timeout);
             self.note_failure(ReportPart::StuckStreams, "all streams", timeout, "");
         }
 
         // A stream that is stuck in several tables counts once, by its oldest message.
         let mut seen = BTreeSet::new();
-        let oldest_lanes = found
+        let oldest_lanes = blocked
             .lanes
             .iter()
             .filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.position.head)));
@@ -299,20 +302,20 @@ impl IncidentReader<'_> {
             .window
             .series(oldest_lanes.map(|lane| (self.window.period_of(lane.position.since), 1)));
 
-        if series.total() < found.streams.stuck || found.streams.more {
-            let all = command!("stream blocked --stalled").for_service(self.service);
+        if series.total() < blocked.streams.stuck || blocked.streams.more {
+            let list_command = command!("stream blocked --stalled").for_service(self.service);
             self.left_out(
                 ReportPart::StuckStreams,
                 format!(
                     "The chart shows only the oldest stuck streams ({}). \
-                     Run {all} to list them all.",
+                     Run {list_command} to list them all.",
                     series.total()
                 ),
             );
         }
 
         Some(StuckStreamSeries {
-            count: found.streams.stuck,
+            count: blocked.streams.stuck,
             series,
         })
     }
@@ -320,7 +323,7 @@ impl IncidentReader<'_> {
     async fn errors(&mut self) -> Option<TopRows<ErrorGroup>> {
         let messages = MessageFilter {
             newer_than: Some(TimeBound::from_instant(
-                self.window.since.saturating_sub(TICK),
+                self.window.since.saturating_sub(TIME_RESOLUTION),
             )),
             older_than: Some(TimeBound::from_instant(self.window.until)),
             ..MessageFilter::default()
@@ -329,13 +332,13 @@ impl IncidentReader<'_> {
             messages,
             ..DeadLetterFilter::default()
         };
-        let found = self
+        let grouped = self
             .read(ReportPart::Errors, "the errors", async |tx| {
                 groups::groups(tx, &filter, MAX_LISTED, GroupDetails::default()).await
             })
             .await?;
 
-        let rows = found.groups.into_iter().map(|group| ErrorGroup {
+        let rows = grouped.groups.into_iter().map(|group| ErrorGroup {
             signature: group.signature.map(|signature| signature.to_string()),
             error: normalized(&self.redactor.redact_text(&group.error.unwrap_or_default())),
             count: group.count,
@@ -349,7 +352,7 @@ impl IncidentReader<'_> {
 
         Some(TopRows {
             rows: rows.collect(),
-            total: found.group_count,
+            total: grouped.group_count,
         })
     }
 
@@ -363,7 +366,7 @@ impl IncidentReader<'_> {
             services: vec![self.service.to_owned(), String::new()],
             since: Some(TimeBound::from_instant(self.window.since)),
             until: Some(TimeBound::from_instant(
-                self.window.until.saturating_sub(TICK),
+                self.window.until.saturating_sub(TIME_RESOLUTION),
             )),
             actions: actions.map(str::to_owned).collect(),
             idle: Some(false),
@@ -380,13 +383,13 @@ impl IncidentReader<'_> {
 
         if operations.len() > MAX_CHANGES {
             operations.truncate(MAX_CHANGES);
-            let all =
+            let list_command =
                 command!("audit list --since {}", self.window.since).for_service(self.service);
             self.left_out(
                 ReportPart::Changes,
                 format!(
                     "Showing {MAX_CHANGES} changes (each actor's most recent). \
-                     Run {all} to list them all."
+                     Run {list_command} to list them all."
                 ),
             );
         }
@@ -437,14 +440,14 @@ impl IncidentReader<'_> {
 
         let mut holds = Vec::new();
         for (note, count) in held.iter().take(MAX_LISTED as usize) {
-            holds.push(held_dead_letters(service, note, *count));
+            holds.push(describe_held_dead_letters(service, note, *count));
         }
         for operation in parked.into_iter().take(MAX_LISTED as usize) {
-            holds.push(parked_messages(service, operation));
+            holds.push(describe_parked_messages(service, operation));
         }
         for vitals in vitals.as_deref().unwrap_or_default() {
             if vitals.service == service {
-                holds.extend(acknowledged_checks(vitals));
+                holds.extend(describe_acknowledged_checks(vitals));
             }
         }
         holds
@@ -465,11 +468,16 @@ impl IncidentReader<'_> {
 
         for finding in attention::unknown(findings) {
             let check = command!("check {name}", name = finding.name).for_service(self.service);
-            let what = format!("the result of {check}");
-            self.note_failure(ReportPart::Needs, &what, finding.failed, &finding.message);
+            let subject = format!("the result of {check}");
+            self.note_failure(
+                ReportPart::Needs,
+                &subject,
+                finding.failed,
+                &finding.message,
+            );
         }
 
-        let tasks = attention::needs(findings)
+        let problems = attention::needs(findings)
             .into_iter()
             .map(|need| ReportedProblem {
                 check: need.finding.name,
@@ -477,12 +485,13 @@ impl IncidentReader<'_> {
                 text: need.text.to_owned(),
                 command: need.command.line(),
             });
-        Some(tasks.collect())
+        Some(problems.collect())
     }
 }
 
-/// The dead letters that share a `note`. Who held them, and when, is known only if we wrote it.
-fn held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
+/// Describes the dead letters that share a `note`. The actor and time are known only if whizbang
+/// wrote the note.
+fn describe_held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
     let decision = holder::parse_decision(note);
     ReportedHold {
         what: counted(count, "held dead letter", "held dead letters"),
@@ -495,7 +504,7 @@ fn held_dead_letters(service: &str, note: &str, count: i64) -> ReportedHold {
     }
 }
 
-fn parked_messages(service: &str, operation: checks::ParkingOperation) -> ReportedHold {
+fn describe_parked_messages(service: &str, operation: checks::ParkingOperation) -> ReportedHold {
     ReportedHold {
         what: counted(operation.count, "parked message", "parked messages"),
         actor: Some(operation.actor),
@@ -507,7 +516,7 @@ fn parked_messages(service: &str, operation: checks::ParkingOperation) -> Report
     }
 }
 
-fn acknowledged_checks(vitals: &ServiceVitals) -> Vec<ReportedHold> {
+fn describe_acknowledged_checks(vitals: &ServiceVitals) -> Vec<ReportedHold> {
     let mut holds = Vec::new();
     for finding in &vitals.findings {
         if let Some((acknowledgement, terms)) = &finding.acknowledged {

@@ -2,9 +2,11 @@
 
 use crate::base::text::escape_terminal;
 
+/// Text that is valid HTML, and is not escaped again.
 #[derive(Default)]
 pub(super) struct Html(pub String);
 
+/// Converts an argument of `html!` to HTML.
 pub(super) trait Markup {
     fn markup(&self) -> String;
 }
@@ -53,8 +55,8 @@ impl FromIterator<Html> for Html {
     }
 }
 
-/// Like `format!`. Because of `concat!`, the template cannot capture a variable, which would not be
-/// escaped.
+/// Formats like `format!`, but escapes the arguments. `concat!` stops the template from capturing a
+/// variable, which would bypass the escaping.
 macro_rules! html {
     ($template:literal $(, $value:expr)* $(,)?) => {
         Html(std::fmt::format(format_args!(concat!($template) $(, $value.markup())*)))
@@ -62,7 +64,7 @@ macro_rules! html {
 }
 pub(super) use html;
 
-/// A sentence in which backquotes mark code.
+/// Renders text in which backquotes mark code.
 pub(super) fn prose(text: &str) -> Html {
     text.split('`')
         .enumerate()

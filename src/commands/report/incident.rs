@@ -1,5 +1,5 @@
-//! The numbers of a report. It is plain data that can go to another thread, and has no bodies and
-//! no raw errors.
+//! The data of a report. It can be sent between threads, and contains no message bodies or raw
+//! error texts.
 
 use uuid::Uuid;
 
@@ -10,7 +10,7 @@ use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
 use crate::store::service::health::incident::{AffectedCustomer, DeadLetterSeries};
 
-/// The report on one service. A part that is `None` is not known, and `left_out` says why.
+/// The report on one service. A part that is `None` is not known, and `gaps` says why.
 pub struct Incident {
     pub service: String,
     pub database: String,
@@ -21,13 +21,13 @@ pub struct Incident {
     pub shared_dead_letters: bool,
     pub deaths: Option<DeadLetterSeries>,
     pub stuck: Option<StuckStreamSeries>,
-    /// The tables that could be read.
+    /// The unprocessed rows of each table that could be read.
     pub backlog: Vec<(WorkTable, PeriodCounts)>,
     pub errors: Option<TopRows<ErrorGroup>>,
     pub tenants: Option<TopRows<AffectedCustomer>>,
     pub customers: Option<TopRows<AffectedCustomer>>,
     pub money: Vec<MoneySum>,
-    /// Oldest first.
+    /// The changes, oldest first.
     pub changes: Option<Vec<ReportedChange>>,
     pub needs: Option<Vec<ReportedProblem>>,
     pub on_hold: Vec<ReportedHold>,
@@ -43,7 +43,7 @@ pub struct TopRows<T> {
 
 pub struct StuckStreamSeries {
     pub count: i64,
-    /// By when the first waiting message was stored.
+    /// The streams, counted by when their first waiting message was stored.
     pub series: PeriodCounts,
 }
 
@@ -57,14 +57,16 @@ pub struct ErrorGroup {
     pub command: String,
 }
 
-/// Money in one currency. Sums of different sources overlap, so they are never added.
+/// A total in one currency. Sums from different sources overlap, so they are never added together.
 pub struct MoneySum {
     pub source: MoneySource,
     pub saga: Option<String>,
     pub currency: Option<String>,
     /// An exact decimal.
     pub amount: Option<String>,
+    /// The number of messages or sagas whose amount is in the sum.
     pub counted: i64,
+    /// The number of messages or sagas without an amount.
     pub unknown: i64,
 }
 
@@ -94,8 +96,8 @@ pub struct ReportedChange {
 }
 
 impl ReportedChange {
-    /// A runbook counts its steps as items, and each step that changes something has its own
-    /// record.
+    /// The number of items changed. This is zero for a runbook, whose items are its steps: each
+    /// step that changes something has its own record.
     pub fn items_changed(&self) -> i64 {
         if self.action == ChangeAction::Runbook.name() {
             0
@@ -113,7 +115,7 @@ pub struct ReportedProblem {
     pub command: String,
 }
 
-/// Work that somebody put off.
+/// Work that an operator has postponed.
 pub struct ReportedHold {
     pub what: String,
     pub actor: Option<String>,
@@ -140,12 +142,12 @@ impl ReportedHold {
     }
 }
 
-/// Something that the report lacks.
+/// Something that is missing from the report, and the reason.
 pub struct ReportGap {
     pub part: ReportPart,
     pub why: String,
-    /// True if reading failed. False if there is nothing to read, it was not asked for, or a list
-    /// was cut.
+    /// Whether reading failed. This is false if there was nothing to read, the data was not
+    /// requested, or a list was truncated.
     pub failed: bool,
 }
 
@@ -192,8 +194,8 @@ impl Incident {
             texts.extend([&mut change.actor, &mut change.reason]);
             texts.extend(&mut change.ticket);
         }
-        for task in self.needs.iter_mut().flatten() {
-            texts.extend([&mut task.text, &mut task.command]);
+        for problem in self.needs.iter_mut().flatten() {
+            texts.extend([&mut problem.text, &mut problem.command]);
         }
         for hold in &mut self.on_hold {
             texts.extend([&mut hold.what, &mut hold.reason]);

@@ -1,4 +1,4 @@
-//! The report in machine formats. It has the same numbers as the page.
+//! The report's fields for machine-readable formats. They have the same numbers as the HTML page.
 
 use super::incident::{
     ErrorGroup, Incident, MoneySum, ReportGap, ReportedChange, ReportedHold, ReportedProblem,
@@ -21,10 +21,11 @@ struct TimelineRow {
     perspective: Option<i64>,
 }
 
-/// The periods of the window, between a row for all earlier times and a row for all later times.
-fn timeline(incident: &Incident) -> NestedRows {
+/// Builds a row for each period of the window, plus one for all earlier and one for all later
+/// times.
+fn timeline_rows(incident: &Incident) -> NestedRows {
     let rows = (0..=incident.window.edges.len()).map(|index| timeline_row(incident, index));
-    NestedRows::new(TIMELINE, rows)
+    NestedRows::new(TIMELINE_COLUMNS, rows)
 }
 
 fn timeline_row(incident: &Incident, index: usize) -> TimelineRow {
@@ -47,7 +48,7 @@ fn timeline_row(incident: &Incident, index: usize) -> TimelineRow {
 
     // Dead letters are counted only within the window.
     let is_in_window = from.is_some() && until.is_some();
-    let deaths = if is_in_window {
+    let dead_letters = if is_in_window {
         incident.deaths.as_ref()
     } else {
         None
@@ -56,8 +57,8 @@ fn timeline_row(incident: &Incident, index: usize) -> TimelineRow {
     TimelineRow {
         from,
         until,
-        recovered: deaths.map(|deaths| count(&deaths.recovered)),
-        not_recovered: deaths.map(|deaths| count(&deaths.not_recovered)),
+        recovered: dead_letters.map(|dead_letters| count(&dead_letters.recovered)),
+        not_recovered: dead_letters.map(|dead_letters| count(&dead_letters.not_recovered)),
         stuck_streams: incident.stuck.as_ref().map(|stuck| count(&stuck.series)),
         outbox: backlog(WorkTable::Outbox),
         inbox: backlog(WorkTable::Inbox),
@@ -70,22 +71,25 @@ fn total<T>(list: Option<&TopRows<T>>) -> Option<i64> {
 }
 
 fn error_rows(incident: &Incident) -> Option<NestedRows> {
-    Some(NestedRows::new(ERRORS, &incident.errors.as_ref()?.rows))
+    Some(NestedRows::new(
+        ERROR_COLUMNS,
+        &incident.errors.as_ref()?.rows,
+    ))
 }
 
 fn affected_rows(list: Option<&TopRows<AffectedCustomer>>) -> Option<NestedRows> {
-    Some(NestedRows::new(AFFECTED, &list?.rows))
+    Some(NestedRows::new(AFFECTED_COLUMNS, &list?.rows))
 }
 
 fn change_rows(incident: &Incident) -> Option<NestedRows> {
-    Some(NestedRows::new(CHANGES, incident.changes.as_ref()?))
+    Some(NestedRows::new(CHANGE_COLUMNS, incident.changes.as_ref()?))
 }
 
-fn need_rows(incident: &Incident) -> Option<NestedRows> {
-    Some(NestedRows::new(NEEDS, incident.needs.as_ref()?))
+fn problem_rows(incident: &Incident) -> Option<NestedRows> {
+    Some(NestedRows::new(PROBLEM_COLUMNS, incident.needs.as_ref()?))
 }
 
-const TIMELINE: &[Field<TimelineRow>] = &[
+const TIMELINE_COLUMNS: &[Field<TimelineRow>] = &[
     Column::new(
         "from",
         "start of the period; null for the open-ended first period",
@@ -122,7 +126,7 @@ const TIMELINE: &[Field<TimelineRow>] = &[
     Column::new("perspective", "the same for projections").with_cell(|row| row.perspective.into()),
 ];
 
-const ERRORS: &[Field<ErrorGroup>] = &[
+const ERROR_COLUMNS: &[Field<ErrorGroup>] = &[
     Column::new(
         "signature",
         "the error signature; null if the error has no usable text",
@@ -144,7 +148,7 @@ const ERRORS: &[Field<ErrorGroup>] = &[
         .with_cell(|row| row.command.clone().into()),
 ];
 
-const AFFECTED: &[Field<AffectedCustomer>] = &[
+const AFFECTED_COLUMNS: &[Field<AffectedCustomer>] = &[
     Column::new(
         "tenant",
         "the tenant in the message scope; null if there is none",
@@ -160,7 +164,7 @@ const AFFECTED: &[Field<AffectedCustomer>] = &[
         .with_cell(|row| row.not_recovered.into()),
 ];
 
-const MONEY: &[Field<MoneySum>] = &[
+const MONEY_COLUMNS: &[Field<MoneySum>] = &[
     Column::new(
         "source",
         "dead-letters, not-recovered, open-sagas or stuck-sagas; they overlap",
@@ -180,7 +184,7 @@ const MONEY: &[Field<MoneySum>] = &[
         .with_cell(|row| row.unknown.into()),
 ];
 
-const CHANGES: &[Field<ReportedChange>] = &[
+const CHANGE_COLUMNS: &[Field<ReportedChange>] = &[
     Column::new("operation_id", "the operation").with_cell(|row| row.operation_id.into()),
     Column::new("started_at", "when it started").with_cell(|row| row.started_at.into()),
     Column::new("actor", "who did it").with_cell(|row| row.actor.clone().into()),
@@ -204,7 +208,7 @@ const CHANGES: &[Field<ReportedChange>] = &[
         .with_cell(|row| row.command.clone().into()),
 ];
 
-const NEEDS: &[Field<ReportedProblem>] = &[
+const PROBLEM_COLUMNS: &[Field<ReportedProblem>] = &[
     Column::new("check", "the `whizbang check` check that found it")
         .with_cell(|row| row.check.into()),
     Column::new("state", "warning, critical or unknown").with_cell(|row| row.state.into()),
@@ -212,7 +216,7 @@ const NEEDS: &[Field<ReportedProblem>] = &[
     Column::new("command", "the command to run first").with_cell(|row| row.command.clone().into()),
 ];
 
-const ON_HOLD: &[Field<ReportedHold>] = &[
+const HOLD_COLUMNS: &[Field<ReportedHold>] = &[
     Column::new("what", "what is on hold").with_cell(|row| row.what.clone().into()),
     Column::new("actor", "who put it on hold; null if unknown")
         .with_cell(|row| row.actor.clone().into()),
@@ -222,7 +226,7 @@ const ON_HOLD: &[Field<ReportedHold>] = &[
     Column::new("command", "the command that shows it").with_cell(|row| row.command.clone().into()),
 ];
 
-const LEFT_OUT: &[Field<ReportGap>] = &[
+const GAP_COLUMNS: &[Field<ReportGap>] = &[
     Column::new(
         "part",
         "dead-letters, stuck-streams, backlog, errors, customers, money, changes, needs or on-hold",
@@ -273,53 +277,53 @@ pub static KIND: ReportKind<Incident> = ReportKind {
             .with_cell(|row| total(row.tenants.as_ref()).into()),
         Column::new("customer_count", "number of customers with dead letters")
             .with_cell(|row| total(row.customers.as_ref()).into()),
-        Column::nested("timeline", "the data behind the charts", &TIMELINE)
-            .with_cell(|row| timeline(row).into()),
+        Column::nested("timeline", "the data behind the charts", &TIMELINE_COLUMNS)
+            .with_cell(|row| timeline_rows(row).into()),
         Column::nested(
             "errors",
             "the 20 errors with the most dead letters",
-            &ERRORS,
+            &ERROR_COLUMNS,
         )
         .with_cell(|row| error_rows(row).into()),
         Column::nested(
             "tenants",
             "the 20 tenants with the most dead letters",
-            &AFFECTED,
+            &AFFECTED_COLUMNS,
         )
         .with_cell(|row| affected_rows(row.tenants.as_ref()).into()),
         Column::nested(
             "customers",
             "the 20 customers with the most dead letters",
-            &AFFECTED,
+            &AFFECTED_COLUMNS,
         )
         .with_cell(|row| affected_rows(row.customers.as_ref()).into()),
         Column::nested(
             "money",
             "the totals that could be read; left_out lists the others",
-            &MONEY,
+            &MONEY_COLUMNS,
         )
-        .with_cell(|row| NestedRows::new(MONEY, &row.money).into()),
+        .with_cell(|row| NestedRows::new(MONEY_COLUMNS, &row.money).into()),
         Column::nested(
             "changes",
             "up to 200 changes from this period (each actor's most recent); excludes unattended \
              runs that changed nothing",
-            &CHANGES,
+            &CHANGE_COLUMNS,
         )
         .with_cell(|row| change_rows(row).into()),
         Column::nested(
             "needs",
             "what currently needs attention, as in `overview`",
-            &NEEDS,
+            &PROBLEM_COLUMNS,
         )
-        .with_cell(|row| need_rows(row).into()),
+        .with_cell(|row| problem_rows(row).into()),
         Column::nested(
             "on_hold",
             "held dead letters, messages parked with whizbang, and acknowledged checks",
-            &ON_HOLD,
+            &HOLD_COLUMNS,
         )
-        .with_cell(|row| NestedRows::new(ON_HOLD, &row.on_hold).into()),
-        Column::nested("left_out", "what is missing from the report", &LEFT_OUT)
-            .with_cell(|row| NestedRows::new(LEFT_OUT, &row.left_out).into()),
+        .with_cell(|row| NestedRows::new(HOLD_COLUMNS, &row.on_hold).into()),
+        Column::nested("left_out", "what is missing from the report", &GAP_COLUMNS)
+            .with_cell(|row| NestedRows::new(GAP_COLUMNS, &row.left_out).into()),
     ],
     id: "service",
     shape: ReportShape::Record,

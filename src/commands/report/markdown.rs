@@ -1,24 +1,28 @@
-//! The report as Markdown, for a ticket or a job summary. It has no charts.
+//! Renders the report as Markdown, without charts, for a ticket or a job summary.
 
 use super::incident::{ErrorGroup, Incident, ReportPart, ReportedChange, ReportedHold};
 use super::summary::{self, grouped};
 use super::time_format::ReportZone;
 use crate::output::format::markdown::{code, table, text};
 
-pub(super) fn document(incidents: &[Incident], missing: &[String], clock: ReportZone) -> String {
-    let mut blocks: Vec<String> = missing
+pub(super) fn document(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
+    let mut blocks: Vec<String> = unreachable
         .iter()
         .map(|why| format!("> {}\n", text(why)))
         .collect();
-    blocks.extend(incidents.iter().map(|incident| service(incident, clock)));
+    blocks.extend(
+        incidents
+            .iter()
+            .map(|incident| render_service(incident, zone)),
+    );
     blocks.join("\n")
 }
 
-fn service(incident: &Incident, clock: ReportZone) -> String {
+fn render_service(incident: &Incident, zone: ReportZone) -> String {
     let mut document = format!(
         "# Incident report: {}\n\n{}\n",
         text(&incident.name()),
-        clock.window(&incident.window)
+        zone.window(&incident.window)
     );
 
     let impact_parts = [
@@ -28,22 +32,30 @@ fn service(incident: &Incident, clock: ReportZone) -> String {
         ReportPart::Money,
     ];
     let sections: [(&str, String, &[ReportPart]); 6] = [
-        ("Needs attention", tasks(incident), &[ReportPart::Needs]),
-        ("On hold", holds(incident, clock), &[ReportPart::OnHold]),
+        (
+            "Needs attention",
+            render_problems(incident),
+            &[ReportPart::Needs],
+        ),
+        (
+            "On hold",
+            render_holds(incident, zone),
+            &[ReportPart::OnHold],
+        ),
         (
             "Actions taken",
-            changes(incident, clock),
+            render_changes(incident, zone),
             &[ReportPart::Changes],
         ),
-        ("Impact", impact(incident), &impact_parts),
+        ("Impact", render_impact(incident), &impact_parts),
         (
             "Most frequent errors",
-            errors(incident, clock),
+            render_errors(incident, zone),
             &[ReportPart::Errors],
         ),
         (
             "Most affected tenants",
-            tenants(incident),
+            render_tenants(incident),
             &[ReportPart::Customers],
         ),
     ];
@@ -60,38 +72,44 @@ fn service(incident: &Incident, clock: ReportZone) -> String {
 }
 
 /// The body of a section whose part could not be read.
-const UNKNOWN: &str = "Unknown.\n";
+const UNKNOWN_SECTION: &str = "Unknown.\n";
 
-/// Renders a table, or the sentence `empty` if there are no rows.
-fn table_or(empty: &str, headings: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
+/// Renders a table, or `empty_message` if there are no rows.
+fn table_or_message(
+    empty_message: &str,
+    headings: &[&str],
+    rows: impl Iterator<Item = Vec<String>>,
+) -> String {
     let rows: Vec<Vec<String>> = rows.collect();
     if rows.is_empty() {
-        format!("{empty}\n")
+        format!("{empty_message}\n")
     } else {
         table(headings, rows)
     }
 }
 
-fn tasks(incident: &Incident) -> String {
-    let (_, verdict) = summary::verdict(incident);
-    let rows = incident
-        .needs
-        .iter()
-        .flatten()
-        .map(|task| vec![task.state.to_owned(), text(&task.text), code(&task.command)]);
-    table_or(&verdict, &["State", "Problem", "Command"], rows)
+fn render_problems(incident: &Incident) -> String {
+    let verdict = summary::verdict(incident).text;
+    let rows = incident.needs.iter().flatten().map(|problem| {
+        vec![
+            problem.state.to_owned(),
+            text(&problem.text),
+            code(&problem.command),
+        ]
+    });
+    table_or_message(&verdict, &["State", "Problem", "Command"], rows)
 }
 
-fn holds(incident: &Incident, clock: ReportZone) -> String {
-    table_or(
+fn render_holds(incident: &Incident, zone: ReportZone) -> String {
+    table_or_message(
         summary::no_holds(incident),
         &["What", "By", "Since", "Reason", "Command"],
-        incident.on_hold.iter().map(|hold| hold_row(hold, clock)),
+        incident.on_hold.iter().map(|hold| hold_row(hold, zone)),
     )
 }
 
-fn hold_row(hold: &ReportedHold, clock: ReportZone) -> Vec<String> {
-    let since = hold.since.map(|since| clock.short(since));
+fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Vec<String> {
+    let since = hold.since.map(|since| zone.short(since));
     vec![
         text(&hold.what),
         text(hold.actor.as_deref().unwrap_or_default()),
@@ -101,18 +119,18 @@ fn hold_row(hold: &ReportedHold, clock: ReportZone) -> Vec<String> {
     ]
 }
 
-fn changes(incident: &Incident, clock: ReportZone) -> String {
+fn render_changes(incident: &Incident, zone: ReportZone) -> String {
     let Some(changes) = &incident.changes else {
-        return UNKNOWN.to_owned();
+        return UNKNOWN_SECTION.to_owned();
     };
-    table_or(
+    table_or_message(
         "No changes were recorded in this period.",
         &["When", "Action", "By", "Result", "Reason", "Operation"],
-        changes.iter().map(|change| change_row(change, clock)),
+        changes.iter().map(|change| change_row(change, zone)),
     )
 }
 
-fn change_row(change: &ReportedChange, clock: ReportZone) -> Vec<String> {
+fn change_row(change: &ReportedChange, zone: ReportZone) -> Vec<String> {
     let mut remarks = vec![change.result.clone()];
     if change.state != "settled" {
         remarks.push(change.state.clone());
@@ -130,7 +148,7 @@ fn change_row(change: &ReportedChange, clock: ReportZone) -> Vec<String> {
     };
 
     vec![
-        clock.short(change.started_at),
+        zone.short(change.started_at),
         text(&change.action),
         text(&change.actor),
         text(&remarks.join("; ")),
@@ -139,7 +157,7 @@ fn change_row(change: &ReportedChange, clock: ReportZone) -> Vec<String> {
     ]
 }
 
-fn impact(incident: &Incident) -> String {
+fn render_impact(incident: &Incident) -> String {
     let rows: Vec<Vec<String>> = summary::figures_and_facts(incident)
         .into_iter()
         .map(|(label, value)| vec![label.to_owned(), text(&value)])
@@ -147,11 +165,11 @@ fn impact(incident: &Incident) -> String {
     table(&["Figure", "Value"], rows)
 }
 
-fn errors(incident: &Incident, clock: ReportZone) -> String {
+fn render_errors(incident: &Incident, zone: ReportZone) -> String {
     let Some(errors) = &incident.errors else {
-        return UNKNOWN.to_owned();
+        return UNKNOWN_SECTION.to_owned();
     };
-    table_or(
+    table_or_message(
         "No dead letters were found in this period.",
         &[
             "Count:",
@@ -160,23 +178,23 @@ fn errors(incident: &Incident, clock: ReportZone) -> String {
             "Last seen",
             "Example",
         ],
-        errors.rows.iter().map(|group| error_row(group, clock)),
+        errors.rows.iter().map(|group| error_row(group, zone)),
     )
 }
 
-fn error_row(group: &ErrorGroup, clock: ReportZone) -> Vec<String> {
+fn error_row(group: &ErrorGroup, zone: ReportZone) -> Vec<String> {
     vec![
         grouped(group.count),
         grouped(group.needs_decision),
         text(summary::error_text(group)),
-        clock.short(group.last_seen),
+        zone.short(group.last_seen),
         code(&group.command),
     ]
 }
 
-fn tenants(incident: &Incident) -> String {
+fn render_tenants(incident: &Incident) -> String {
     let Some(tenants) = &incident.tenants else {
-        return UNKNOWN.to_owned();
+        return UNKNOWN_SECTION.to_owned();
     };
     let rows = tenants.rows.iter().map(|row| {
         vec![
@@ -185,7 +203,7 @@ fn tenants(incident: &Incident) -> String {
             grouped(row.not_recovered),
         ]
     });
-    table_or(
+    table_or_message(
         "None.",
         &["Tenant", "Dead letters:", "Not recovered:"],
         rows,

@@ -1,5 +1,5 @@
-//! `whizbang report`: what happened, who was affected, what was done and what is left, for the
-//! morning after.
+//! `whizbang report`: summarizes an incident, including who was affected, what was done and what
+//! still needs attention.
 //!
 //! `gather` reads an [`Incident`] for each service. The page, the JSON and the terminal summary are
 //! all made from it.
@@ -66,9 +66,9 @@ pub struct ReportArgs {
 
 impl ReportArgs {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        // Mistakes in the flags are found before the database does any work.
+        // Reject unknown columns and an unwritable file before querying the database.
         context.console.layout().select_columns(&KIND)?;
-        self.destination()?;
+        self.create_output_file()?;
 
         let incidents = self.gather(context).await?;
         if prints_fields(context.console.layout()) {
@@ -79,11 +79,12 @@ impl ReportArgs {
     }
 
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
-        self.destination()?;
-        let answers = fleet.run_on_all(async |context| self.gather(context).await);
-        let incidents: Vec<Incident> = answers
+        // Reject an unwritable file before querying the databases.
+        self.create_output_file()?;
+        let results = fleet.run_on_all(async |context| self.gather(context).await);
+        let incidents: Vec<Incident> = results
             .into_iter()
-            .flat_map(|answer| answer.value)
+            .flat_map(|result| result.value)
             .collect();
 
         if prints_fields(fleet.console.layout()) {
@@ -93,28 +94,28 @@ impl ReportArgs {
             fleet.emit_recorded(report, Summary::new())?;
         }
 
-        let missing: Vec<String> = fleet
+        let unreachable: Vec<String> = fleet
             .failures()
             .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()))
             .map(|text| Redactor::default().redact_text(&text))
             .collect();
         if incidents.is_empty() {
-            return Ok(Conclusion::from(ExitStatus::Ok).with_alert(alert(&[], &missing)));
+            return Ok(Conclusion::from(ExitStatus::Ok).with_alert(build_alert(&[], &unreachable)));
         }
 
-        self.print(fleet.console, &incidents, &missing)
+        self.print(fleet.console, &incidents, &unreachable)
     }
 
-    /// Writes the page if `--to` asks for it, and prints the summary for people. `missing` names
-    /// databases that failed.
+    /// Writes the file for `--to`, and prints the human-readable output. `unreachable` has a
+    /// message for each database that did not respond.
     fn print(
         &self,
         console: &mut Console,
         incidents: &[Incident],
-        missing: &[String],
+        unreachable: &[String],
     ) -> Result<Conclusion> {
         let layout = console.layout();
-        let clock = if layout.absolute && !layout.local {
+        let zone = if layout.absolute && !layout.local {
             ReportZone::Utc
         } else {
             ReportZone::Local
@@ -123,25 +124,25 @@ impl ReportArgs {
         let prints_markdown = layout.format == Format::Markdown;
         let width = layout.width.unwrap_or(usize::MAX);
 
-        if let Some(mut file) = self.destination()? {
+        if let Some(mut file) = self.create_output_file()? {
             let document = if self.writes_markdown() {
-                markdown::document(incidents, missing, clock)
+                markdown::document(incidents, unreachable, zone)
             } else {
-                page::page(incidents, missing, clock)
+                page::page(incidents, unreachable, zone)
             };
             file.write(&document)?;
             file.finish()?;
         }
 
         if prints_markdown {
-            console.print(&markdown::document(incidents, missing, clock))?;
+            console.print(&markdown::document(incidents, unreachable, zone))?;
         }
 
         if has_summary {
-            let several = incidents.len() + missing.len() > 1;
+            let has_several_services = incidents.len() + unreachable.len() > 1;
             let texts: Vec<String> = incidents
                 .iter()
-                .map(|incident| summary::text(incident, clock, width, several))
+                .map(|incident| summary::text(incident, zone, width, has_several_services))
                 .collect();
             console.print(&texts.join("\n"))?;
         }
@@ -167,7 +168,7 @@ impl ReportArgs {
             None => {}
         }
 
-        Ok(Conclusion::from(status).with_alert(alert(incidents, missing)))
+        Ok(Conclusion::from(status).with_alert(build_alert(incidents, unreachable)))
     }
 
     fn writes_markdown(&self) -> bool {
@@ -179,7 +180,7 @@ impl ReportArgs {
         extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
     }
 
-    fn destination(&self) -> Result<Option<AtomicFile>> {
+    fn create_output_file(&self) -> Result<Option<AtomicFile>> {
         self.to
             .as_deref()
             .map(|path| AtomicFile::create(path, self.force))
@@ -187,14 +188,14 @@ impl ReportArgs {
     }
 }
 
-/// The summary for `--notify`.
-fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
+/// Builds the summary for `--notify`.
+fn build_alert(incidents: &[Incident], unreachable: &[String]) -> Alert {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
     let mut alert = Alert::new("report", names.join(", "));
-    for why in missing {
+    for why in unreachable {
         alert
             .problems
-            .push(problem(CheckState::Unknown, why.clone(), None));
+            .push(alert_problem(CheckState::Unknown, why.clone(), None));
     }
 
     for (incident, name) in incidents.iter().zip(&names) {
@@ -210,18 +211,18 @@ fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
 
 /// Adds one service to the alert. Each of its texts starts with `prefix`.
 fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
-    for task in incident.needs.iter().flatten() {
-        let state = CheckState::from_word(task.state).unwrap_or(CheckState::Unknown);
-        let text = format!("{prefix}{}", task.text);
+    for problem in incident.needs.iter().flatten() {
+        let state = CheckState::from_word(problem.state).unwrap_or(CheckState::Unknown);
+        let text = format!("{prefix}{}", problem.text);
         alert
             .problems
-            .push(problem(state, text, Some(task.command.clone())));
+            .push(alert_problem(state, text, Some(problem.command.clone())));
     }
     for gap in incident.failures() {
         let text = format!("{prefix}{}", gap.why);
         alert
             .problems
-            .push(problem(CheckState::Unknown, text, None));
+            .push(alert_problem(CheckState::Unknown, text, None));
     }
 
     for hold in &incident.on_hold {
@@ -234,15 +235,15 @@ fn add_to_alert(alert: &mut Alert, incident: &Incident, prefix: &str) {
     alert.notes.push(format!("{prefix}{}", figures.join(". ")));
 
     if let Some(tenants) = &incident.tenants {
-        let named = tenants
+        let tenant_counts = tenants
             .rows
             .iter()
             .filter_map(|row| Some((row.tenant.clone()?, row.not_recovered)));
-        alert.tenants.extend(named);
+        alert.tenants.extend(tenant_counts);
     }
 }
 
-fn problem(state: CheckState, text: String, command: Option<String>) -> AlertProblem {
+fn alert_problem(state: CheckState, text: String, command: Option<String>) -> AlertProblem {
     AlertProblem {
         key: None,
         state,
@@ -252,12 +253,12 @@ fn problem(state: CheckState, text: String, command: Option<String>) -> AlertPro
     }
 }
 
-/// Whether standard output gets the report's fields rather than a text for people.
+/// Whether standard output gets the report's fields rather than a summary or Markdown.
 fn prints_fields(layout: &Layout) -> bool {
     !prints_summary(layout) && layout.format != Format::Markdown
 }
 
-/// Whether standard output gets a few lines for people rather than all fields.
+/// Whether standard output gets the short human-readable summary rather than all fields.
 fn prints_summary(layout: &Layout) -> bool {
     layout.is_for_people() && !layout.wide && layout.columns.is_none()
 }

@@ -15,14 +15,13 @@ use crate::store::ReadTx;
 use crate::store::service::health::incident;
 use crate::store::service::sagas;
 
-const NO_PATH: &str = "Dead letter amounts are unknown. \
-                       Specify the amount's path in the message body, for example \
-                       `--amount payload.total.amount --currency payload.total.currency`.";
-const NO_SAGAS: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query returns \
-                        `amount` and `currency` columns.";
+const NO_PATH_NOTE: &str = "Dead letter amounts are unknown. \
+                            Specify the amount's path in the message body, for example \
+                            `--amount payload.total.amount --currency payload.total.currency`.";
+const NO_SAGAS_NOTE: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query \
+                             returns `amount` and `currency` columns.";
 
-/// A place in the body of a message, as the keys that lead there from the envelope of its dead
-/// letter.
+/// The path to a value in a message body, as JSON keys starting at the dead letter's envelope.
 #[derive(Clone, Debug)]
 pub(super) struct BodyPath(Vec<String>);
 
@@ -50,13 +49,14 @@ impl BodyPath {
     }
 }
 
+/// Sums the amounts at the `amount` path in the window's dead letters.
 pub(super) async fn in_bodies(
     reader: &mut IncidentReader<'_>,
     amount: Option<&BodyPath>,
     currency: Option<&BodyPath>,
 ) -> Vec<MoneySum> {
     let Some(amount) = amount else {
-        reader.left_out(ReportPart::Money, NO_PATH);
+        reader.left_out(ReportPart::Money, NO_PATH_NOTE);
         return Vec::new();
     };
 
@@ -106,6 +106,7 @@ pub(super) struct SagaIdentity {
 /// the same sagas for every service.
 pub(super) type SummedSagas = BTreeSet<SagaIdentity>;
 
+/// Sums the amounts in the open and the stuck sagas of each configured kind.
 pub(super) async fn in_sagas(
     reader: &mut IncidentReader<'_>,
     settings: &Settings,
@@ -119,34 +120,41 @@ pub(super) async fn in_sagas(
         }
     };
     if definitions.is_empty() {
-        reader.left_out(ReportPart::Money, NO_SAGAS);
+        reader.left_out(ReportPart::Money, NO_SAGAS_NOTE);
     }
 
     let until = reader.window.until;
     let mut sums = Vec::new();
     for mut definition in definitions {
-        definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
+        definition.timeout = definition
+            .timeout
+            .map(|timeout| timeout.min(reader.within()));
         let name = &definition.name;
-        let what = format!("the {name} sagas");
+        let subject = format!("the {name} sagas");
         let read = async |tx: &mut ReadTx<'_>| sum_open_sagas(tx, &definition, until, summed).await;
-        let Some(totals) = reader.read(ReportPart::Money, &what, read).await else {
+        let Some(totals) = reader.read(ReportPart::Money, &subject, read).await else {
             continue;
         };
 
         let SagaTotals {
-            unknown, repeated, ..
+            unknown_count,
+            repeated_count,
+            ..
         } = totals;
-        if repeated > 0 {
-            let why = format!("An earlier service's totals already include {repeated} of {what}.");
+        if repeated_count > 0 {
+            let why = format!(
+                "An earlier service's totals already include {repeated_count} of {subject}."
+            );
             reader.left_out(ReportPart::Money, why);
         }
         if !totals.sums.is_empty() && totals.sums.iter().all(|sum| sum.counted == 0) {
             let why = format!("The `[saga.{name}]` query returns no `amount`.");
             reader.left_out(ReportPart::Money, why);
         }
-        if unknown > 0 {
-            let why =
-                format!("Excluded {unknown} of {what} because they may or may not have ended.");
+        if unknown_count > 0 {
+            let why = format!(
+                "Excluded {unknown_count} of {subject} because they may or may not have ended."
+            );
             reader.left_out(ReportPart::Money, why);
         }
 
@@ -161,9 +169,9 @@ pub(super) async fn in_sagas(
 struct SagaTotals {
     sums: Vec<MoneySum>,
     /// How many sagas may or may not have ended.
-    unknown: i64,
+    unknown_count: i64,
     /// How many sagas were left out because they were summed for an earlier service.
-    repeated: i64,
+    repeated_count: i64,
 }
 
 /// Sums the sagas that began before `until` and have not ended, and adds them to `summed`.
@@ -177,14 +185,17 @@ async fn sum_open_sagas(
     let mut totals = SagaTotals::default();
     let mut open = SagaStatistics::default();
     let mut stuck = SagaStatistics::default();
-    let mut added = SummedSagas::new();
+    let mut newly_summed = SummedSagas::new();
 
     sagas::each(tx, definition, |saga| {
-        if saga.started_at.is_some_and(|began| began >= until) {
+        if saga
+            .started_at
+            .is_some_and(|started_at| started_at >= until)
+        {
             return;
         }
         if definition.status(&saga).terminal().is_none() {
-            totals.unknown += 1;
+            totals.unknown_count += 1;
         }
         let Some(judgement) = definition.judge(&saga, now) else {
             return;
@@ -197,18 +208,18 @@ async fn sum_open_sagas(
             amount: saga.amount.map(|amount| amount.to_string()),
         };
         if summed.contains(&identity) {
-            totals.repeated += 1;
+            totals.repeated_count += 1;
             return;
         }
 
-        added.insert(identity);
+        newly_summed.insert(identity);
         open.add(definition, &saga, now);
         if !judgement.reasons.is_empty() {
             stuck.add(definition, &saga, now);
         }
     })
     .await?;
-    summed.append(&mut added);
+    summed.append(&mut newly_summed);
 
     totals.sums = sums_by_currency(MoneySource::OpenSagas, definition, open);
     totals
@@ -220,10 +231,10 @@ async fn sum_open_sagas(
 fn sums_by_currency(
     source: MoneySource,
     definition: &SagaDefinition,
-    tally: SagaStatistics,
+    statistics: SagaStatistics,
 ) -> Vec<MoneySum> {
     let mut sums = Vec::new();
-    for (currency, money) in tally.at_risk {
+    for (currency, money) in statistics.at_risk {
         let amount = if money.sagas > 0 { money.amount } else { None };
         sums.push(MoneySum {
             source,

@@ -1,4 +1,4 @@
-//! The report as one HTML file that runs no script and loads nothing.
+//! Renders the report as a self-contained HTML file, with no scripts or external resources.
 
 use super::chart::{ChartLayer, chart};
 use super::html::{Html, Markup, html, prose};
@@ -6,18 +6,18 @@ use super::incident::{
     ErrorGroup, Incident, MoneySum, ReportPart, ReportedChange, ReportedHold, ReportedProblem,
     TopRows,
 };
-use super::summary::{self, Figure, UNKNOWN, counted};
+use super::summary::{self, Figure, ReportVerdict, UNKNOWN, counted};
 use super::time_format::ReportZone;
 use crate::base::duration::exact;
 use crate::domain::tables::WorkTable;
 use crate::store::service::health::incident::AffectedCustomer;
 
-pub(super) fn page(incidents: &[Incident], missing: &[String], clock: ReportZone) -> String {
+pub(super) fn page(incidents: &[Incident], unreachable: &[String], zone: ReportZone) -> String {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
-    let has_several_services = incidents.len() + missing.len() > 1;
-    let index = has_several_services.then(|| index(incidents, missing));
+    let has_several_services = incidents.len() + unreachable.len() > 1;
+    let index = has_several_services.then(|| render_index(incidents, unreachable));
     let services: Html = numbered(incidents)
-        .map(|(number, incident)| service(number, incident, clock))
+        .map(|(number, incident)| render_service(number, incident, zone))
         .collect();
 
     let Html(page) = html!(
@@ -46,16 +46,19 @@ pub(super) fn page(incidents: &[Incident], missing: &[String], clock: ReportZone
     page
 }
 
-/// The services with the numbers that their anchors use.
+/// Numbers the services from 1, for their anchors.
 fn numbered(incidents: &[Incident]) -> impl Iterator<Item = (i64, &Incident)> {
     (1..).zip(incidents)
 }
 
-/// Links to each service with its verdict, followed by the databases that did not respond.
-fn index(incidents: &[Incident], missing: &[String]) -> Html {
+/// Renders a link to each service with its verdict, followed by the databases that did not respond.
+fn render_index(incidents: &[Incident], unreachable: &[String]) -> Html {
     let mut entries = Vec::new();
     for (number, incident) in numbered(incidents) {
-        let (state, verdict) = summary::verdict(incident);
+        let ReportVerdict {
+            state,
+            text: verdict,
+        } = summary::verdict(incident);
         entries.push(html!(
             "<a class='verdict {}' href='#s{}'>{}: {}</a>",
             state,
@@ -64,7 +67,7 @@ fn index(incidents: &[Incident], missing: &[String]) -> Html {
             verdict
         ));
     }
-    for why in missing {
+    for why in unreachable {
         entries.push(html!("<p class='verdict unknown'>{}</p>", why));
     }
 
@@ -74,15 +77,15 @@ fn index(incidents: &[Incident], missing: &[String]) -> Html {
     )
 }
 
-fn service(number: i64, incident: &Incident, clock: ReportZone) -> Html {
+fn render_service(number: i64, incident: &Incident, zone: ReportZone) -> Html {
     let sections = [
-        ("left", "Needs attention", tasks(incident)),
-        ("held", "On hold", holds(incident, clock)),
-        ("done", "Actions taken", changes(incident, clock)),
-        ("when", "Timeline", timeline(incident, clock)),
-        ("errors", "Errors", errors(incident, clock)),
-        ("customers", "Customers", customers(incident)),
-        ("money", "Money", money(incident)),
+        ("left", "Needs attention", render_problems(incident)),
+        ("held", "On hold", render_holds(incident, zone)),
+        ("done", "Actions taken", render_changes(incident, zone)),
+        ("when", "Timeline", render_timeline(incident, zone)),
+        ("errors", "Errors", render_errors(incident, zone)),
+        ("customers", "Customers", render_customers(incident)),
+        ("money", "Money", render_money(incident)),
     ];
 
     let links = sections
@@ -104,31 +107,37 @@ fn service(number: i64, incident: &Incident, clock: ReportZone) -> Html {
          {}<nav>{}</nav>\n{}</article>",
         number,
         incident.name(),
-        clock.window(&incident.window),
+        zone.window(&incident.window),
         exact(incident.window.length()),
-        clock.long(incident.read_at),
-        opening(number, incident),
+        zone.long(incident.read_at),
+        render_summary(number, incident),
         links.collect::<Html>(),
         bodies.collect::<Html>(),
     )
 }
 
-fn opening(number: i64, incident: &Incident) -> Html {
-    let (state, verdict) = summary::verdict(incident);
-    let figures: Html = summary::figures(incident).iter().map(figure).collect();
+fn render_summary(number: i64, incident: &Incident) -> Html {
+    let ReportVerdict {
+        state,
+        text: verdict,
+    } = summary::verdict(incident);
+    let figures: Html = summary::figures(incident)
+        .iter()
+        .map(render_figure)
+        .collect();
     let facts: Html = summary::facts(incident)
         .iter()
-        .map(|(label, text)| fact(label, text))
+        .map(|(label, text)| render_fact(label, text))
         .collect();
 
     let mut notes = Vec::new();
     if incident.failures().next().is_some() {
-        notes.push(note(
+        notes.push(render_note(
             "This report is incomplete. Each section notes what is missing.",
         ));
     }
     if incident.shared_dead_letters {
-        notes.push(note(
+        notes.push(render_note(
             "Dead letters are shared by all services in this database.",
         ));
     }
@@ -145,7 +154,7 @@ fn opening(number: i64, incident: &Incident) -> Html {
     )
 }
 
-fn figure(figure: &Figure) -> Html {
+fn render_figure(figure: &Figure) -> Html {
     let class = if figure.value == UNKNOWN {
         "value absent"
     } else {
@@ -160,8 +169,8 @@ fn figure(figure: &Figure) -> Html {
     )
 }
 
-/// A fact without a label continues the one before it.
-fn fact(label: &str, text: &str) -> Html {
+/// Renders a labelled fact. A fact without a label continues the previous one.
+fn render_fact(label: &str, text: &str) -> Html {
     if label.is_empty() {
         html!("<dd>{}</dd>", text)
     } else {
@@ -169,23 +178,23 @@ fn fact(label: &str, text: &str) -> Html {
     }
 }
 
-fn note(text: &str) -> Html {
+fn render_note(text: &str) -> Html {
     html!("<p class='gap'>{}</p>", prose(text))
 }
 
-fn gaps(incident: &Incident, part: ReportPart) -> Html {
+fn render_gaps(incident: &Incident, part: ReportPart) -> Html {
     incident
         .left_out
         .iter()
         .filter(|gap| gap.part == part)
-        .map(|gap| note(&gap.why))
+        .map(|gap| render_note(&gap.why))
         .collect()
 }
 
-/// Renders a list, or the sentence `empty` if there are no rows.
-fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Html {
+/// Renders a list, or `empty_message` if there are no rows.
+fn render_list<T>(class: &str, rows: &[T], empty_message: &str, row: impl Fn(&T) -> Html) -> Html {
     if rows.is_empty() {
-        return html!("<p class='empty'>{}</p>", empty);
+        return html!("<p class='empty'>{}</p>", empty_message);
     }
 
     html!(
@@ -195,18 +204,18 @@ fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Ht
     )
 }
 
-fn note_of_more(shown: usize, total: i64) -> Option<Html> {
-    let more = total - shown as i64;
-    if more <= 0 {
+fn render_truncation_note(shown_count: usize, total: i64) -> Option<Html> {
+    let omitted_count = total - shown_count as i64;
+    if omitted_count <= 0 {
         return None;
     }
     Some(html!(
         "<p class='small'>Top results by dead letter count. {} more not shown.</p>",
-        more
+        omitted_count
     ))
 }
 
-fn meter(count: i64, max_count: i64) -> Html {
+fn render_meter(count: i64, max_count: i64) -> Html {
     let width = (100.0 * count as f64 / max_count.max(1) as f64).max(1.0);
     html!(
         "<svg class='meter' height='4' aria-hidden='true'>\
@@ -215,7 +224,7 @@ fn meter(count: i64, max_count: i64) -> Html {
     )
 }
 
-fn timeline(incident: &Incident, clock: ReportZone) -> Html {
+fn render_timeline(incident: &Incident, zone: ReportZone) -> Html {
     let changes: Vec<_> = incident
         .changes
         .iter()
@@ -224,17 +233,20 @@ fn timeline(incident: &Incident, clock: ReportZone) -> Html {
         .map(|change| change.started_at)
         .collect();
 
-    let figure = |part: ReportPart, title: &str, about: &str, layers: Vec<ChartLayer<'_>>| {
+    let figure = |part: ReportPart,
+                  title: &str,
+                  introduction: &str,
+                  layers: Vec<ChartLayer<'_>>| {
         html!(
             "<figure><figcaption><h3>{}</h3><p class='small'>{}</p></figcaption>{}{}</figure>\n",
             title,
-            about,
-            gaps(incident, part),
-            chart(&incident.window, &layers, &changes, clock),
+            introduction,
+            render_gaps(incident, part),
+            chart(&incident.window, &layers, &changes, zone),
         )
     };
 
-    let deaths = figure(
+    let dead_letters = figure(
         ReportPart::DeadLetters,
         "Dead letters",
         "By time dead-lettered. A replayed message may not count as recovered until it has run. \
@@ -258,26 +270,26 @@ fn timeline(incident: &Incident, clock: ReportZone) -> Html {
         "<p class='about'>The database keeps no history of stuck streams or of the backlog. \
          Those two charts show only what is still waiting, \
          so the incident may have been larger.</p>{}{}{}",
-        deaths,
+        dead_letters,
         stuck,
         backlog,
     )
 }
 
 fn dead_letter_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
-    let Some(deaths) = &incident.deaths else {
+    let Some(dead_letters) = &incident.deaths else {
         return Vec::new();
     };
     vec![
         ChartLayer {
             name: "not recovered",
             colour: "red",
-            series: &deaths.not_recovered,
+            series: &dead_letters.not_recovered,
         },
         ChartLayer {
             name: "recovered",
             colour: "pale",
-            series: &deaths.recovered,
+            series: &dead_letters.recovered,
         },
     ]
 }
@@ -310,9 +322,9 @@ fn backlog_layers(incident: &Incident) -> Vec<ChartLayer<'_>> {
     layers
 }
 
-fn errors(incident: &Incident, clock: ReportZone) -> Html {
+fn render_errors(incident: &Incident, zone: ReportZone) -> Html {
     let Some(errors) = &incident.errors else {
-        return gaps(incident, ReportPart::Errors);
+        return render_gaps(incident, ReportPart::Errors);
     };
 
     let max_count = errors
@@ -321,20 +333,20 @@ fn errors(incident: &Incident, clock: ReportZone) -> Html {
         .map(|group| group.count)
         .max()
         .unwrap_or(0);
-    let empty = "No dead letters were found in this period.";
-    let rows = list("errors", &errors.rows, empty, |group| {
-        error_row(group, max_count, clock)
+    let empty_message = "No dead letters were found in this period.";
+    let rows = render_list("errors", &errors.rows, empty_message, |group| {
+        error_row(group, max_count, zone)
     });
 
     html!(
         "<p class='about'>Dead letters grouped by error signature, \
          with ids, numbers and quoted values removed.</p>{}{}",
         rows,
-        note_of_more(errors.rows.len(), errors.total),
+        render_truncation_note(errors.rows.len(), errors.total),
     )
 }
 
-fn error_row(group: &ErrorGroup, max_count: i64, clock: ReportZone) -> Html {
+fn error_row(group: &ErrorGroup, max_count: i64, zone: ReportZone) -> Html {
     let tag = if group.needs_decision > 0 {
         let undecided = counted(group.needs_decision, "needs a decision", "need a decision");
         html!("<span class='tag warning'>{}</span> ", undecided)
@@ -351,46 +363,46 @@ fn error_row(group: &ErrorGroup, max_count: i64, clock: ReportZone) -> Html {
          <div><p>{}</p><p class='small'>{}{} to {}{}</p>\
          <code class='command quiet'>{}</code></div></li>\n",
         group.count,
-        meter(group.count, max_count),
+        render_meter(group.count, max_count),
         summary::error_text(group),
         tag,
-        clock.short(group.first_seen),
-        clock.short(group.last_seen),
+        zone.short(group.first_seen),
+        zone.short(group.last_seen),
         signature,
         group.command,
     )
 }
 
-fn customers(incident: &Incident) -> Html {
+fn render_customers(incident: &Incident) -> Html {
     let tenants = incident
         .tenants
         .as_ref()
-        .map(|tenants| affected("Tenant", tenants));
+        .map(|tenants| render_affected("Tenant", tenants));
     let customers = incident
         .customers
         .as_ref()
-        .map(|customers| affected("Customer", customers));
+        .map(|customers| render_affected("Customer", customers));
 
     html!(
         "<p class='about'>Tenants and customers with dead letters, \
          based on each message's scope.</p>{}{}{}",
-        gaps(incident, ReportPart::Customers),
+        render_gaps(incident, ReportPart::Customers),
         tenants,
         customers,
     )
 }
 
-fn affected(title: &str, all: &TopRows<AffectedCustomer>) -> Html {
-    if all.total == 0 {
+fn render_affected(title: &str, top_rows: &TopRows<AffectedCustomer>) -> Html {
+    if top_rows.total == 0 {
         return html!(
             "<p class='empty'>No dead letter from this period has a {} in its scope.</p>",
             title.to_lowercase()
         );
     }
 
-    let max_count = all.rows.first().map_or(0, |row| row.count);
-    let rows = all.rows.iter().map(|row| affected_row(row, max_count));
-    let named = all
+    let max_count = top_rows.rows.first().map_or(0, |row| row.count);
+    let rows = top_rows.rows.iter().map(|row| affected_row(row, max_count));
+    let named_count = top_rows
         .rows
         .iter()
         .filter(|row| row.tenant.is_some() || row.customer.is_some())
@@ -398,8 +410,8 @@ fn affected(title: &str, all: &TopRows<AffectedCustomer>) -> Html {
 
     html!(
         "{}{}",
-        table([title, "Dead letters", "Not recovered"], rows.collect()),
-        note_of_more(named, all.total)
+        render_table([title, "Dead letters", "Not recovered"], rows.collect()),
+        render_truncation_note(named_count, top_rows.total)
     )
 }
 
@@ -419,13 +431,13 @@ fn affected_row(row: &AffectedCustomer, max_count: i64) -> Html {
     html!(
         "<tr><td>{}{}</td><td>{}</td><td>{}</td></tr>\n",
         name,
-        meter(row.count, max_count),
+        render_meter(row.count, max_count),
         row.count,
         row.not_recovered
     )
 }
 
-fn table(headings: [&str; 3], rows: Html) -> Html {
+fn render_table(headings: [&str; 3], rows: Html) -> Html {
     let headings: Html = headings
         .iter()
         .map(|heading| html!("<th>{}</th>", heading))
@@ -438,7 +450,7 @@ fn table(headings: [&str; 3], rows: Html) -> Html {
     )
 }
 
-fn money(incident: &Incident) -> Html {
+fn render_money(incident: &Incident) -> Html {
     if incident.money.is_empty() && !incident.lacks(ReportPart::Money) {
         return html!(
             "<p class='empty'>No dead letters were found in this period, \
@@ -446,7 +458,7 @@ fn money(incident: &Incident) -> Html {
         );
     }
 
-    let about = if incident.money.is_empty() {
+    let introduction = if incident.money.is_empty() {
         Html::default()
     } else {
         html!(
@@ -458,10 +470,15 @@ fn money(incident: &Incident) -> Html {
     };
     let tables: Html = summary::by_source(incident).map(money_table).collect();
 
-    html!("{}{}{}", about, tables, gaps(incident, ReportPart::Money))
+    html!(
+        "{}{}{}",
+        introduction,
+        tables,
+        render_gaps(incident, ReportPart::Money)
+    )
 }
 
-/// The sums of one source, with a row for each currency.
+/// Renders the sums of one source, with a row for each currency.
 fn money_table(sums: &[MoneySum]) -> Html {
     let title = format!("In {}", summary::source(&sums[0]));
     let unit = if sums[0].saga.is_some() {
@@ -478,25 +495,26 @@ fn money_table(sums: &[MoneySum]) -> Html {
         )
     });
 
-    table([title.as_str(), unit, "No amount"], rows.collect())
+    render_table([title.as_str(), unit, "No amount"], rows.collect())
 }
 
-fn changes(incident: &Incident, clock: ReportZone) -> Html {
-    let empty = "No changes were recorded in this period.";
-    let rows = incident
-        .changes
-        .as_deref()
-        .map(|changes| list("steps", changes, empty, |change| change_row(change, clock)));
+fn render_changes(incident: &Incident, zone: ReportZone) -> Html {
+    let empty_message = "No changes were recorded in this period.";
+    let rows = incident.changes.as_deref().map(|changes| {
+        render_list("steps", changes, empty_message, |change| {
+            change_row(change, zone)
+        })
+    });
 
     html!(
         "<p class='about'>Changes made with whizbang, who made them and why. \
          Changes made any other way are not in the audit log.</p>{}{}",
         rows,
-        gaps(incident, ReportPart::Changes),
+        render_gaps(incident, ReportPart::Changes),
     )
 }
 
-fn change_row(change: &ReportedChange, clock: ReportZone) -> Html {
+fn change_row(change: &ReportedChange, zone: ReportZone) -> Html {
     let tag = |class: &str, text: &str| html!(" <span class='tag {}'>{}</span>", class, text);
     let mut tags = Vec::new();
     if change.state != "settled" {
@@ -517,7 +535,7 @@ fn change_row(change: &ReportedChange, clock: ReportZone) -> Html {
          <div><p><b>{}</b> by <bdi>{}</bdi>: {}{}</p>\
          <blockquote dir='auto'>{}</blockquote>\
          <code class='command quiet'>{}</code></div></li>\n",
-        clock.short(change.started_at),
+        zone.short(change.started_at),
         change.action,
         change.actor,
         change.result,
@@ -527,16 +545,16 @@ fn change_row(change: &ReportedChange, clock: ReportZone) -> Html {
     )
 }
 
-fn holds(incident: &Incident, clock: ReportZone) -> Html {
-    let empty = summary::no_holds(incident);
-    let rows = list("steps", &incident.on_hold, empty, |hold| {
-        hold_row(hold, clock)
+fn render_holds(incident: &Incident, zone: ReportZone) -> Html {
+    let empty_message = summary::no_holds(incident);
+    let rows = render_list("steps", &incident.on_hold, empty_message, |hold| {
+        hold_row(hold, zone)
     });
-    html!("{}{}", rows, gaps(incident, ReportPart::OnHold))
+    html!("{}{}", rows, render_gaps(incident, ReportPart::OnHold))
 }
 
-fn hold_row(hold: &ReportedHold, clock: ReportZone) -> Html {
-    let since = hold.since.map(|since| clock.short(since));
+fn hold_row(hold: &ReportedHold, zone: ReportZone) -> Html {
+    let since = hold.since.map(|since| zone.short(since));
     let actor = hold
         .actor
         .as_ref()
@@ -555,24 +573,24 @@ fn hold_row(hold: &ReportedHold, clock: ReportZone) -> Html {
     )
 }
 
-fn tasks(incident: &Incident) -> Html {
-    let (_, verdict) = summary::verdict(incident);
-    let tasks = incident.needs.as_deref().unwrap_or_default();
+fn render_problems(incident: &Incident) -> Html {
+    let verdict = summary::verdict(incident).text;
+    let problems = incident.needs.as_deref().unwrap_or_default();
 
     html!(
         "<p class='about'>Current problems, regardless of when they started. \
          Acknowledged checks are excluded.</p>{}{}",
-        list("steps", tasks, &verdict, task_row),
-        gaps(incident, ReportPart::Needs),
+        render_list("steps", problems, &verdict, problem_row),
+        render_gaps(incident, ReportPart::Needs),
     )
 }
 
-fn task_row(task: &ReportedProblem) -> Html {
+fn problem_row(problem: &ReportedProblem) -> Html {
     html!(
         "<li><div><span class='tag {0}'>{0}</span></div>\
          <div><p>{1}</p><code class='command'>{2}</code></div></li>\n",
-        task.state,
-        prose(&task.text),
-        task.command,
+        problem.state,
+        prose(&problem.text),
+        problem.command,
     )
 }

@@ -1,4 +1,4 @@
-//! The few figures that a report begins with, on the page and in the terminal.
+//! The headline figures of a report, which all human-readable formats share.
 
 use super::incident::{ErrorGroup, Incident, MoneySource, MoneySum, ReportPart, ReportedChange};
 use super::time_format::ReportZone;
@@ -6,7 +6,11 @@ use crate::base::text::escape_terminal;
 use crate::output::format::{short_error, wrap};
 
 pub(super) const UNKNOWN: &str = "unknown";
+/// The indentation and the width of the labels in the terminal summary.
+const INDENT: usize = 2;
+const LABEL_WIDTH: usize = 21;
 
+/// A headline number, such as the count of dead letters.
 pub(super) struct Figure {
     pub label: &'static str,
     pub value: String,
@@ -14,8 +18,8 @@ pub(super) struct Figure {
 }
 
 impl Figure {
-    /// The count gets a `+` if its part is incomplete. The detail is shown only for a positive
-    /// count.
+    /// Formats a count, with a `+` if its part of the report is incomplete. The detail is kept only
+    /// for a positive count.
     fn new(
         incident: &Incident,
         label: &'static str,
@@ -52,24 +56,34 @@ pub(super) fn grouped(number: impl ToString) -> String {
     text
 }
 
-pub(super) fn counted(count: i64, one: &str, many: &str) -> String {
-    format!("{} {}", grouped(count), if count == 1 { one } else { many })
+/// Formats a count with thousands separators, followed by the matching form of its noun.
+pub(super) fn counted(count: i64, singular: &str, plural: &str) -> String {
+    format!(
+        "{} {}",
+        grouped(count),
+        if count == 1 { singular } else { plural }
+    )
 }
 
-/// Says whether anything is left to do, as a state of `check` (such as `warning`) and as a
-/// sentence.
-pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
+/// A statement of whether anything still needs attention.
+pub(super) struct ReportVerdict {
+    /// A state of `check`, such as `warning`.
+    pub state: &'static str,
+    pub text: String,
+}
+
+pub(super) fn verdict(incident: &Incident) -> ReportVerdict {
     match incident.needs.as_deref() {
-        Some([]) if !incident.lacks(ReportPart::Needs) => (
-            "ok",
-            "The checks found nothing that needs attention.".to_owned(),
-        ),
-        None | Some([]) => (
-            "unknown",
-            "Can't tell whether anything needs attention.".to_owned(),
-        ),
-        Some(tasks) => {
-            let state = if tasks.iter().any(|task| task.state == "critical") {
+        Some([]) if !incident.lacks(ReportPart::Needs) => ReportVerdict {
+            state: "ok",
+            text: "The checks found nothing that needs attention.".to_owned(),
+        },
+        None | Some([]) => ReportVerdict {
+            state: "unknown",
+            text: "Can't tell whether anything needs attention.".to_owned(),
+        },
+        Some(problems) => {
+            let state = if problems.iter().any(|problem| problem.state == "critical") {
                 "critical"
             } else {
                 "warning"
@@ -79,13 +93,16 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
             } else {
                 ""
             };
-            let problems = counted(tasks.len() as i64, "problem needs", "problems need");
-            (state, format!("{at_least}{problems} attention."))
+            let subject = counted(problems.len() as i64, "problem needs", "problems need");
+            ReportVerdict {
+                state,
+                text: format!("{at_least}{subject} attention."),
+            }
         }
     }
 }
 
-/// What to say if nothing is known to be on hold.
+/// The message to show in place of an empty list of holds.
 pub(super) fn no_holds(incident: &Incident) -> &'static str {
     if incident.lacks(ReportPart::OnHold) {
         "Nothing is known to be on hold."
@@ -124,12 +141,12 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
 
     let stuck = incident.stuck.as_ref().map(|stuck| stuck.count);
     let backlog = incident.unprocessed();
-    let older: i64 = incident
+    let older_count: i64 = incident
         .backlog
         .iter()
         .map(|(_, series)| series.before)
         .sum();
-    let older = format!("{} from before this period", grouped(older));
+    let older = format!("{} from before this period", grouped(older_count));
 
     let changes = incident.changes.as_ref();
     let change_count = changes.map(|changes| changes.len() as i64);
@@ -201,7 +218,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         let is_partial = sums
             .iter()
             .any(|sum| sum.unknown > 0 || sum.amount.is_none());
-        let more = if is_partial {
+        let caveat = if is_partial {
             "; some have no amount"
         } else {
             ""
@@ -209,7 +226,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         let label = if index == 0 { "Money" } else { "" };
         facts.push((
             label,
-            format!("{} in {}{more}", amounts.join(" + "), source(&sums[0])),
+            format!("{} in {}{caveat}", amounts.join(" + "), source(&sums[0])),
         ));
     }
 
@@ -220,6 +237,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
     facts
 }
 
+/// Groups the sums by source and kind of saga.
 pub(super) fn by_source(incident: &Incident) -> impl Iterator<Item = &[MoneySum]> {
     incident
         .money
@@ -245,30 +263,34 @@ pub(super) fn amount(sum: &MoneySum) -> String {
     }
 }
 
-/// The summary for a terminal. If there are `several` services, the verdict names the one it is
-/// about.
-pub(super) fn text(incident: &Incident, clock: ReportZone, width: usize, several: bool) -> String {
+/// Renders the summary for a terminal. With several services, the verdict names its service.
+pub(super) fn text(
+    incident: &Incident,
+    zone: ReportZone,
+    width: usize,
+    has_several_services: bool,
+) -> String {
     let mut lines = vec![
-        format!("{}, {}", incident.name(), clock.window(&incident.window)),
+        format!("{}, {}", incident.name(), zone.window(&incident.window)),
         String::new(),
     ];
 
-    let (_, verdict) = verdict(incident);
-    lines.push(if several {
+    let verdict = verdict(incident).text;
+    lines.push(if has_several_services {
         format!("{}: {verdict}", incident.name())
     } else {
         verdict
     });
-    for task in incident.needs.iter().flatten() {
-        lines.push(format!("  {}", task.text));
-        lines.push(format!("      {}", task.command));
+    for problem in incident.needs.iter().flatten() {
+        lines.push(format!("  {}", problem.text));
+        lines.push(format!("      {}", problem.command));
     }
 
     if !incident.on_hold.is_empty() {
         lines.push("On hold:".to_owned());
     }
     for hold in &incident.on_hold {
-        for line in wrap(&hold.sentence(), width.saturating_sub(2)) {
+        for line in wrap(&hold.sentence(), width.saturating_sub(INDENT)) {
             lines.push(format!("  {line}"));
         }
     }
@@ -276,14 +298,14 @@ pub(super) fn text(incident: &Incident, clock: ReportZone, width: usize, several
 
     let mut rows = figures_and_facts(incident);
     for gap in &incident.left_out {
-        // A part that the schema lacks is noted once already, under another part that needs it.
+        // If the schema lacks a table for the holds, another part has already noted that.
         if !gap.failed && gap.part != ReportPart::OnHold {
             rows.push(("Note", gap.why.clone()));
         }
     }
     for (mut label, value) in rows {
-        for line in wrap(&value, width.saturating_sub(23)) {
-            lines.push(format!("  {label:<21}{line}"));
+        for line in wrap(&value, width.saturating_sub(INDENT + LABEL_WIDTH)) {
+            lines.push(format!("  {label:<LABEL_WIDTH$}{line}"));
             label = "";
         }
     }

@@ -5,6 +5,7 @@ use chrono::{DateTime, FixedOffset, Local};
 use crate::base::instant::Instant;
 use crate::base::time_window::TimeWindow;
 
+/// The time zone in which a report shows times.
 #[derive(Clone, Copy)]
 pub(super) enum ReportZone {
     Local,
@@ -23,6 +24,7 @@ impl ReportZone {
             .replace("+00:00", "")
     }
 
+    /// Formats a period. The start omits its year and offset if they match those of the end.
     pub fn window(self, window: &TimeWindow) -> String {
         let same_year_and_offset =
             self.format(window.since, "%Y%z") == self.format(window.until, "%Y%z");
@@ -39,7 +41,7 @@ impl ReportZone {
             .map_or_else(|| time.to_string(), |time| time.format(format).to_string())
     }
 
-    /// Seconds ahead of UTC.
+    /// The zone's offset from UTC at this time, in seconds.
     pub fn offset(self, time: Instant) -> i32 {
         self.in_zone(time)
             .map_or(0, |time| time.offset().local_minus_utc())

@@ -91,14 +91,14 @@ impl RunbookArgs {
         };
 
         for (number, step) in (1..).zip(&runbook.steps) {
-            let words: Vec<String> = redact_argv(&step.run, &redactor)
+            let args: Vec<String> = redact_argv(&step.run, &redactor)
                 .iter()
-                .map(|word| quote_argument(word))
+                .map(|arg| quote_argument(arg))
                 .collect();
             console.note(&format!(
                 "  {number}. {}: whizbang {}",
                 step.name,
-                words.join(" ")
+                args.join(" ")
             ));
         }
 
@@ -128,13 +128,13 @@ impl RunbookArgs {
             return Ok(ExitStatus::Ok.into());
         };
 
-        let steps = RunbookRun {
+        let run = RunbookRun {
             book: &runbook,
             dry_run: self.dry_run,
             yes: self.yes || runbook.yes,
             redactor: context.settings.redactor(),
         };
-        steps.run(context).await
+        run.run(context).await
     }
 
     /// Takes the reason and the ticket from the flags, the file or the environment, in that order.
@@ -163,7 +163,7 @@ impl RunbookArgs {
     }
 }
 
-/// Passes the runbook's settings on to its steps.
+/// Creates the launcher that passes the runbook's settings on to its steps.
 pub fn launcher(
     context: &Context<'_>,
     runbook: &Runbook,

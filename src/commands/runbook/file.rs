@@ -20,7 +20,7 @@ use crate::invocation::suggest::command;
 use crate::output::format::Format;
 
 /// The format description that `--help` shows, one key per line.
-const FORMAT: &str = include_str!("format.txt");
+const FORMAT_HELP: &str = include_str!("format.txt");
 
 /// Commands that a step may not run, because they need a terminal or would take the runbook's own
 /// lock.
@@ -49,7 +49,7 @@ struct StepFile {
     allow: OneOrMany<u8>,
     #[serde(default)]
     allow_skipped: bool,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
     #[serde(default)]
     output: OutputFile,
@@ -61,9 +61,9 @@ struct ConditionFile {
     step: String,
     #[serde(default)]
     exit: OneOrMany<u8>,
-    #[serde(default, deserialize_with = "maybe_comparison")]
+    #[serde(default, deserialize_with = "deserialize_comparison")]
     rows: Option<ConditionComparison>,
-    #[serde(default, deserialize_with = "comparisons")]
+    #[serde(default, deserialize_with = "deserialize_comparisons")]
     summary: BTreeMap<String, ConditionComparison>,
 }
 
@@ -100,7 +100,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
     }
 }
 
-fn duration<'de, D: Deserializer<'de>>(
+fn deserialize_duration<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
@@ -109,7 +109,7 @@ fn duration<'de, D: Deserializer<'de>>(
         .map_err(serde::de::Error::custom)
 }
 
-fn comparison<E: serde::de::Error>(
+fn parse_comparison<E: serde::de::Error>(
     value: &toml::Value,
 ) -> std::result::Result<ConditionComparison, E> {
     match value {
@@ -121,19 +121,19 @@ fn comparison<E: serde::de::Error>(
     }
 }
 
-fn maybe_comparison<'de, D: Deserializer<'de>>(
+fn deserialize_comparison<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<ConditionComparison>, D::Error> {
-    comparison(&toml::Value::deserialize(deserializer)?).map(Some)
+    parse_comparison(&toml::Value::deserialize(deserializer)?).map(Some)
 }
 
-fn comparisons<'de, D: Deserializer<'de>>(
+fn deserialize_comparisons<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<BTreeMap<String, ConditionComparison>, D::Error> {
     let values = BTreeMap::<String, toml::Value>::deserialize(deserializer)?;
     values
         .into_iter()
-        .map(|(key, value)| Ok((key, comparison(&value)?)))
+        .map(|(key, value)| Ok((key, parse_comparison(&value)?)))
         .collect()
 }
 
@@ -190,18 +190,18 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
 /// Suggests how to fix a line, using the format description of its key.
 fn suggest_fix(line: &str) -> String {
     if let Ok(table) = line.parse::<toml::Table>()
-        && let Some(toml::Value::String(words)) = table.get("run")
+        && let Some(toml::Value::String(args)) = table.get("run")
     {
-        let run = run_array(words.split_whitespace());
+        let run = format_run_line(args.split_whitespace());
         return format!("use an array of arguments: {run}");
     }
 
-    let key = key_of(line);
+    let key = line_key(line);
     if line.contains('=')
-        && let Some(description) = FORMAT
+        && let Some(description) = FORMAT_HELP
             .lines()
             .map(str::trim)
-            .find(|form| key_of(form) == key)
+            .find(|form| line_key(form) == key)
         && let Some((form, meaning)) = description.split_once("  ")
     {
         return format!("write it as {form} ({})", meaning.trim());
@@ -217,16 +217,16 @@ fn suggest_fix(line: &str) -> String {
     )
 }
 
-fn key_of(line: &str) -> &str {
+fn line_key(line: &str) -> &str {
     line.split('=').next().unwrap_or_default().trim()
 }
 
-/// Formats the words as a `run = [..]` line.
-fn run_array<'w>(words: impl Iterator<Item = &'w str>) -> String {
-    let words: Vec<String> = words
-        .map(|word| serde_json::Value::from(word).to_string())
+/// Formats the arguments as a `run = [..]` line.
+fn format_run_line<'w>(args: impl Iterator<Item = &'w str>) -> String {
+    let args: Vec<String> = args
+        .map(|arg| serde_json::Value::from(arg).to_string())
         .collect();
-    format!("run = [{}]", words.join(", "))
+    format!("run = [{}]", args.join(", "))
 }
 
 fn is_blank_or_unprintable(text: &str) -> bool {
@@ -273,10 +273,11 @@ fn validate(
     })
 }
 
-/// Returns a step even if it has `mistakes`, so that later steps can refer to it.
+/// Validates a step, and adds its errors to `mistakes`. The step is returned even if it is invalid,
+/// so that later steps can refer to it.
 fn validate_step(
     step: StepFile,
-    earlier: &[RunbookStep],
+    earlier_steps: &[RunbookStep],
     program: &clap::Command,
     mistakes: &mut Vec<RunbookMistake>,
 ) -> RunbookStep {
@@ -284,7 +285,7 @@ fn validate_step(
     let run_offset = step.run.span().start;
     let name = step.name.into_inner();
     let run = step.run.into_inner();
-    let is_earlier = |name: &str| earlier.iter().any(|step| step.name == name);
+    let is_earlier = |name: &str| earlier_steps.iter().any(|step| step.name == name);
 
     if is_blank_or_unprintable(&name) {
         let message = "a step has an empty name or a name with control characters";
@@ -294,7 +295,7 @@ fn validate_step(
         mistakes.push(RunbookMistake::new(name_offset, message));
     }
 
-    let when: Vec<StepCondition> = step.when.0.into_iter().map(condition).collect();
+    let when: Vec<StepCondition> = step.when.0.into_iter().map(to_step_condition).collect();
     for condition in &when {
         if !is_earlier(&condition.step) {
             let message = format!(
@@ -325,7 +326,7 @@ fn validate_step(
     }
 }
 
-fn condition(file: ConditionFile) -> StepCondition {
+fn to_step_condition(file: ConditionFile) -> StepCondition {
     StepCondition {
         step: file.step,
         exit: file.exit.0.into_iter().collect::<BTreeSet<u8>>(),
@@ -334,26 +335,27 @@ fn condition(file: ConditionFile) -> StepCondition {
     }
 }
 
-/// Rejects an invalid command line, or one with flags that the runbook sets itself.
+/// Parses a step's command line to find out whether it makes changes. Rejects an invalid command
+/// line, or one with flags that the runbook sets itself.
 ///
-/// Only the parser can say which command the words name, because flags may stand before and between
-/// them.
+/// Only clap can tell which command the arguments name, because flags may appear before and between
+/// the subcommands.
 fn parse_command(
     run: &[String],
     program: &clap::Command,
 ) -> std::result::Result<StepAccess, String> {
     match run {
         [name, rest @ ..] if name == "whizbang" => {
-            let words = rest.iter().map(String::as_str);
+            let args = rest.iter().map(String::as_str);
             return Err(format!(
                 "must not start with `whizbang`: {}",
-                run_array(words)
+                format_run_line(args)
             ));
         }
         [line] if line.contains(' ') => {
             return Err(format!(
                 "must list each argument separately: {}",
-                run_array(line.split_whitespace())
+                format_run_line(line.split_whitespace())
             ));
         }
         _ => {}
@@ -365,7 +367,7 @@ fn parse_command(
     let matches = program
         .clone()
         .try_get_matches_from(argv)
-        .map_err(|error| invalid_command(&error))?;
+        .map_err(|error| describe_clap_error(&error))?;
     match matches.subcommand_name() {
         None => return Err("has an invalid command: no subcommand was given".to_owned()),
         Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
@@ -375,13 +377,13 @@ fn parse_command(
     }
 
     let globals = GlobalArgs::from_arg_matches(&matches).map_err(|error| error.to_string())?;
-    check_globals(&globals)?;
+    validate_globals(&globals)?;
 
     Ok(step_access(&matches))
 }
 
-/// Reduces an error of clap to its first line and its tip.
-fn invalid_command(error: &clap::Error) -> String {
+/// Reduces a clap error to its first line and its tip.
+fn describe_clap_error(error: &clap::Error) -> String {
     let text = error.render().to_string();
     let line = text
         .lines()
@@ -399,7 +401,7 @@ fn invalid_command(error: &clap::Error) -> String {
 }
 
 /// Rejects the global flags that a step may not set.
-fn check_globals(globals: &GlobalArgs) -> std::result::Result<(), &'static str> {
+fn validate_globals(globals: &GlobalArgs) -> std::result::Result<(), &'static str> {
     let connection = &globals.connection;
     if connection.database_url.is_some()
         || connection.profile.is_some()
@@ -422,21 +424,21 @@ fn check_globals(globals: &GlobalArgs) -> std::result::Result<(), &'static str> 
 
 fn step_access(matches: &ArgMatches) -> StepAccess {
     let (path, arguments) = innermost_command(matches);
-    // `None` if the command has no such flag.
+    // Returns `None` if the command has no such flag.
     let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
 
-    let changes = is_change(&path);
+    let makes_changes = is_change(&path);
     let acknowledges = arguments.try_contains_id("ack").unwrap_or(false);
-    let dry_run_flag = if changes || acknowledges {
+    let dry_run_flag = if makes_changes || acknowledges {
         (flag("dry_run") != Some(true)).then_some("--dry-run")
     } else {
         (flag("no_record") == Some(false)).then_some("--no-record")
     };
 
     StepAccess {
-        changes,
+        changes: makes_changes,
         dry_run_flag,
-        lacks_yes: changes && flag("yes") != Some(true),
+        lacks_yes: makes_changes && flag("yes") != Some(true),
     }
 }
 
@@ -445,7 +447,7 @@ mod tests {
     use super::*;
     use crate::cli::args::Cli;
 
-    fn read_text(text: &str) -> std::result::Result<Runbook, String> {
+    fn parse_runbook(text: &str) -> std::result::Result<Runbook, String> {
         let file: RunbookFile = toml::from_str(text).map_err(|error| error.message().to_owned())?;
         let program = <Cli as clap::CommandFactory>::command();
         validate(file, "stem", &program).map_err(|mistakes| {
@@ -470,18 +472,18 @@ mod tests {
                allow = 4\n\
                timeout = \"2m\"\n\
                when = { step = \"a\", exit = [0, 3], rows = \">0\", summary = { done = 2 } }\n";
-        let runbook = read_text(&text).unwrap();
-        assert_eq!(
-            (runbook.name.as_str(), runbook.yes, runbook.steps.len()),
-            ("stem", false, 2)
-        );
+        let runbook = parse_runbook(&text).unwrap();
+        assert_eq!(runbook.name, "stem");
+        assert!(!runbook.yes);
+        assert_eq!(runbook.steps.len(), 2);
 
         let step = &runbook.steps[1];
         assert_eq!(step.allow.iter().copied().collect::<Vec<_>>(), [4]);
         assert_eq!(step.timeout, Some(Duration::from_secs(120)));
         assert_eq!(step.when.len(), 1);
         assert_eq!(step.when[0].exit, BTreeSet::from([0, 3]));
-        assert!(step.when[0].rows.unwrap().holds(1) && step.when[0].summary["done"].holds(2));
+        assert!(step.when[0].rows.unwrap().holds(1));
+        assert!(step.when[0].summary["done"].holds(2));
     }
 
     #[test]
@@ -560,7 +562,7 @@ mod tests {
                 "the reason is empty",
             ),
         ] {
-            let message = read_text(&text).map(drop).unwrap_err();
+            let message = parse_runbook(&text).map(drop).unwrap_err();
             assert!(message.contains(expected), "{text}\n{message}");
         }
     }

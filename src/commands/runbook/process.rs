@@ -1,7 +1,7 @@
 //! Runs each step as a child process.
 //!
-//! A step thus has its own connection and runtime, handles Ctrl-C as usual, and a panic or hang
-//! fails only that step.
+//! Each step therefore has its own connection and runtime and handles Ctrl-C as usual, and a panic
+//! or hang fails only that step.
 
 use std::ffi::OsString;
 use std::io;
@@ -19,8 +19,15 @@ use crate::invocation::suggest::program;
 use crate::session::child_process::{ChildGuard, GRACE_PERIOD};
 use crate::settings::{Env, PARENT_OPERATION};
 
-/// How much of a step's output is kept. No report should come near this.
+/// The maximum amount of a step's output that is kept. No report should come near this.
 const MAX_OUTPUT_BYTES: u64 = 16 * 1024 * 1024;
+
+/// The result of a step's process.
+pub struct FinishedStep {
+    pub output: StepOutput,
+    /// The step's standard output if that is not a report, or a note that the step timed out.
+    pub message: Option<String>,
+}
 
 /// Starts steps with the flags and environment that they share.
 pub struct StepLauncher {
@@ -47,56 +54,51 @@ impl StepLauncher {
         })
     }
 
-    /// Runs a step with extra flags until it ends or times out. Returns its result and any output
-    /// that is not a report.
-    pub async fn run(
-        &self,
-        step: &RunbookStep,
-        extra_flags: &[&str],
-    ) -> Result<(StepOutput, Option<String>)> {
+    /// Runs a step with extra flags until it ends or times out.
+    pub async fn run(&self, step: &RunbookStep, extra_flags: &[&str]) -> Result<FinishedStep> {
         let spawn_error = |cause: io::Error| {
             let message = format!("could not run step `{}`", step.name);
             Error::new(ExitStatus::Failed, message).because(cause)
         };
         let child = self
-            .command(step, extra_flags)
+            .build_command(step, extra_flags)
             .spawn()
             .map_err(spawn_error)?;
         let mut guard = ChildGuard(child);
 
         let wait = wait_with_output(&mut guard.0);
-        let ended = match step.timeout {
+        let result = match step.timeout {
             Some(timeout) => tokio::time::timeout(timeout + GRACE_PERIOD, wait).await,
             None => Ok(wait.await),
         };
-        let Ok(ended) = ended else {
+        let Ok(result) = result else {
             let output = StepOutput {
                 exit: ExitStatus::Timeout as u8,
                 ..StepOutput::default()
             };
-            return Ok((
+            return Ok(FinishedStep {
                 output,
-                Some("the step timed out and did not stop".to_owned()),
-            ));
+                message: Some("the step timed out and did not stop".to_owned()),
+            });
         };
 
-        let (status, stdout) = ended.map_err(spawn_error)?;
+        let (status, stdout) = result.map_err(spawn_error)?;
         Ok(parse_output(step, status, &stdout))
     }
 
-    fn command(&self, step: &RunbookStep, extra_flags: &[&str]) -> Command {
-        // After `--`, our flags would be taken for values.
+    fn build_command(&self, step: &RunbookStep, extra_flags: &[&str]) -> Command {
+        // The added flags must precede any `--`, or they would be parsed as values.
         let end_of_flags = step
             .run
             .iter()
-            .position(|word| word == "--")
+            .position(|arg| arg == "--")
             .unwrap_or(step.run.len());
-        let (words, values) = step.run.split_at(end_of_flags);
+        let (args, values) = step.run.split_at(end_of_flags);
 
         let mut command = Command::new(&self.program);
         command
             .arg0(program())
-            .args(words)
+            .args(args)
             .args(extra_flags)
             .args(&self.flags);
         if step.reports {
@@ -129,12 +131,8 @@ async fn wait_with_output(child: &mut Child) -> io::Result<(process::ExitStatus,
     Ok((child.wait().await?, stdout))
 }
 
-/// Returns a step's result, and its output if that is not a report.
-fn parse_output(
-    step: &RunbookStep,
-    status: process::ExitStatus,
-    stdout: &[u8],
-) -> (StepOutput, Option<String>) {
+/// Parses a step's standard output as a report if possible, and otherwise keeps it as a message.
+fn parse_output(step: &RunbookStep, status: process::ExitStatus, stdout: &[u8]) -> FinishedStep {
     // A process killed by a signal has no exit code.
     let exit = status
         .code()
@@ -152,15 +150,21 @@ fn parse_output(
             .as_array()
             .and_then(|rows| i64::try_from(rows.len()).ok());
         output.summary = report["summary"].as_object().cloned().unwrap_or_default();
-        return (output, None);
+        return FinishedStep {
+            output,
+            message: None,
+        };
     }
 
     let text = String::from_utf8_lossy(stdout).trim().to_owned();
-    (output, Some(text).filter(|text| !text.is_empty()))
+    FinishedStep {
+        output,
+        message: Some(text).filter(|text| !text.is_empty()),
+    }
 }
 
-/// If this process is a step of a runbook that makes changes, it ends when the runbook does, even
-/// if the runbook is killed. Otherwise it could overlap with the next run, which may start at once.
+/// Makes this process stop when its parent exits, if it is a step of a runbook that makes changes.
+/// Otherwise a step of a killed runbook could overlap with the next run.
 ///
 /// This works only on Linux. Elsewhere the step runs to completion.
 #[cfg_attr(not(target_os = "linux"), allow(unused_variables))]

@@ -12,7 +12,7 @@ pub struct StepReport {
     pub name: String,
     pub result: StepResult,
     pub command: String,
-    /// `None` if the step did not run.
+    /// The step's output, or `None` if it did not run.
     pub output: Option<StepOutput>,
     pub took: Option<Duration>,
     /// Why the step was not done, or its output if that is not a report.
@@ -20,7 +20,7 @@ pub struct StepReport {
 }
 
 impl StepReport {
-    /// The duration, cut to whole milliseconds.
+    /// The duration, truncated to whole milliseconds.
     fn duration(&self) -> Option<Duration> {
         self.took
             .map(|took| Duration::from_millis(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)))

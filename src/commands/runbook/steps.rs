@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::args::launcher;
-use super::process::StepLauncher;
+use super::process::{FinishedStep, StepLauncher};
 use super::report::{KIND, StepReport};
 use crate::base::text::counted;
 use crate::domain::alert::{Alert, AlertProblem};
@@ -31,10 +31,11 @@ const SKIPPED_MESSAGE: &str = "The runbook stopped because the step skipped mess
 const FOUND_MESSAGE: &str =
     "The step failed because --fail-if-found or --fail-if-new found a match";
 
+/// One execution of a runbook.
 pub struct RunbookRun<'b> {
     pub book: &'b Runbook,
     pub dry_run: bool,
-    /// Whether its changes are made without asking.
+    /// Whether to skip the steps' confirmation prompts.
     pub yes: bool,
     pub redactor: Redactor,
 }
@@ -42,88 +43,99 @@ pub struct RunbookRun<'b> {
 /// Whether a step's conditions let it run.
 enum ConditionCheck {
     Met {
-        /// What a dry run had to assume about an earlier change.
+        /// The assumption that a dry run made about the result of an earlier change.
         assumption: Option<String>,
     },
-    NotMet(String),
-    /// A condition can't be evaluated, for this reason.
-    Unknown(String),
+    NotMet {
+        reason: String,
+    },
+    /// A condition can't be evaluated.
+    Unknown {
+        reason: String,
+    },
 }
 
 impl RunbookRun<'_> {
     pub async fn run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let changes = self.book.steps.iter().any(|step| step.access.changes);
-        let request = if changes && !self.dry_run {
-            Some(self.request(context)?)
+        let makes_changes = self.book.steps.iter().any(|step| step.access.changes);
+        let spec = if makes_changes && !self.dry_run {
+            Some(self.operation_spec(context)?)
         } else {
             None
         };
-        if let Some(request) = &request {
-            context.store.begin_operation(request).await?;
+        if let Some(spec) = &spec {
+            context.store.begin_operation(spec).await?;
         }
 
-        let operation = request.as_ref().map(|request| request.operation_id);
-        let launcher = launcher(context, self.book, operation)?;
-        let (lines, exit) = self.run_steps(context, &launcher).await;
+        let operation_id = spec.as_ref().map(|spec| spec.operation_id);
+        let launcher = launcher(context, self.book, operation_id)?;
+        let (reports, status) = self.run_steps(context, &launcher).await;
 
         // Print the report even if the result can't be recorded.
-        let outcomes: Vec<ItemOutcome> = lines.iter().map(outcome).collect();
-        let recorded = match &request {
-            Some(request) => context.store.end_operation(request, &outcomes).await,
+        let outcomes: Vec<ItemOutcome> = reports.iter().map(to_item_outcome).collect();
+        let record_result = match &spec {
+            Some(spec) => context.store.end_operation(spec, &outcomes).await,
             None => Ok(()),
         };
-        self.report(
+        self.print_report(
             context,
-            &lines,
+            &reports,
             &ItemTally::from_outcomes(&outcomes),
-            operation,
-            exit,
+            operation_id,
+            status,
         )?;
-        recorded?;
+        record_result?;
 
-        Ok(Conclusion::from(exit).with_alert(self.alert(context, &lines)))
+        Ok(Conclusion::from(status).with_alert(self.build_alert(context, &reports)))
     }
 
-    /// Runs the steps until one fails. Returns a line for each step, and the worst exit code.
+    /// Runs the steps until one fails. Returns a report for each step, and the worst exit status.
     async fn run_steps(
         &self,
         context: &mut Context<'_>,
         launcher: &StepLauncher,
     ) -> (Vec<StepReport>, ExitStatus) {
-        let mut lines: Vec<StepReport> = Vec::with_capacity(self.book.steps.len());
-        let mut exits = Vec::new();
+        let mut reports: Vec<StepReport> = Vec::with_capacity(self.book.steps.len());
+        let mut statuses = Vec::new();
         for (number, step) in (1..).zip(&self.book.steps) {
-            let has_failed = lines.iter().any(|line| line.result == StepResult::Failed);
-            let (line, exit) = if has_failed {
-                (self.line(step, StepResult::NotRun, None), ExitStatus::Ok)
+            let has_failed = reports
+                .iter()
+                .any(|report| report.result == StepResult::Failed);
+            let (report, status) = if has_failed {
+                (
+                    self.step_report(step, StepResult::NotRun, None),
+                    ExitStatus::Ok,
+                )
             } else {
-                self.run_step(context, launcher, step, number, &lines).await
+                self.run_step(context, launcher, step, number, &reports)
+                    .await
             };
-            lines.push(line);
-            exits.push(exit);
+            reports.push(report);
+            statuses.push(status);
         }
-        (lines, worst(exits))
+        (reports, worst(statuses))
     }
 
-    /// What `--notify` posts: the step that failed, with its command.
-    fn alert(&self, context: &Context<'_>, lines: &[StepReport]) -> Alert {
+    /// Builds the alert for `--notify`, which names the failed step and its command.
+    fn build_alert(&self, context: &Context<'_>, reports: &[StepReport]) -> Alert {
         let database = &context.settings.target.database.value;
         let mut alert = Alert::new("runbook", format!("{} on {database}", self.book.name));
-        for (step, line) in self.book.steps.iter().zip(lines) {
-            if line.result == StepResult::Failed {
-                alert.problems.push(self.problem(step, line));
+        for (step, report) in self.book.steps.iter().zip(reports) {
+            if report.result == StepResult::Failed {
+                alert.problems.push(self.build_problem(step, report));
             }
         }
         alert
     }
 
-    fn problem(&self, step: &RunbookStep, line: &StepReport) -> AlertProblem {
-        let name = &line.name;
-        let output = line.output.as_ref();
+    fn build_problem(&self, step: &RunbookStep, report: &StepReport) -> AlertProblem {
+        let name = &report.name;
+        let output = report.output.as_ref();
         let count = output.and_then(|output| output.rows).unwrap_or_default();
 
-        // The message of any other step is its output, which may contain a payload.
-        let why = line
+        // Use only whizbang's own messages. Any other message is the step's output, which may
+        // contain a payload.
+        let why = report
             .message
             .as_deref()
             .filter(|why| output.is_none() || [SKIPPED_MESSAGE, FOUND_MESSAGE].contains(why));
@@ -142,22 +154,23 @@ impl RunbookRun<'_> {
 
         // Pasting `--fail-if-new` would write its file, or find nothing new.
         let repeatable = without_fail_if_new(step);
-        let words: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
+        let args: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
             .iter()
-            .map(|word| quote_argument(word))
+            .map(|arg| quote_argument(arg))
             .collect();
 
+        // New matches are reported only once, so their problem gets no key to track it by.
         let is_only_new = found_matches && repeatable.run != step.run;
         AlertProblem {
             key: (!is_only_new).then(|| name.clone()),
             state: CheckState::Critical,
             count,
             text,
-            command: Some(SuggestedCommand::new(words.join(" ")).line()),
+            command: Some(SuggestedCommand::new(args.join(" ")).line()),
         }
     }
 
-    fn request(&self, context: &Context<'_>) -> Result<OperationSpec> {
+    fn operation_spec(&self, context: &Context<'_>) -> Result<OperationSpec> {
         let Some(reason) = self.book.reason.clone() else {
             return Err(
                 Error::usage("the runbook makes changes, so it needs a reason")
@@ -198,19 +211,19 @@ impl RunbookRun<'_> {
         launcher: &StepLauncher,
         step: &RunbookStep,
         number: usize,
-        earlier: &[StepReport],
+        earlier_reports: &[StepReport],
     ) -> (StepReport, ExitStatus) {
-        let assumption = match self.check_conditions(step, earlier) {
+        let assumption = match self.check_conditions(step, earlier_reports) {
             ConditionCheck::Met { assumption } => assumption,
-            ConditionCheck::NotMet(why) => {
+            ConditionCheck::NotMet { reason } => {
                 return (
-                    self.line(step, StepResult::Skipped, Some(why)),
+                    self.step_report(step, StepResult::Skipped, Some(reason)),
                     ExitStatus::Ok,
                 );
             }
-            ConditionCheck::Unknown(why) => {
+            ConditionCheck::Unknown { reason } => {
                 return (
-                    self.line(step, StepResult::Failed, Some(why)),
+                    self.step_report(step, StepResult::Failed, Some(reason)),
                     ExitStatus::Failed,
                 );
             }
@@ -221,31 +234,38 @@ impl RunbookRun<'_> {
             .console
             .note(&format!("step {number}/{total}: {}", step.name));
 
-        let started = Instant::now();
-        let (output, printed) = match self.launch(launcher, step).await {
-            Ok(ended) => ended,
+        let started_at = Instant::now();
+        let FinishedStep {
+            output,
+            message: printed,
+        } = match self.launch(launcher, step).await {
+            Ok(finished) => finished,
             Err(error) => {
-                let line = self.line(step, StepResult::Failed, Some(error.to_string()));
-                return (line, error.status());
+                let report = self.step_report(step, StepResult::Failed, Some(error.to_string()));
+                return (report, error.status());
             }
         };
 
-        let exit = step_exit_status(step, &output);
+        let status = step_exit_status(step, &output);
         let (result, explanation) = if step.allows(&output) {
             (StepResult::Done, None)
         } else {
             (StepResult::Failed, explain_failure(&output))
         };
         let message = explanation.map(str::to_owned).or(printed).or(assumption);
-        let line = StepReport {
+        let report = StepReport {
             output: Some(output),
-            took: Some(started.elapsed()),
-            ..self.line(step, result, message)
+            took: Some(started_at.elapsed()),
+            ..self.step_report(step, result, message)
         };
-        (line, exit)
+        (report, status)
     }
 
-    fn check_conditions(&self, step: &RunbookStep, earlier: &[StepReport]) -> ConditionCheck {
+    fn check_conditions(
+        &self,
+        step: &RunbookStep,
+        earlier_reports: &[StepReport],
+    ) -> ConditionCheck {
         let mut assumption = None;
         for condition in &step.when {
             let name = &condition.step;
@@ -266,29 +286,25 @@ impl RunbookRun<'_> {
                 ));
             }
 
-            let output = earlier
+            let output = earlier_reports
                 .iter()
-                .find(|line| line.name == *name)
-                .and_then(|line| line.output.as_ref());
+                .find(|report| report.name == *name)
+                .and_then(|report| report.output.as_ref());
             match effective.holds(output) {
                 Ok(true) => {}
                 Ok(false) => {
-                    return ConditionCheck::NotMet(format!(
-                        "its condition on `{name}` was not met"
-                    ));
+                    return ConditionCheck::NotMet {
+                        reason: format!("its condition on `{name}` was not met"),
+                    };
                 }
-                Err(why) => return ConditionCheck::Unknown(why),
+                Err(reason) => return ConditionCheck::Unknown { reason },
             }
         }
         ConditionCheck::Met { assumption }
     }
 
     /// Runs a step with the flags that `--dry-run` and `--yes` call for.
-    async fn launch(
-        &self,
-        launcher: &StepLauncher,
-        step: &RunbookStep,
-    ) -> Result<(StepOutput, Option<String>)> {
+    async fn launch(&self, launcher: &StepLauncher, step: &RunbookStep) -> Result<FinishedStep> {
         let mut extra_flags = Vec::new();
         if self.dry_run {
             extra_flags.extend(step.access.dry_run_flag);
@@ -304,8 +320,13 @@ impl RunbookRun<'_> {
         }
     }
 
-    /// The line of a step that has no output.
-    fn line(&self, step: &RunbookStep, result: StepResult, message: Option<String>) -> StepReport {
+    /// Builds a step's report, without output or duration.
+    fn step_report(
+        &self,
+        step: &RunbookStep,
+        result: StepResult,
+        message: Option<String>,
+    ) -> StepReport {
         StepReport {
             name: step.name.clone(),
             result,
@@ -316,30 +337,30 @@ impl RunbookRun<'_> {
         }
     }
 
-    fn report(
+    fn print_report(
         &self,
         context: &mut Context<'_>,
-        lines: &[StepReport],
+        reports: &[StepReport],
         tally: &ItemTally,
-        operation: Option<Uuid>,
-        exit: ExitStatus,
+        operation_id: Option<Uuid>,
+        status: ExitStatus,
     ) -> Result<()> {
         let mut summary = Summary::new();
         summary.insert("runbook".to_owned(), json!(self.book.name));
         summary.insert("dry_run".to_owned(), json!(self.dry_run));
-        summary.insert("operation_id".to_owned(), json!(operation));
-        summary.insert("exit_code".to_owned(), json!(exit as u8));
+        summary.insert("operation_id".to_owned(), json!(operation_id));
+        summary.insert("exit_code".to_owned(), json!(status as u8));
         for (key, value) in tally.fields() {
             summary.insert(key.to_owned(), value);
         }
 
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
-        let nothing_to_say = context.globals.output.quiet && exit == ExitStatus::Ok;
-        if nothing_to_say && context.console.layout().is_for_people() {
+        let is_quiet_success = context.globals.output.quiet && status == ExitStatus::Ok;
+        if is_quiet_success && context.console.layout().is_for_people() {
             return Ok(());
         }
 
-        context.emit(&KIND, lines, &summary)?;
+        context.emit(&KIND, reports, &summary)?;
 
         let mut totals = format!(
             "runbook {}: {} steps, {} done, {} skipped, {} failed, {} not run",
@@ -350,8 +371,8 @@ impl RunbookRun<'_> {
             tally.failed,
             tally.pending
         );
-        if let Some(operation) = operation {
-            totals.push_str(&format!("; operation {operation}"));
+        if let Some(operation_id) = operation_id {
+            totals.push_str(&format!("; operation {operation_id}"));
         }
         if self.dry_run {
             totals.push_str("; dry run: nothing was changed");
@@ -373,19 +394,18 @@ fn explain_failure(output: &StepOutput) -> Option<&'static str> {
     }
 }
 
-/// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already
-/// reported.
+/// Replaces `--fail-if-new` with `--fail-if-found`, which doesn't record its matches as reported.
 fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
     let mut run = Vec::with_capacity(step.run.len());
-    let mut words = step.run.iter();
-    while let Some(word) = words.next() {
-        if word == "--fail-if-new" {
-            words.next(); // Its file.
+    let mut args = step.run.iter();
+    while let Some(arg) = args.next() {
+        if arg == "--fail-if-new" {
+            args.next(); // Skip the flag's file name.
         }
-        if word == "--fail-if-new" || word.starts_with("--fail-if-new=") {
+        if arg == "--fail-if-new" || arg.starts_with("--fail-if-new=") {
             run.push("--fail-if-found".to_owned());
         } else {
-            run.push(word.clone());
+            run.push(arg.clone());
         }
     }
 
@@ -395,8 +415,8 @@ fn without_fail_if_new(step: &RunbookStep) -> RunbookStep {
     }
 }
 
-fn outcome(line: &StepReport) -> ItemOutcome {
-    let (result, code) = match line.result {
+fn to_item_outcome(report: &StepReport) -> ItemOutcome {
+    let (result, code) = match report.result {
         StepResult::Done => (ItemResult::Done, None),
         StepResult::Skipped => (ItemResult::Skipped, Some("condition")),
         StepResult::Failed => (ItemResult::Failed, Some("step-failed")),
@@ -404,12 +424,15 @@ fn outcome(line: &StepReport) -> ItemOutcome {
     };
 
     ItemOutcome {
-        requested_id: line.name.clone(),
+        requested_id: report.name.clone(),
         target: None,
         result,
         code: code.map(str::to_owned),
-        message: line.message.clone().unwrap_or_else(|| line.command.clone()),
+        message: report
+            .message
+            .clone()
+            .unwrap_or_else(|| report.command.clone()),
         warnings: Vec::new(),
-        after: line.after(),
+        after: report.after(),
     }
 }

@@ -1,5 +1,5 @@
-//! `whizbang saga complete`: marks a saga as completed once every effect is proved. It needs
-//! approval.
+//! `whizbang saga complete`: marks a saga as completed once all its effects are confirmed. This
+//! needs approval.
 
 use clap::Args;
 
@@ -16,8 +16,8 @@ pub struct SagaCompleteArgs {
 }
 
 impl SagaCompleteArgs {
-    /// Plans the repair and exits with declined (5), unless `--break-glass` is given. After
-    /// approval, `operation apply` carries it out.
+    /// Plans the repair and exits with `ExitStatus::Declined`, unless `--break-glass` is given.
+    /// After approval, `operation apply` carries it out.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.by_hand.run(context, SagaRepair::Complete).await
     }

@@ -1,4 +1,4 @@
-//! `whizbang saga list`: sagas and their standing, newest first.
+//! `whizbang saga list`: lists sagas and their status, newest first.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -43,17 +43,17 @@ impl SagaListArgs {
         let until = parse_bound("--until", self.until.clone())?;
         let has_time_filter = since.is_some() || until.is_some();
 
-        let mut matched = 0_u64;
-        let mut unreadable = 0_u64;
-        let mut undated = 0_u64;
-        let status = sources::each(context, &definitions, |definition, saga, now| {
-            let standing = definition.status(&saga);
-            if !self.matches_state(&saga, standing) {
+        let mut matched_count = 0_u64;
+        let mut unreadable_count = 0_u64;
+        let mut undated_count = 0_u64;
+        let query_status = sources::each(context, &definitions, |definition, saga, now| {
+            let status = definition.status(&saga);
+            if !self.matches_state(&saga, status) {
                 return;
             }
             if has_time_filter {
                 let Some(started_at) = saga.started_at else {
-                    undated += 1;
+                    undated_count += 1;
                     return;
                 };
                 if since
@@ -67,47 +67,47 @@ impl SagaListArgs {
                 }
             }
 
-            matched += 1;
+            matched_count += 1;
             if !saga.problems.is_empty() {
-                unreadable += 1;
+                unreadable_count += 1;
             }
             let key = sort_key(definition, &saga);
             let row = SagaRow {
                 kind: definition.name.clone(),
                 saga,
-                standing,
+                standing: status,
                 details: (),
             };
             collector.add(key, row);
         })
         .await?;
 
-        let summary = Summary::from_iter([("matched".to_owned(), json!(matched))]);
-        let count = collector.print(context, &KIND, &summary)?;
-        sources::note_unreadable(context, unreadable);
-        if undated > 0 {
+        let summary = Summary::from_iter([("matched".to_owned(), json!(matched_count))]);
+        let shown_count = collector.print(context, &KIND, &summary)?;
+        sources::note_unreadable(context, unreadable_count);
+        if undated_count > 0 {
             context.console.note(&format!(
                 "excluded {} with an unknown start time",
-                counted(undated, "saga", "sagas")
+                counted(undated_count, "saga", "sagas")
             ));
         }
 
-        Ok(if status == ExitStatus::Ok {
-            self.page.status(context, count)
+        Ok(if query_status == ExitStatus::Ok {
+            self.page.status(context, shown_count)
         } else {
-            status
+            query_status
         })
     }
 
-    fn matches_state(&self, saga: &Saga, standing: SagaStatus) -> bool {
+    fn matches_state(&self, saga: &Saga, status: SagaStatus) -> bool {
         let state_matches = self.states.is_empty()
             || saga
                 .state
                 .as_ref()
                 .is_some_and(|state| self.states.contains(state));
-        let standing_matches =
-            self.standings.is_empty() || self.standings.iter().any(|name| name == standing.name());
-        state_matches && standing_matches
+        let status_matches =
+            self.standings.is_empty() || self.standings.iter().any(|name| name == status.name());
+        state_matches && status_matches
     }
 }
 
@@ -115,6 +115,7 @@ impl SagaListArgs {
 fn sort_key(definition: &SagaDefinition, saga: &Saga) -> SagaSortKey {
     SagaSortKey {
         order: "newest".to_owned(),
+        // The bitwise complement reverses the order, and can't overflow as negation could.
         rank: saga
             .started_at
             .map_or(i64::MAX, |time| !time.to_pg_micros()),

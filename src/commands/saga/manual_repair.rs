@@ -1,4 +1,4 @@
-//! Manual repairs: the part that `saga compensate` and `saga complete` share.
+//! The implementation that `saga compensate` and `saga complete` share.
 
 use clap::Args;
 use serde_json::json;
@@ -26,8 +26,8 @@ use crate::store::operator::{approvals, findings};
 use crate::store::{OperationResult, OperationSpec, ReadTx};
 
 const PROBES_PER_SECOND: u32 = 10;
-/// The invariant that a repair is recorded under when no other one fits.
-const BY_HAND: &str = "by-hand";
+/// The invariant that a repair is recorded under when no other one applies.
+const MANUAL_INVARIANT: &str = "by-hand";
 
 #[derive(Args, Clone, Debug)]
 pub struct ManualRepairArgs {
@@ -47,12 +47,12 @@ pub struct ManualRepairArgs {
     change: ChangeArgs,
 }
 
-/// What the database knows about a saga before it is repaired.
+/// The earlier repairs and open findings of a saga, and the approval that its repair needs.
 struct RepairHistory {
     service: String,
     repairs: Vec<RecordedRepair>,
     /// The invariants of the saga's open findings.
-    violated: Vec<String>,
+    violated_invariants: Vec<String>,
     needs_approval: bool,
 }
 
@@ -69,7 +69,7 @@ impl RepairHistory {
         let ids = [saga_id.to_owned()];
 
         let repairs = repairs::for_sagas(tx, &definition.name, Some(&ids)).await?;
-        let violated = findings::look_up(tx, std::slice::from_ref(&service), &[], &ids)
+        let violated_invariants = findings::look_up(tx, std::slice::from_ref(&service), &[], &ids)
             .await?
             .into_iter()
             .filter(|finding| finding.is_open() && finding.saga.as_ref() == Some(&definition.name))
@@ -80,7 +80,7 @@ impl RepairHistory {
         Ok(Self {
             service,
             repairs,
-            violated,
+            violated_invariants,
             needs_approval,
         })
     }
@@ -94,7 +94,7 @@ impl RepairHistory {
         &self,
         definition: &SagaDefinition,
         repair: SagaRepair,
-        overdue: bool,
+        is_overdue: bool,
     ) -> String {
         let same_kind = || {
             self.repairs
@@ -106,11 +106,11 @@ impl RepairHistory {
             .find(|earlier| earlier.state.is_open())
             .or_else(|| same_kind().next());
 
-        match (earlier, self.violated.as_slice()) {
+        match (earlier, self.violated_invariants.as_slice()) {
             (Some(earlier), _) => earlier.invariant.clone(),
             (None, [invariant]) => invariant.clone(),
-            _ if overdue => definition.own_invariant(PAST_DEADLINE),
-            _ => definition.own_invariant(BY_HAND),
+            _ if is_overdue => definition.own_invariant(PAST_DEADLINE),
+            _ => definition.own_invariant(MANUAL_INVARIANT),
         }
     }
 }
@@ -118,11 +118,11 @@ impl RepairHistory {
 impl ManualRepairArgs {
     /// Repairs the saga, or previews the repair.
     ///
-    /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if
-    /// several kinds have the id.
+    /// Fails with [`ExitStatus::Conflict`] if no saga has the id or `--expect` is not 1, and with
+    /// [`ExitStatus::Usage`] if sagas of several kinds have the id.
     pub async fn run(self, context: &mut Context<'_>, repair: SagaRepair) -> Result<Conclusion> {
         let reason = changes::reason(context, &self.change)?;
-        let step = OneStepChange::new(context, repair.action(), &self.change)?;
+        let change = OneStepChange::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
 
         if runs_probe_commands(&definition) && context.fleet_member().is_some() {
@@ -147,12 +147,12 @@ impl ManualRepairArgs {
         let history = context.store.read(read_history).await?;
         let needs_approval = history.needs_approval;
 
-        let overdue = definition
+        let is_overdue = definition
             .judge(&saga, context.now())
             .is_some_and(|judgement| judgement.is_late());
         let invariant = match &self.invariant {
             Some(invariant) => invariant.clone(),
-            None => history.choose_invariant(&definition, repair, overdue),
+            None => history.choose_invariant(&definition, repair, is_overdue),
         };
         let task = RepairTask {
             definition: &definition,
@@ -162,13 +162,13 @@ impl ManualRepairArgs {
             initiator: RepairInitiator::Person { again: self.again },
         };
 
-        let mut questions = Prober::with_rate(PROBES_PER_SECOND);
-        let plan = plan(context, &task, &history, &mut questions).await?;
-        let is_ready = plan.result == ItemResult::Pending;
+        let mut prober = Prober::with_rate(PROBES_PER_SECOND);
+        let predicted = predict_outcome(context, &task, &history, &mut prober).await?;
+        let is_ready = predicted.result == ItemResult::Pending;
         let can_be_planned = if needs_approval && !is_ready {
             Err(Error::conflict(format!(
                 "nothing was planned: {}",
-                plan.message
+                predicted.message
             )))
         } else {
             Ok(())
@@ -176,20 +176,20 @@ impl ManualRepairArgs {
 
         let mut recorded = task.recorded(&task.key(history.service.clone()));
         recorded.revision = Some(saga.revision());
-        let conclusion = step
+        let conclusion = change
             .service(&history.service)
-            .items(vec![plan])
+            .items(vec![predicted])
             .revision(saga.revision())
             .selection(recorded.selection())
             .parameters(json!(recorded))
             .needs_approver(needs_approval)
             .precondition(can_be_planned)
-            .run(context, async |context, request| {
+            .run(context, async |context, spec| {
                 if needs_approval {
-                    return apply(context, request).await;
+                    return apply(context, spec).await;
                 }
-                let repaired = repair::run(context, &task, &reason, &mut questions).await?;
-                finish(context, &definition, request.action, repaired).await
+                let report = repair::run(context, &task, &reason, &mut prober).await?;
+                finish(context, &definition, spec.action, report).await
             })
             .await?;
 
@@ -217,7 +217,7 @@ impl ManualRepairArgs {
                 let kinds: Vec<String> = matches
                     .sagas
                     .into_iter()
-                    .map(|found| found.definition.name)
+                    .map(|candidate| candidate.definition.name)
                     .collect();
                 Err(repair::no_unique_saga(&self.id, &kinds))
             }
@@ -234,10 +234,10 @@ fn runs_probe_commands(definition: &SagaDefinition) -> bool {
 
 /// Carries out an approved repair.
 ///
-/// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then
-/// stays valid. Fails with declined (5) if the approval has been used already.
-pub async fn apply(context: &mut Context<'_>, request: &OperationSpec) -> Result<Conclusion> {
-    let options: RepairOptions = recorded::options(&request.parameters)?;
+/// Fails with [`ExitStatus::Conflict`] if the saga or the participants' answers have changed; the
+/// approval then stays valid. Fails with [`ExitStatus::Declined`] if the approval was already used.
+pub async fn apply(context: &mut Context<'_>, spec: &OperationSpec) -> Result<Conclusion> {
+    let options: RepairOptions = recorded::options(&spec.parameters)?;
     let saga_id = options.saga_id.as_str();
     let repair = SagaRepair::from_name(&options.repair).ok_or_else(|| {
         Error::schema(format!(
@@ -250,16 +250,16 @@ pub async fn apply(context: &mut Context<'_>, request: &OperationSpec) -> Result
         .definitions(context, Some(SagaSource::Configured))
         .await?;
     let mut matches = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
-    let Some(mut found) = matches.sagas.pop() else {
+    let Some(mut target) = matches.sagas.pop() else {
         return Err(repair::no_unique_saga(saga_id, &[]));
     };
 
     // The approval covers this version only, so the repair does not start if the saga has changed
     // since.
-    found.saga.version = options.version;
+    target.saga.version = options.version;
     let task = RepairTask {
-        definition: &found.definition,
-        saga: &found.saga,
+        definition: &target.definition,
+        saga: &target.saga,
         invariant: &options.invariant,
         repair,
         initiator: RepairInitiator::Person {
@@ -267,15 +267,15 @@ pub async fn apply(context: &mut Context<'_>, request: &OperationSpec) -> Result
         },
     };
 
-    let planned = OperationSpec {
+    let planned_spec = OperationSpec {
         named: vec![saga_id.to_owned()],
-        ..request.clone()
+        ..spec.clone()
     };
     let revision = options.revision.as_deref();
-    let mut questions = Prober::with_rate(PROBES_PER_SECOND);
-    let repaired = repair::run_planned(context, &task, &planned, revision, &mut questions).await?;
+    let mut prober = Prober::with_rate(PROBES_PER_SECOND);
+    let report = repair::run_planned(context, &task, &planned_spec, revision, &mut prober).await?;
 
-    finish(context, &found.definition, request.action, repaired).await
+    finish(context, &target.definition, spec.action, report).await
 }
 
 /// Updates the saga's findings, and reports the outcome.
@@ -283,7 +283,7 @@ async fn finish(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     action: ChangeAction,
-    repaired: RepairReport,
+    report: RepairReport,
 ) -> Result<Conclusion> {
     let service = context
         .store
@@ -291,41 +291,41 @@ async fn finish(
         .await?;
     record_failed_compensations(context, definition, &service).await?;
 
-    if repaired.outcome.result == ItemResult::Done {
-        let saga_id = &repaired.outcome.requested_id;
-        let (found, _) = context
+    if report.outcome.result == ItemResult::Done {
+        let saga_id = &report.outcome.requested_id;
+        let (saga_findings, _) = context
             .store
             .read(async |tx| findings::for_saga(tx, &definition.name, saga_id).await)
             .await?;
-        if found.iter().any(InvariantFinding::is_open) {
+        if saga_findings.iter().any(InvariantFinding::is_open) {
             refresh_findings(context, definition, &service).await;
         }
     }
 
-    let status = repair::status(&[repaired.outcome.result]);
+    let status = repair::status(&[report.outcome.result]);
     let result = OperationResult {
-        operation_id: repaired.operation_id,
-        outcomes: vec![repaired.outcome],
+        operation_id: report.operation_id,
+        outcomes: vec![report.outcome],
     };
     Ok(OneStepChange::report(context, action, &result)?.with_status(status))
 }
 
 /// Predicts the outcome without changing anything.
-async fn plan(
+async fn predict_outcome(
     context: &mut Context<'_>,
     task: &RepairTask<'_>,
     history: &RepairHistory,
-    questions: &mut Prober,
+    prober: &mut Prober,
 ) -> Result<ItemOutcome> {
     let key: RepairKey = task.key(history.service.clone());
-    let replies = questions
+    let answers = prober
         .probe_all(context, task.definition, &key.saga_id)
         .await?;
     let mut refusal = task
         .call()
         .err()
         .or_else(|| task.check_earlier_repairs(&history.repairs, key.id()).err())
-        .or_else(|| task.objection(&replies));
+        .or_else(|| task.objection(&answers));
 
     let mut messages_to_hold = 0;
     if task.repair == SagaRepair::Compensate && refusal.is_none() {
@@ -343,7 +343,7 @@ async fn plan(
             ..ItemOutcome::new(key.saga_id, ItemResult::Skipped, why)
         },
         None => {
-            let effect = describe_effect(task, messages_to_hold, &replies);
+            let effect = describe_effect(task, messages_to_hold, &answers);
             ItemOutcome::new(key.saga_id, ItemResult::Pending, effect)
         }
     })
@@ -352,13 +352,13 @@ async fn plan(
 fn describe_effect(
     task: &RepairTask<'_>,
     messages_to_hold: usize,
-    replies: &[ParticipantAnswer],
+    answers: &[ParticipantAnswer],
 ) -> String {
-    let answers: Vec<String> = replies
+    let descriptions: Vec<String> = answers
         .iter()
         .map(|reply| format!("{} {}", reply.probe, reply.answer))
         .collect();
-    let held = match messages_to_hold {
+    let hold_note = match messages_to_hold {
         0 => String::new(),
         count => format!("; {count} of its messages will be held first"),
     };
@@ -368,7 +368,7 @@ fn describe_effect(
     let invariant = task.invariant;
 
     format!(
-        "{repair} {saga} for {invariant}; currently {}{held}",
-        answers.join(", ")
+        "{repair} {saga} for {invariant}; currently {}{hold_note}",
+        descriptions.join(", ")
     )
 }

@@ -1,5 +1,5 @@
-//! Paging for sagas. The configured queries return them in any order, so we scan all and keep the
-//! first page.
+//! Paginates sagas. The configured queries return them in any order, so each page needs a full
+//! scan.
 
 use crate::base::cursor::{CursorKey, PageCursor};
 use crate::error::{Error, Result};
@@ -8,6 +8,9 @@ use crate::output::format::{PageInfo, ReportKind, Summary};
 use crate::output::terminal::output_failure;
 use crate::reporting::listing::PageArgs;
 use crate::session::context::Context;
+
+/// The buffer is not sorted and truncated until it has more rows than this.
+const MIN_BUFFERED_ROWS: usize = 1_000;
 
 /// The sort key of a saga.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,29 +48,30 @@ impl CursorKey for SagaSortKey {
     }
 }
 
-/// Collects the first rows after a cursor from an unordered stream. It holds about two pages or
-/// 1,000 rows, whichever is more.
+/// Collects the first rows after a cursor from an unordered stream. It buffers about two pages, or
+/// [`MIN_BUFFERED_ROWS`] if that is more.
 pub struct PageCollector<R> {
+    /// The key and prefix of the cursor that the page starts after.
     after: Option<(SagaSortKey, String)>,
-    /// See [`Context::cursor_prefix`].
+    /// The prefix for this page's cursors. See [`Context::cursor_prefix`].
     prefix: String,
     limit: u64,
     rows: Vec<(SagaSortKey, R)>,
 }
 
 impl<R> PageCollector<R> {
-    /// Fails if the cursor belongs to an order other than `order`.
-    pub fn new(context: &Context<'_>, flags: &PageArgs, order: &str) -> Result<Self> {
+    /// Creates an empty collector. Fails if the cursor belongs to an order other than `order`.
+    pub fn new(context: &Context<'_>, page_args: &PageArgs, order: &str) -> Result<Self> {
         let wrong_cursor =
             |message: String| Error::usage(message).hint("use a cursor printed by this same list");
-        let after = flags
+        let after = page_args
             .after
             .as_ref()
             .map(PageCursor::decode::<SagaSortKey>)
             .transpose()
             .map_err(|error| wrong_cursor(error.to_string()))?;
-        if let Some((place, _)) = &after
-            && place.order != order
+        if let Some((key, _)) = &after
+            && key.order != order
         {
             return Err(wrong_cursor(
                 "the cursor is from a different list".to_owned(),
@@ -77,20 +81,20 @@ impl<R> PageCollector<R> {
         Ok(Self {
             after,
             prefix: context.cursor_prefix(),
-            limit: flags.limit,
+            limit: page_args.limit,
             rows: Vec::new(),
         })
     }
 
-    pub fn add(&mut self, place: SagaSortKey, row: R) {
+    pub fn add(&mut self, key: SagaSortKey, row: R) {
         if let Some((after, prefix)) = &self.after
-            && (&place, &self.prefix) <= (after, prefix)
+            && (&key, &self.prefix) <= (after, prefix)
         {
             return;
         }
 
-        self.rows.push((place, row));
-        if self.rows.len() > self.rows_to_keep().saturating_mul(2).max(1_000) {
+        self.rows.push((key, row));
+        if self.rows.len() > self.rows_to_keep().saturating_mul(2).max(MIN_BUFFERED_ROWS) {
             self.sort_and_truncate();
         }
     }
@@ -129,8 +133,8 @@ impl<R> PageCollector<R> {
         };
 
         let mut writer = context.console.report(kind)?;
-        for (place, row) in &self.rows {
-            writer.record_position(place, &self.prefix);
+        for (key, row) in &self.rows {
+            writer.record_position(key, &self.prefix);
             writer.row(kind, row).map_err(output_failure)?;
         }
         writer

@@ -1,4 +1,4 @@
-//! `whizbang saga probe`: asks the participants of a saga whether its effects are there.
+//! `whizbang saga probe`: asks a saga's participants whether its steps took effect.
 
 use clap::Args;
 use serde_json::json;
@@ -33,17 +33,17 @@ impl SagaProbeArgs {
             .sagas
             .definitions(context, Some(sources::SagaSource::Configured))
             .await?;
-        self.check_probe_names(&definitions)?;
+        self.validate_probe_names(&definitions)?;
 
         let matches = sources::find(context, &definitions, &self.ids).await?;
-        let mut questions = Prober::with_rate(self.rate);
+        let mut prober = Prober::with_rate(self.rate);
         let mut rows = Vec::new();
         for SagaWithDefinition { definition, saga } in &matches.sagas {
             for probe in &definition.probes {
                 if !self.probes.is_empty() && !self.probes.contains(&probe.name) {
                     continue;
                 }
-                let reply = questions.probe(context, probe, &saga.saga_id).await?;
+                let reply = prober.probe(context, probe, &saga.saga_id).await?;
                 rows.push(ProbeRow {
                     kind: definition.name.clone(),
                     saga_id: saga.saga_id.clone(),
@@ -53,7 +53,7 @@ impl SagaProbeArgs {
             }
         }
 
-        let shown = context.emit(&KIND, &rows, &summary(&rows))?;
+        let emit_status = context.emit(&KIND, &rows, &summary(&rows))?;
         sources::warn_unknown(context, &matches.unknown_ids);
 
         if matches.status != ExitStatus::Ok {
@@ -61,11 +61,11 @@ impl SagaProbeArgs {
         }
         let any_found = !matches.sagas.is_empty();
         let any_unknown = !matches.unknown_ids.is_empty();
-        Ok(lookup_status(shown, any_found, any_unknown))
+        Ok(lookup_status(emit_status, any_found, any_unknown))
     }
 
     /// Fails if `--probe` names a probe that isn't configured, or if none is configured.
-    fn check_probe_names(&self, definitions: &[SagaDefinition]) -> Result<()> {
+    fn validate_probe_names(&self, definitions: &[SagaDefinition]) -> Result<()> {
         let configured: Vec<&String> = definitions
             .iter()
             .flat_map(|definition| &definition.probes)

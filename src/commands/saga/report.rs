@@ -48,9 +48,10 @@ impl PeriodLength {
     }
 }
 
+/// The statistics of one kind of saga, in total and by the start of each period.
 #[derive(Default)]
-struct KindTallies {
-    all: SagaStatistics,
+struct KindStatistics {
+    total: SagaStatistics,
     periods: BTreeMap<Option<Instant>, SagaStatistics>,
 }
 
@@ -59,9 +60,9 @@ impl SagaReportArgs {
         let definitions = self.sagas.definitions(context, None).await?;
         let since = parse_bound("--since", self.since.clone())?;
 
-        let mut by_kind: BTreeMap<String, KindTallies> = BTreeMap::new();
-        let status = sources::each(context, &definitions, |definition, saga, now| {
-            let tallies = by_kind.entry(definition.name.clone()).or_default();
+        let mut by_kind: BTreeMap<String, KindStatistics> = BTreeMap::new();
+        let query_status = sources::each(context, &definitions, |definition, saga, now| {
+            let kind_statistics = by_kind.entry(definition.name.clone()).or_default();
             let since = since.as_ref().map(|since| since.resolve(now));
             if !is_counted(&saga, definition.status(&saga), since) {
                 return;
@@ -69,59 +70,66 @@ impl SagaReportArgs {
 
             if let Some(by) = self.by {
                 let period = saga.started_at.and_then(|time| by.period().start_of(time));
-                let tally = tallies.periods.entry(period).or_default();
-                tally.add(definition, &saga, now);
+                let statistics = kind_statistics.periods.entry(period).or_default();
+                statistics.add(definition, &saga, now);
             }
-            tallies.all.add(definition, &saga, now);
+            kind_statistics.total.add(definition, &saga, now);
         })
         .await?;
 
         let rows: Vec<KindRow> = by_kind
             .into_iter()
-            .map(|(kind, tallies)| self.row(kind, tallies))
+            .map(|(kind, kind_statistics)| self.build_row(kind, kind_statistics))
             .collect();
-        let shown = context.emit(&KIND, &rows, &Summary::new())?;
+        let emit_status = context.emit(&KIND, &rows, &Summary::new())?;
 
-        Ok(if status == ExitStatus::Ok {
-            shown
+        Ok(if query_status == ExitStatus::Ok {
+            emit_status
         } else {
-            status
+            query_status
         })
     }
 
-    fn row(&self, kind: String, tallies: KindTallies) -> KindRow {
-        let periods = tallies.periods.into_iter().map(|(from, tally)| PeriodRow {
-            from,
-            figures: tally.into(),
-        });
+    fn build_row(&self, kind: String, kind_statistics: KindStatistics) -> KindRow {
+        let periods = kind_statistics
+            .periods
+            .into_iter()
+            .map(|(from, statistics)| PeriodRow {
+                from,
+                figures: statistics.into(),
+            });
         KindRow {
             kind,
-            figures: tallies.all.into(),
+            figures: kind_statistics.total.into(),
             periods: self.by.is_some().then(|| periods.collect()),
         }
     }
 }
 
-/// Leaves out only sagas that are known to have ended before `since`.
+/// Whether a saga is in the report. Only sagas that are known to have ended before `since` are not.
 ///
 /// Unfinished sagas always count, because the oldest of them matter most.
-fn is_counted(saga: &Saga, standing: SagaStatus, since: Option<Instant>) -> bool {
+fn is_counted(saga: &Saga, status: SagaStatus, since: Option<Instant>) -> bool {
     let ended_before = since
         .zip(saga.updated_at)
         .is_some_and(|(since, ended_at)| ended_at < since);
-    standing.terminal() != Some(true) || !ended_before
+    status.terminal() != Some(true) || !ended_before
 }
 
 pub struct KindRow {
     kind: String,
     figures: SagaFigures,
-    /// `None` without `--by`, which is not the same as having no periods.
+    /// The rows for `--by`, or `None` without that flag.
     periods: Option<Vec<PeriodRow>>,
 }
 
 impl KindRow {
+    fn at_risk_rows(&self) -> NestedRows {
+        NestedRows::new(AT_RISK_COLUMNS, self.figures.statistics.at_risk.clone())
+    }
+
     fn period_rows(&self) -> Option<NestedRows> {
-        Some(NestedRows::new(PERIODS, self.periods.as_ref()?))
+        Some(NestedRows::new(PERIOD_COLUMNS, self.periods.as_ref()?))
     }
 }
 
@@ -130,38 +138,40 @@ struct PeriodRow {
     figures: SagaFigures,
 }
 
-/// A finished tally with its percentiles.
+/// Final statistics, with their percentiles.
 struct SagaFigures {
-    tally: SagaStatistics,
+    statistics: SagaStatistics,
     median: Option<Duration>,
     p95: Option<Duration>,
 }
 
 impl From<SagaStatistics> for SagaFigures {
-    fn from(mut tally: SagaStatistics) -> Self {
+    fn from(mut statistics: SagaStatistics) -> Self {
         Self {
-            median: tally.percentile(50),
-            p95: tally.percentile(95),
-            tally,
+            median: statistics.percentile(50),
+            p95: statistics.percentile(95),
+            statistics,
         }
     }
 }
 
 impl SagaFigures {
-    fn ended(&self) -> i64 {
+    fn ended_count(&self) -> i64 {
         SagaStatus::ALL
             .into_iter()
-            .filter(|standing| standing.terminal() == Some(true))
-            .map(|standing| self.tally.count(standing))
+            .filter(|status| status.terminal() == Some(true))
+            .map(|status| self.statistics.count(status))
             .sum()
     }
 
     fn success_rate(&self) -> Option<f64> {
-        self.tally.success().map(|(good, all)| ratio(good, all))
+        self.statistics
+            .success()
+            .map(|(succeeded, total)| ratio(succeeded, total))
     }
 
     fn sums_at_risk(&self) -> Vec<String> {
-        self.tally
+        self.statistics
             .at_risk
             .iter()
             .map(|(currency, money)| describe_sum(currency.as_deref(), money))
@@ -182,37 +192,39 @@ fn describe_sum(currency: Option<&str>, money: &MoneyAtRisk) -> String {
     format!("{amount} {}", currency.unwrap_or("of no currency"))
 }
 
-/// The columns that kinds and periods share, placed between their own first and last ones.
-macro_rules! figures {
+/// Builds the columns that kinds and periods share, between the given first and last columns.
+macro_rules! figure_columns {
     ($first:expr, $($last:expr),+ $(,)?) => {
         [
             $first,
             Column::new("sagas", "number of sagas")
                 .align_right()
-                .with_cell(|row| row.figures.tally.total().into()),
+                .with_cell(|row| row.figures.statistics.total().into()),
             Column::new("running", "sagas that are running")
                 .align_right()
-                .with_cell(|row| row.figures.tally.count(SagaStatus::Running).into()),
+                .with_cell(|row| row.figures.statistics.count(SagaStatus::Running).into()),
             Column::new("compensating", "sagas being compensated")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.tally.count(SagaStatus::Compensating).into()),
+                .with_cell(|row| row.figures.statistics.count(SagaStatus::Compensating).into()),
             Column::new("compensation_failed", "sagas whose compensation failed")
                 .align_right()
                 .medium_priority()
-                .with_cell(|row| row.figures.tally.count(SagaStatus::CompensationFailed).into()),
+                .with_cell(|row| {
+                    row.figures.statistics.count(SagaStatus::CompensationFailed).into()
+                }),
             Column::new("ended", "sagas that have ended")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.ended().into()),
+                .with_cell(|row| row.figures.ended_count().into()),
             Column::new("succeeded", "sagas that ended successfully")
                 .align_right()
                 .medium_priority()
-                .with_cell(|row| row.figures.tally.count(SagaStatus::Succeeded).into()),
+                .with_cell(|row| row.figures.statistics.count(SagaStatus::Succeeded).into()),
             Column::new("failed", "sagas that ended unsuccessfully")
                 .align_right()
                 .medium_priority()
-                .with_cell(|row| row.figures.tally.count(SagaStatus::Failed).into()),
+                .with_cell(|row| row.figures.statistics.count(SagaStatus::Failed).into()),
             Column::new(
                 "success_rate",
                 "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or \
@@ -232,25 +244,25 @@ macro_rules! figures {
                  excludes late sagas that are still making progress",
             )
             .align_right()
-            .with_cell(|row| row.figures.tally.late.into()),
+            .with_cell(|row| row.figures.statistics.late.into()),
             Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.tally.late_unknown.into()),
+                .with_cell(|row| row.figures.statistics.late_unknown.into()),
             Column::new("untimed", "ended sagas with an unknown duration")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.tally.untimed.into()),
+                .with_cell(|row| row.figures.statistics.untimed.into()),
             Column::new("unknown", "sagas that may or may not have ended")
                 .align_right()
                 .low_priority()
-                .with_cell(|row| row.figures.tally.count(SagaStatus::Unknown).into()),
+                .with_cell(|row| row.figures.statistics.count(SagaStatus::Unknown).into()),
             $($last),+
         ]
     };
 }
 
-const AT_RISK: &[Field<(Option<String>, MoneyAtRisk)>] = &[
+const AT_RISK_COLUMNS: &[Field<(Option<String>, MoneyAtRisk)>] = &[
     Column::new("currency", "the currency; null if the row has none")
         .with_cell(|(currency, _)| currency.clone().into()),
     Column::new(
@@ -271,7 +283,7 @@ const AT_RISK: &[Field<(Option<String>, MoneyAtRisk)>] = &[
     .with_cell(|(_, money)| money.unknown.into()),
 ];
 
-const PERIODS: &[Field<PeriodRow>] = &figures!(
+const PERIOD_COLUMNS: &[Field<PeriodRow>] = &figure_columns!(
     Column::new(
         "from",
         "start of the period in which the sagas started; null if unknown"
@@ -285,19 +297,19 @@ pub static KIND: ReportKind<KindRow> = ReportKind {
     name: "saga-report",
     version: 1,
     doc: "Statistics for one kind of saga",
-    columns: &figures!(
+    columns: &figure_columns!(
         Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
             .with_cell(|row| row.kind.clone().into()),
         Column::nested(
             "at_risk",
             "total amount in unfinished sagas, by currency",
-            &AT_RISK
+            &AT_RISK_COLUMNS
         )
-        .with_cell(|row| NestedRows::new(AT_RISK, row.figures.tally.at_risk.clone()).into()),
+        .with_cell(|row| row.at_risk_rows().into()),
         Column::nested(
             "periods",
             "the same statistics per period, with --by",
-            &PERIODS
+            &PERIOD_COLUMNS
         )
         .with_cell(|row| row.period_rows().into()),
     ),

@@ -43,14 +43,14 @@ impl SagaShowArgs {
         let mut rows = Vec::new();
         let mut notes = Vec::new();
         for saga in matches.sagas {
-            let (row, is_complete) = load(context, saga, &mut notes).await?;
-            rows.push(row);
-            if !is_complete {
+            let loaded = load_saga(context, saga, &mut notes).await?;
+            rows.push(loaded.row);
+            if !loaded.is_complete {
                 status = ExitStatus::Partial;
             }
         }
 
-        let shown = context.emit(&KIND, &rows, &Summary::new())?;
+        let emit_status = context.emit(&KIND, &rows, &Summary::new())?;
         for note in &notes {
             context.console.note(note);
         }
@@ -64,7 +64,7 @@ impl SagaShowArgs {
         }
         let any_found = !rows.is_empty();
         let any_unknown = !matches.unknown_ids.is_empty();
-        Ok(lookup_status(shown, any_found, any_unknown))
+        Ok(lookup_status(emit_status, any_found, any_unknown))
     }
 }
 
@@ -78,22 +78,28 @@ fn next_step(
             "retry the compensation",
             command!("saga compensate {id} --again"),
         )),
-        standing if standing.terminal() != Some(true) && !definition.probes.is_empty() => {
+        status if status.terminal() != Some(true) && !definition.probes.is_empty() => {
             Some(("check with the participants", command!("saga probe {id}")))
         }
         _ => None,
     }
 }
 
-/// Loads the details of one saga. The flag is false if the query for its steps failed.
-async fn load(
+struct LoadedSaga {
+    row: SagaRow<SagaDetails>,
+    /// Whether the query for the saga's steps succeeded.
+    is_complete: bool,
+}
+
+/// Loads a saga's steps, items and timeline. Adds to `notes` whatever had to be left out.
+async fn load_saga(
     context: &mut Context<'_>,
     SagaWithDefinition {
         definition,
         mut saga,
     }: SagaWithDefinition,
     notes: &mut Vec<String>,
-) -> Result<(SagaRow<SagaDetails>, bool)> {
+) -> Result<LoadedSaga> {
     let mut is_complete = true;
     let steps = context
         .store
@@ -111,10 +117,10 @@ async fn load(
 
     let mut entries = timeline::row_entries(&saga);
     entries.extend(timeline::step_entries(steps.as_deref().unwrap_or_default()));
-    entries.extend(recorded_entries(context, &definition, &saga).await?);
-    entries.extend(message_entries(context, &definition, &saga, notes).await?);
+    entries.extend(load_finding_and_repair_entries(context, &definition, &saga).await?);
+    entries.extend(load_message_entries(context, &definition, &saga, notes).await?);
 
-    let standing = definition.status(&saga);
+    let status = definition.status(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let mut items = None;
     let mut next = None;
@@ -141,14 +147,13 @@ async fn load(
     let row = SagaRow {
         kind: definition.name,
         saga,
-        standing,
+        standing: status,
         details,
     };
-    Ok((row, is_complete))
+    Ok(LoadedSaga { row, is_complete })
 }
 
-/// The timeline entries of the saga's findings and repairs.
-async fn recorded_entries(
+async fn load_finding_and_repair_entries(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
@@ -168,8 +173,8 @@ async fn recorded_entries(
     Ok(entries)
 }
 
-/// The timeline entries of the saga's messages. `notes` gets what could not be found.
-async fn message_entries(
+/// Loads the timeline entries of the saga's messages. Adds to `notes` whatever could not be found.
+async fn load_message_entries(
     context: &mut Context<'_>,
     definition: &SagaDefinition,
     saga: &Saga,
@@ -191,8 +196,8 @@ async fn message_entries(
         Ok((messages, circumstances))
     };
     let (messages, circumstances) = context.store.read(read).await?;
-    for what in &messages.left_out {
-        notes.push(format!("{} is shown without {what}", saga.saga_id));
+    for omitted in &messages.left_out {
+        notes.push(format!("{} is shown without {omitted}", saga.saga_id));
     }
 
     let is_running = definition.status(saga) == SagaStatus::Running;
@@ -214,7 +219,7 @@ async fn load_items(
         tables.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
     };
     let mut items = context.store.read(read).await?;
-    saga.progress = Some(progress(saga, &items).sentence(Some(context.now())));
+    saga.progress = Some(count_items(saga, &items).sentence(Some(context.now())));
 
     items.retain(|item| !matches!(item.state.as_str(), "completed" | "skipped"));
     if items.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
@@ -232,18 +237,18 @@ async fn load_items(
     Ok(items)
 }
 
-/// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps
-/// such rows.
-fn progress(saga: &Saga, items: &[LibrarySagaItem]) -> SagaItemCounts {
-    let documented = SagaItemCounts::from_row(&saga.other_columns);
+/// Counts a saga's items from their rows, because the counts in its document may lag. Falls back to
+/// the document if the service keeps no item rows.
+fn count_items(saga: &Saga, items: &[LibrarySagaItem]) -> SagaItemCounts {
+    let from_document = SagaItemCounts::from_row(&saga.other_columns);
     if items.is_empty() {
-        return documented;
+        return from_document;
     }
 
     let first = |state: &str| items.iter().find(|item| item.state == state);
     let count = |state| first(state).map_or(0, |item| item.in_state);
     SagaItemCounts {
-        total: documented.total,
+        total: from_document.total,
         done: count("completed"),
         failed: count("failed"),
         skipped: count("skipped"),
@@ -253,7 +258,7 @@ fn progress(saga: &Saga, items: &[LibrarySagaItem]) -> SagaItemCounts {
 }
 
 /// Explains why the saga is stuck, and which tests could not be run.
-fn why_stuck(judgement: &SagaJudgement) -> Vec<String> {
+fn explain_judgement(judgement: &SagaJudgement) -> Vec<String> {
     let mut lines = Vec::new();
     for reason in &judgement.reasons {
         lines.push(format!("{}: {}", reason.test.name(), reason.why));
@@ -267,8 +272,10 @@ fn why_stuck(judgement: &SagaJudgement) -> Vec<String> {
     lines
 }
 
+/// The fields that `saga show` adds to those of `saga list`.
 pub struct SagaDetails {
     judgement: SagaJudgement,
+    /// The recommended action for a stuck library saga.
     next: Option<&'static str>,
     completion: Option<SagaCompletion>,
     steps: Option<Vec<SagaStep>>,
@@ -294,15 +301,15 @@ impl SagaDetails {
     }
 
     fn item_rows(&self) -> Option<NestedRows> {
-        Some(NestedRows::new(ITEMS, self.items.as_ref()?))
+        Some(NestedRows::new(ITEM_COLUMNS, self.items.as_ref()?))
     }
 
     fn step_rows(&self) -> Option<NestedRows> {
-        Some(NestedRows::new(STEPS, self.steps.as_ref()?))
+        Some(NestedRows::new(STEP_COLUMNS, self.steps.as_ref()?))
     }
 }
 
-const STEPS: &[Field<SagaStep>] = &[
+const STEP_COLUMNS: &[Field<SagaStep>] = &[
     Column::new("step", "step name").with_cell(|step| step.name.clone().into()),
     Column::new("done", "whether it is done; null if unknown").with_cell(|step| step.done.into()),
     Column::new("state", "its state, as named by the service")
@@ -310,7 +317,7 @@ const STEPS: &[Field<SagaStep>] = &[
     Column::new("at", "when it reached this state").with_cell(|step| step.at.into()),
 ];
 
-const ITEMS: &[Field<LibrarySagaItem>] = &[
+const ITEM_COLUMNS: &[Field<LibrarySagaItem>] = &[
     Column::new("item", "its identifier").with_cell(|item| item.identifier.clone().into()),
     Column::new("state", "pending, running or failed").with_cell(|item| item.state.clone().into()),
     Column::new("since", "when it last changed").with_cell(|item| item.since.into()),
@@ -323,13 +330,13 @@ const ITEMS: &[Field<LibrarySagaItem>] = &[
 ];
 
 /// The columns that follow those of `saga list`.
-const DETAILS: [Field<SagaRow<SagaDetails>>; 7] = [
+const DETAIL_COLUMNS: [Field<SagaRow<SagaDetails>>; 7] = [
     Column::new(
         "stuck",
         "why it is stuck, and which tests could not run; empty if it has ended",
     )
     .leading()
-    .with_cell(|row| why_stuck(&row.details.judgement).into()),
+    .with_cell(|row| explain_judgement(&row.details.judgement).into()),
     Column::new("next", "recommended action (stuck library sagas only)")
         .leading()
         .with_label("What to do")
@@ -345,13 +352,13 @@ const DETAILS: [Field<SagaRow<SagaDetails>>; 7] = [
     Column::nested(
         "items",
         "its first unfinished and failed items (library sagas only)",
-        &ITEMS,
+        &ITEM_COLUMNS,
     )
     .with_cell(|row| row.details.item_rows().into()),
     Column::nested(
         "steps",
         "its steps, as returned by the configured query",
-        &STEPS,
+        &STEP_COLUMNS,
     )
     .with_cell(|row| row.details.step_rows().into()),
     Column::nested(
@@ -362,16 +369,19 @@ const DETAILS: [Field<SagaRow<SagaDetails>>; 7] = [
     .with_cell(|row| NestedRows::new(timeline::COLUMNS, &row.details.timeline).into()),
 ];
 
+/// The number of common columns and [`DETAIL_COLUMNS`] together.
+const COLUMN_COUNT: usize = 19;
+
 /// Concatenates the two arrays of columns. Iterators aren't available in a `const fn`.
-const fn columns() -> [Field<SagaRow<SagaDetails>>; 19] {
+const fn columns() -> [Field<SagaRow<SagaDetails>>; COLUMN_COUNT] {
     let common = list::columns::<SagaDetails>();
-    let mut columns = [common[0]; 19];
+    let mut columns = [common[0]; COLUMN_COUNT];
     let mut index = 0;
     while index < columns.len() {
         columns[index] = if index < common.len() {
             common[index]
         } else {
-            DETAILS[index - common.len()]
+            DETAIL_COLUMNS[index - common.len()]
         };
         index += 1;
     }

@@ -43,13 +43,13 @@ impl SagaFlags {
     pub async fn definitions(
         &self,
         context: &mut Context<'_>,
-        only: Option<SagaSource>,
+        source: Option<SagaSource>,
     ) -> Result<Vec<SagaDefinition>> {
-        let available = self.available(context, only).await?;
+        let available = self.load_available(context, source).await?;
         let has_library =
-            only != Some(SagaSource::Configured) && context.settings.library_sagas.value;
-        if available.is_empty() && only != Some(SagaSource::Library) {
-            return Err(no_sagas(context, has_library));
+            source != Some(SagaSource::Configured) && context.settings.library_sagas.value;
+        if available.is_empty() && source != Some(SagaSource::Library) {
+            return Err(no_sagas_error(context, has_library));
         }
 
         let names: Vec<&str> = available
@@ -72,18 +72,18 @@ impl SagaFlags {
         Ok(self.select(available))
     }
 
-    /// Like `definitions`, but in a fleet a missing kind is no error, because services have
-    /// different sagas or none.
+    /// Like [`Self::definitions`], but in a fleet a missing kind is not an error, because services
+    /// have different sagas or none.
     pub async fn definitions_in_fleet(
         &self,
         context: &mut Context<'_>,
-        only: Option<SagaSource>,
+        source: Option<SagaSource>,
     ) -> Result<Vec<SagaDefinition>> {
         if context.fleet_member().is_none() {
-            return self.definitions(context, only).await;
+            return self.definitions(context, source).await;
         }
 
-        let selected = self.select(self.available(context, only).await?);
+        let selected = self.select(self.load_available(context, source).await?);
         if selected.is_empty() {
             context
                 .console
@@ -99,11 +99,11 @@ impl SagaFlags {
         definitions
     }
 
-    /// The configured kinds, followed by the library's.
-    async fn available(
+    /// Loads the configured kinds, followed by the library's.
+    async fn load_available(
         &self,
         context: &mut Context<'_>,
-        only: Option<SagaSource>,
+        source: Option<SagaSource>,
     ) -> Result<Vec<SagaDefinition>> {
         let configured = context
             .settings
@@ -117,7 +117,7 @@ impl SagaFlags {
 
         let mut from_library = Vec::new();
         if context.settings.library_sagas.value
-            && only != Some(SagaSource::Configured)
+            && source != Some(SagaSource::Configured)
             && !all_are_configured
         {
             let library = context
@@ -133,19 +133,19 @@ impl SagaFlags {
                     context.warn_of_schema();
                 }
                 Ok(library) => from_library = library.definitions,
-                Err(error) if configured.is_empty() || only.is_some() => return Err(error),
+                Err(error) if configured.is_empty() || source.is_some() => return Err(error),
                 Err(error) => context.console.warn(&error.with_causes()),
             }
         }
 
-        if only == Some(SagaSource::Library) {
+        if source == Some(SagaSource::Library) {
             return Ok(from_library);
         }
         Ok(configured.into_iter().chain(from_library).collect())
     }
 }
 
-fn no_sagas(context: &Context<'_>, has_library: bool) -> Error {
+fn no_sagas_error(context: &Context<'_>, has_library: bool) -> Error {
     let error = Error::config(if has_library {
         "no sagas are configured, and no library sagas were found"
     } else {
@@ -174,20 +174,20 @@ pub fn note_unreadable(context: &mut Context<'_>, count: u64) {
     }
 }
 
-/// Passes every saga to `visit`, kind by kind, together with the server's time (or WHIZBANG_NOW, if
-/// that is set).
+/// Passes every saga to `visit`, kind by kind, together with the server's time (or `WHIZBANG_NOW`,
+/// if that is set).
 ///
-/// A failed query does not stop the others: it causes a warning and exit code 3. If all fail, the
-/// first error is returned.
+/// A failed query does not stop the others: it causes a warning and [`ExitStatus::Partial`]. If all
+/// queries fail, the first error is returned.
 pub async fn each(
     context: &mut Context<'_>,
     definitions: &[SagaDefinition],
     mut visit: impl FnMut(&SagaDefinition, Saga, Instant),
 ) -> Result<ExitStatus> {
     let fixed_now = context.clock_is_fixed.then(|| context.now());
-    let mut failed = Vec::new();
+    let mut errors = Vec::new();
     for definition in definitions {
-        let read = context
+        let result = context
             .store
             .read(async |tx| {
                 let now = fixed_now.unwrap_or(tx.now());
@@ -195,31 +195,31 @@ pub async fn each(
             })
             .await;
 
-        match read {
+        match result {
             Ok(()) => {}
-            Err(error) if is_query_error(&error) => failed.push(error),
+            Err(error) if is_query_error(&error) => errors.push(error),
             Err(error) => return Err(error),
         }
     }
 
-    report_failed_queries(context, definitions, failed)
+    report_failed_queries(context, definitions, errors)
 }
 
 /// Warns about failed queries and picks the exit code.
 fn report_failed_queries(
     context: &mut Context<'_>,
     definitions: &[SagaDefinition],
-    mut failed: Vec<Error>,
+    mut errors: Vec<Error>,
 ) -> Result<ExitStatus> {
     context.adopt_server_clock();
-    if failed.len() == definitions.len() && !failed.is_empty() {
-        return Err(failed.swap_remove(0));
+    if errors.len() == definitions.len() && !errors.is_empty() {
+        return Err(errors.swap_remove(0));
     }
 
-    for error in &failed {
+    for error in &errors {
         context.console.warn(&error.with_causes());
     }
-    Ok(if failed.is_empty() {
+    Ok(if errors.is_empty() {
         ExitStatus::Ok
     } else {
         ExitStatus::Partial
@@ -251,7 +251,7 @@ impl From<&str> for SagaIds {
 }
 
 impl SagaIds {
-    /// The distinct ids in their order, with `-` replaced by those from standard input.
+    /// Collects the distinct ids in order, replacing `-` with the ids from standard input.
     fn read(&self, context: &mut Context<'_>) -> Result<Vec<String>> {
         let mut ids = Vec::new();
         let mut seen = BTreeSet::new();
@@ -268,7 +268,7 @@ impl SagaIds {
                 add(id);
             } else if let Some((name, text)) = open_id_source(id, context.console)? {
                 for_each_entry(name, text, &["saga_id", "id"], |line, entry| match entry {
-                    IdEntry::Text(text) => add(unquoted(text)),
+                    IdEntry::Text(text) => add(strip_json_quotes(text)),
                     IdEntry::NoId => lines_without_id.push(line),
                 })?;
             }
@@ -288,7 +288,7 @@ pub struct SagaWithDefinition {
 
 /// The result of [`find`].
 pub struct SagaMatches {
-    /// In the order of the ids, then by kind.
+    /// The sagas, in the order of the ids and then by kind.
     pub sagas: Vec<SagaWithDefinition>,
     /// The ids that matched no saga.
     pub unknown_ids: Vec<String>,
@@ -304,23 +304,23 @@ pub async fn find(
 ) -> Result<SagaMatches> {
     let mut ids = ids.read(context)?;
 
-    let mut failed = Vec::new();
-    let mut found = Vec::new();
+    let mut errors = Vec::new();
+    let mut matches = Vec::new();
     for definition in definitions {
         let result = context
             .store
             .read(async |tx| sagas::find(tx, definition, &ids).await)
             .await;
         match result {
-            Ok(sagas) => found.extend(sagas.into_iter().map(|saga| SagaWithDefinition {
+            Ok(sagas) => matches.extend(sagas.into_iter().map(|saga| SagaWithDefinition {
                 definition: definition.clone(),
                 saga,
             })),
-            Err(error) if is_query_error(&error) => failed.push(error),
+            Err(error) if is_query_error(&error) => errors.push(error),
             Err(error) => return Err(error),
         }
     }
-    let status = report_failed_queries(context, definitions, failed)?;
+    let status = report_failed_queries(context, definitions, errors)?;
 
     // Compare without regard to case, because a UUID may be typed in capitals.
     let positions: BTreeMap<String, usize> = ids
@@ -329,30 +329,30 @@ pub async fn find(
         .rev()
         .map(|(position, id)| (id.to_ascii_lowercase(), position))
         .collect();
-    found.sort_by_key(|found| positions.get(&found.saga.saga_id.to_ascii_lowercase()));
+    matches.sort_by_key(|entry| positions.get(&entry.saga.saga_id.to_ascii_lowercase()));
 
-    let found_ids: BTreeSet<String> = found
+    let found_ids: BTreeSet<String> = matches
         .iter()
-        .map(|found| found.saga.saga_id.to_ascii_lowercase())
+        .map(|entry| entry.saga.saga_id.to_ascii_lowercase())
         .collect();
     ids.retain(|id| !found_ids.contains(&id.to_ascii_lowercase()));
 
     Ok(SagaMatches {
-        sagas: found,
+        sagas: matches,
         unknown_ids: ids,
         status,
     })
 }
 
 /// Strips the quotes and the comma from an id that was copied from a JSON array.
-fn unquoted(text: &str) -> &str {
+fn strip_json_quotes(text: &str) -> &str {
     let text = text.trim();
-    let plain = text
+    let unquoted = text
         .strip_suffix(',')
         .unwrap_or(text)
         .strip_prefix('"')
         .and_then(|text| text.strip_suffix('"'));
-    plain.unwrap_or(text)
+    unquoted.unwrap_or(text)
 }
 
 pub fn warn_unknown(context: &mut Context<'_>, ids: &[String]) {

@@ -1,4 +1,7 @@
-//! `whizbang saga stuck`: sagas that are stuck by one of three tests, the longest stuck first.
+//! `whizbang saga stuck`: lists stuck sagas, longest stuck first.
+//!
+//! A saga is stuck if it fails one of three *tests* (see [`StuckTest`]): it is too old, it makes no
+//! progress, or it is in a state that it can't leave.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,16 +37,19 @@ pub struct SagaStuckArgs {
     page: PageArgs,
 }
 
-/// Test results over all sagas, shown or not.
+/// Totals over all sagas, including those that are not on the page.
 #[derive(Default)]
 struct StuckCounts {
     examined: i64,
     stuck: i64,
+    /// The sagas that are past their SLA but still making progress.
     slow: i64,
+    /// The sagas that may or may not have ended, by kind.
     unknown_standing: BTreeMap<String, i64>,
     by_test: BTreeMap<StuckTest, i64>,
-    /// By test and kind of saga.
+    /// The sagas on which a test could not run, by test and kind.
     unknown: BTreeMap<(StuckTest, String), i64>,
+    /// The selected sagas that have unreadable values.
     odd: u64,
     /// The kinds with stuck sagas that `reconcile` may repair.
     repairable: BTreeSet<String>,
@@ -58,10 +64,11 @@ impl SagaStuckArgs {
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
 
         let mut counts = StuckCounts::default();
-        let status = sources::each(context, &definitions, |definition, saga, now| {
+        let query_status = sources::each(context, &definitions, |definition, saga, now| {
             let judgement = definition.judge(&saga, now);
             counts.add(definition, &saga, judgement.as_ref());
-            let Some(judgement) = judgement.filter(|judgement| self.selects(judgement)) else {
+            let Some(judgement) = judgement.filter(|judgement| self.matches_test_filter(judgement))
+            else {
                 return;
             };
 
@@ -81,7 +88,7 @@ impl SagaStuckArgs {
         })
         .await?;
 
-        let count = collector.print(context, &KIND, &counts.summary())?;
+        let shown_count = collector.print(context, &KIND, &counts.summary())?;
         for name in &counts.repairable {
             context.next_step(
                 "repair them",
@@ -93,18 +100,21 @@ impl SagaStuckArgs {
         }
         sources::note_unreadable(context, counts.odd);
 
-        Ok(if status == ExitStatus::Ok {
-            self.page.status(context, count)
+        Ok(if query_status == ExitStatus::Ok {
+            self.page.status(context, shown_count)
         } else {
-            status
+            query_status
         })
     }
 
-    fn selects(&self, judgement: &SagaJudgement) -> bool {
-        let wanted = |test: StuckTest| {
+    fn matches_test_filter(&self, judgement: &SagaJudgement) -> bool {
+        let is_wanted = |test: StuckTest| {
             self.tests.is_empty() || self.tests.iter().any(|name| name == test.name())
         };
-        judgement.reasons.iter().any(|reason| wanted(reason.test))
+        judgement
+            .reasons
+            .iter()
+            .any(|reason| is_wanted(reason.test))
     }
 }
 
@@ -158,7 +168,7 @@ impl StuckCounts {
     }
 
     fn summary(&self) -> Summary {
-        let unknown = |wanted: StuckTest| {
+        let untested_count = |wanted: StuckTest| {
             self.unknown
                 .iter()
                 .filter(|((test, _), _)| *test == wanted)
@@ -175,10 +185,13 @@ impl StuckCounts {
         }
         summary.insert("slow".to_owned(), json!(self.slow));
         for test in StuckTest::ALL {
-            summary.insert(format!("{}_unknown", test.name()), json!(unknown(test)));
+            summary.insert(
+                format!("{}_unknown", test.name()),
+                json!(untested_count(test)),
+            );
         }
-        let standing: i64 = self.unknown_standing.values().sum();
-        summary.insert("standing_unknown".to_owned(), json!(standing));
+        let unknown_status_count: i64 = self.unknown_standing.values().sum();
+        summary.insert("standing_unknown".to_owned(), json!(unknown_status_count));
         summary
     }
 
@@ -236,11 +249,11 @@ pub struct StuckSaga {
     next: Option<&'static str>,
 }
 
-fn test_names(tests: impl Iterator<Item = StuckTest>) -> Cell {
+fn test_names_cell(tests: impl Iterator<Item = StuckTest>) -> Cell {
     Cell::List(tests.map(|test| test.name().to_owned()).collect())
 }
 
-fn reasons(row: &StuckSaga) -> Cell {
+fn reasons_cell(row: &StuckSaga) -> Cell {
     let reasons = &row.judgement.reasons;
     Cell::List(reasons.iter().map(|reason| reason.why.clone()).collect())
 }
@@ -266,7 +279,7 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
              progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
         )
         .wide_only()
-        .with_cell(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
+        .with_cell(|row| test_names_cell(row.judgement.reasons.iter().map(|reason| reason.test))),
         Column::new("since", "when it became stuck")
             .medium_priority()
             .with_cell(|row| row.judgement.since().into()),
@@ -295,12 +308,12 @@ pub static KIND: ReportKind<StuckSaga> = ReportKind {
             .with_cell(|row| row.saga.version.clone().into()),
         Column::new("unknown", "the tests that could not run")
             .wide_only()
-            .with_cell(|row| test_names(row.judgement.unknown.iter().copied())),
+            .with_cell(|row| test_names_cell(row.judgement.unknown.iter().copied())),
         Column::new("odd", "values in its row that could not be read")
             .with_cell(|row| odd_cell(&row.saga)),
         Column::new("why", "why it is stuck")
             .no_truncate()
-            .with_cell(reasons),
+            .with_cell(reasons_cell),
         Column::new("next", "recommended action (library sagas only)")
             .no_truncate()
             .with_cell(|row| row.next.into()),

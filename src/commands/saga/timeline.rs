@@ -1,4 +1,4 @@
-//! What happened to a saga, as one timeline of its row, steps, messages, findings and repairs.
+//! Builds a saga's timeline from its row, steps, messages, findings and repairs.
 
 use uuid::Uuid;
 
@@ -25,20 +25,20 @@ use crate::store::service::streams::{self, EntryContent};
 pub struct SagaTimelineEntry {
     pub at: Option<Instant>,
     /// The kind of event, in a word or two.
-    pub what: &'static str,
+    pub kind: &'static str,
     pub detail: String,
     /// The id to give to `message show` and to commands that change the message.
     pub message_id: Option<Uuid>,
     pub dead_letter_id: Option<Uuid>,
-    /// The command that helps, if this is a problem.
+    /// The suggested command, if the entry is a problem.
     pub command: Option<String>,
 }
 
 impl SagaTimelineEntry {
-    fn new(at: Option<Instant>, what: &'static str, detail: impl Into<String>) -> Self {
+    fn new(at: Option<Instant>, kind: &'static str, detail: impl Into<String>) -> Self {
         Self {
             at,
-            what,
+            kind,
             detail: detail.into(),
             ..Self::default()
         }
@@ -60,7 +60,7 @@ pub(super) const COLUMNS: &[Field<SagaTimelineEntry>] = &[
         "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, \
          repair",
     )
-    .with_cell(|entry| entry.what.into()),
+    .with_cell(|entry| entry.kind.into()),
     Column::new(
         "message_id",
         "the message (event_work_id of a perspective event, event_id of an event)",
@@ -80,7 +80,7 @@ pub(super) const COLUMNS: &[Field<SagaTimelineEntry>] = &[
 pub(super) const PROBLEMS: &[Field<SagaTimelineEntry>] = &[
     Column::new("at", "when it was stored or dead-lettered").with_cell(|entry| entry.at.into()),
     Column::new("what", "outbox, inbox, perspective or dead letter")
-        .with_cell(|entry| entry.what.into()),
+        .with_cell(|entry| entry.kind.into()),
     Column::new("detail", "its type, state and error")
         .overflow_below()
         .with_cell(|entry| entry.detail.clone().into()),
@@ -112,14 +112,14 @@ pub fn step_entries(steps: &[SagaStep]) -> Vec<SagaTimelineEntry> {
 }
 
 fn step_entry(step: &SagaStep) -> SagaTimelineEntry {
-    let done = match step.done {
+    let completion = match step.done {
         Some(true) => "done",
         Some(false) => "not done",
         None => "completion unknown",
     };
     let detail = match &step.state {
-        Some(state) => format!("{} {done} ({state})", step.name),
-        None => format!("{} {done}", step.name),
+        Some(state) => format!("{} {completion} ({state})", step.name),
+        None => format!("{} {completion}", step.name),
     };
     SagaTimelineEntry::new(step.at, "step", detail)
 }
@@ -179,7 +179,7 @@ pub fn message_entries(
     is_running: bool,
 ) -> Vec<SagaTimelineEntry> {
     let entries = messages.entries.iter().map(|entry| SagaTimelineEntry {
-        command: remedy(entry, circumstances, is_running).map(|command| command.line()),
+        command: suggest_remedy(entry, circumstances, is_running).map(|command| command.line()),
         ..message_entry(entry, circumstances)
     });
     entries
@@ -187,19 +187,21 @@ pub fn message_entries(
         .collect()
 }
 
-/// The command for a message that holds the saga up. A replay is suggested only while the saga
-/// waits for it.
-fn remedy(
+/// Suggests a command for a message that holds the saga up. A replay is suggested only while the
+/// saga is running.
+fn suggest_remedy(
     entry: &streams::StreamTimelineEntry,
     circumstances: &ServiceCircumstances,
     is_running: bool,
 ) -> Option<SuggestedCommand> {
     match entry.content.as_ref()?.as_read()? {
-        EntryContent::DeadLetter(letter) if !is_unrecovered(letter) => None,
-        EntryContent::DeadLetter(letter) if is_running => {
-            Some(command!("replay {}", letter.dead_letter_id))
+        EntryContent::DeadLetter(dead_letter) if !is_unrecovered(dead_letter) => None,
+        EntryContent::DeadLetter(dead_letter) if is_running => {
+            Some(command!("replay {}", dead_letter.dead_letter_id))
         }
-        EntryContent::DeadLetter(letter) => Some(command!("dlq show {}", letter.dead_letter_id)),
+        EntryContent::DeadLetter(dead_letter) => {
+            Some(command!("dlq show {}", dead_letter.dead_letter_id))
+        }
         EntryContent::Row(facts) => {
             let cause = cause(facts, circumstances);
             let is_problem =
@@ -235,8 +237,8 @@ fn message_entry(
     let state = entry_status(entry, circumstances).state;
     let described = match &entry.content {
         Some(DecodedRow::Read(EntryContent::Row(facts))) => work_row_entry(&facts.row, &state),
-        Some(DecodedRow::Read(EntryContent::DeadLetter(letter))) => {
-            dead_letter_entry(letter, &state)
+        Some(DecodedRow::Read(EntryContent::DeadLetter(dead_letter))) => {
+            dead_letter_entry(dead_letter, &state)
         }
         Some(DecodedRow::Unreadable(unreadable)) => {
             SagaTimelineEntry::new(Some(entry.key.at), "unreadable", unreadable.to_string())
@@ -275,18 +277,18 @@ fn work_row_entry(row: &WorkRow, state: &str) -> SagaTimelineEntry {
     SagaTimelineEntry::new(Some(row.created_at), row.table.name(), detail)
 }
 
-fn dead_letter_entry(letter: &DeadLetter, state: &str) -> SagaTimelineEntry {
-    let name = letter
+fn dead_letter_entry(dead_letter: &DeadLetter, state: &str) -> SagaTimelineEntry {
+    let name = dead_letter
         .perspective_name
         .as_deref()
-        .unwrap_or(&letter.message_type);
+        .unwrap_or(&dead_letter.message_type);
     let detail = format!(
         "{} from the {}, {state}{}",
         short_type(name),
-        table_name(&letter.source_table),
-        error_suffix(letter.error_text.as_deref())
+        table_name(&dead_letter.source_table),
+        error_suffix(dead_letter.error_text.as_deref())
     );
-    SagaTimelineEntry::new(Some(letter.dead_lettered_at), "dead letter", detail)
+    SagaTimelineEntry::new(Some(dead_letter.dead_lettered_at), "dead letter", detail)
 }
 
 fn error_suffix(error: Option<&str>) -> String {

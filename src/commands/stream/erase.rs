@@ -50,7 +50,7 @@ impl StreamEraseArgs {
         streams.dedup();
 
         let selection = json!({"ids": streams.len(), "all": self.all});
-        let chosen = SelectedItems::new(MemberSelection::Ids(streams), selection);
-        changes::run(context, &EraseStreamVerb, &chosen, &self.change, &self.bulk).await
+        let items = SelectedItems::new(MemberSelection::Ids(streams), selection);
+        changes::run(context, &EraseStreamVerb, &items, &self.change, &self.bulk).await
     }
 }

@@ -1,4 +1,4 @@
-//! `whizbang stream ..`: why streams do not move, and what is in them.
+//! `whizbang stream ..`: commands that inspect, diagnose, park and erase streams.
 
 pub mod blocked;
 pub mod erase;

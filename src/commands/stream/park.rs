@@ -49,11 +49,11 @@ impl StreamParkArgs {
         };
 
         let verb = ParkVerb::new(FutureTime::none(), self.retention, self.reset, self.guards);
-        let chosen = SelectedItems::new(
+        let items = SelectedItems::new(
             verb.members(MemberSelection::work_rows(filter)),
             json!({"quarantine": stream}),
         );
-        let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+        let conclusion = changes::run(context, &verb, &items, &self.change, &self.bulk).await?;
 
         context.console.note(
             "Parked messages block the stream's later messages. In the inbox, only events that \

@@ -1,4 +1,4 @@
-//! `whizbang stream show`: the messages of a stream in their order, with its dead letters.
+//! `whizbang stream show`: lists a stream's messages and dead letters in order.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,7 @@ use crate::store::service::streams::{
 };
 use crate::store::{DecodedRow, ReadTx};
 
-/// How many matches of `--where` are followed to their streams.
+/// The maximum number of `--where` matches whose streams are looked up.
 const MAX_MATCHES: i64 = 1_000;
 
 #[derive(Args, Clone, Debug)]
@@ -58,12 +58,12 @@ impl StreamShowArgs {
             id: self.id,
             conditions: with_tenant(self.conditions, self.tenant),
             notes: BTreeSet::new(),
-            known: false,
-            blocking: None,
+            is_id_known: false,
+            first_blocked_stream: None,
         };
         let status = listing::run(context, &mut list, &self.page).await?;
 
-        if let Some(id) = list.blocking {
+        if let Some(id) = list.first_blocked_stream {
             context.next_step(
                 "to see why messages are waiting and what you can do",
                 &command!("stream blocked {id}"),
@@ -71,11 +71,11 @@ impl StreamShowArgs {
         }
 
         if let Some(id) = list.id
-            && !list.known
+            && !list.is_id_known
             && list.conditions.is_empty()
         {
-            let instead = other_ids::explain(context, id).await?;
-            context.console.warn(&instead);
+            let explanation = other_ids::explain(context, id).await?;
+            context.console.warn(&explanation);
             let any_found = false;
             let any_unknown = true;
             return Ok(lookup_status(status, any_found, any_unknown));
@@ -88,25 +88,33 @@ struct StreamRows {
     id: Option<Uuid>,
     conditions: Vec<WhereClause>,
     notes: BTreeSet<String>,
-    /// Whether any service knows the id.
-    known: bool,
+    /// Whether any service has the id.
+    is_id_known: bool,
     /// The first stream shown that has a blocking message.
-    blocking: Option<Uuid>,
+    first_blocked_stream: Option<Uuid>,
+}
+
+/// The entries to list.
+#[derive(Default)]
+struct StreamSelection {
+    streams: Vec<Uuid>,
+    /// The messages to show, or `None` to show the streams in full.
+    messages: Option<Vec<Uuid>>,
 }
 
 impl StreamRows {
-    /// The streams to show and, if only some of their messages are wanted, those messages.
-    async fn selection(&mut self, tx: &mut ReadTx<'_>) -> Result<(Vec<Uuid>, Option<Vec<Uuid>>)> {
+    /// Resolves the id and the conditions to the entries to list.
+    async fn resolve_selection(&mut self, tx: &mut ReadTx<'_>) -> Result<StreamSelection> {
         let mut stream = None;
         if let Some(id) = self.id {
             let resolved = streams::resolve(tx, id).await?;
-            self.known |= resolved.is_found();
+            self.is_id_known |= resolved.is_found();
 
             let DiagnosisSubject::Stream(stream_id) = resolved.subject(id) else {
                 let blocked = command!("stream blocked {id}");
                 let note = format!("{id} has no stream; run {blocked} to see its status");
                 self.notes.insert(note);
-                return Ok((Vec::new(), None));
+                return Ok(StreamSelection::default());
             };
             if stream_id != id {
                 self.notes.insert(format!("{id} is in stream {stream_id}"));
@@ -114,7 +122,10 @@ impl StreamRows {
             stream = Some(stream_id);
         }
         if self.conditions.is_empty() {
-            return Ok((stream.into_iter().collect(), None));
+            return Ok(StreamSelection {
+                streams: stream.into_iter().collect(),
+                messages: None,
+            });
         }
 
         let matches = streams::matching(tx, &self.conditions, stream, MAX_MATCHES).await?;
@@ -124,12 +135,14 @@ impl StreamRows {
 
         // Without an id, each matching stream is shown in full.
         let (messages, streams): (Vec<Uuid>, BTreeSet<Uuid>) = matches.messages.into_iter().unzip();
-        let messages = stream.is_some().then_some(messages);
-        Ok((streams.into_iter().collect(), messages))
+        Ok(StreamSelection {
+            streams: streams.into_iter().collect(),
+            messages: stream.is_some().then_some(messages),
+        })
     }
 }
 
-/// The note that `--where` matched more messages than were followed.
+/// Formats the note that `--where` matched more than `limit` messages.
 pub(super) fn truncation_note(limit: i64) -> String {
     format!(
         "more than {limit} messages have this value; only the first {limit} were checked, so some \
@@ -166,9 +179,9 @@ impl CursorKey for EntryKey {
 }
 
 pub(in crate::commands) struct EntryStatus {
-    /// The state, as a word.
+    /// The value of the `state` column, such as `claimable`.
     pub state: String,
-    /// When something next happens to the entry automatically.
+    /// When the next automatic action on the entry is due.
     pub next_at: Option<Instant>,
     /// Whether it blocks later messages.
     pub blocks: bool,
@@ -198,9 +211,9 @@ pub(in crate::commands) fn entry_status(
                 blocks,
             }
         }
-        Some(DecodedRow::Read(EntryContent::DeadLetter(letter))) => EntryStatus {
-            state: format!("dead-letter-{}", letter.recovery_status),
-            next_at: letter.next_recovery_at,
+        Some(DecodedRow::Read(EntryContent::DeadLetter(dead_letter))) => EntryStatus {
+            state: format!("dead-letter-{}", dead_letter.recovery_status),
+            next_at: dead_letter.next_recovery_at,
             blocks: false,
         },
         _ => EntryStatus {
@@ -218,12 +231,13 @@ pub struct ExplainedEntry {
 }
 
 impl ExplainedEntry {
-    /// `None` if the entry vanished between two statements. Only its stream is shown then.
+    /// The entry's work row or dead letter. This is `None` if it was deleted between two
+    /// statements, in which case only its stream is shown.
     fn content(&self) -> Option<&EntryContent> {
         self.entry.content.as_ref()?.as_read()
     }
 
-    fn work(&self) -> Option<&WorkRow> {
+    fn work_row(&self) -> Option<&WorkRow> {
         match self.content()? {
             EntryContent::Row(facts) => Some(&facts.row),
             EntryContent::DeadLetter(_) => None,
@@ -231,59 +245,71 @@ impl ExplainedEntry {
     }
 
     /// Takes a value from the work row or the dead letter, whichever the entry is.
-    fn either<'a, T>(
+    fn map_content<'a, T>(
         &'a self,
         from_work_row: impl FnOnce(&'a WorkRow) -> T,
         from_dead_letter: impl FnOnce(&'a DeadLetter) -> T,
     ) -> Option<T> {
         Some(match self.content()? {
             EntryContent::Row(facts) => from_work_row(&facts.row),
-            EntryContent::DeadLetter(letter) => from_dead_letter(letter),
+            EntryContent::DeadLetter(dead_letter) => from_dead_letter(dead_letter),
         })
     }
 
     fn table(&self) -> Option<String> {
-        self.either(
-            |work| work.table.name().to_owned(),
-            |letter| table_name(&letter.source_table),
+        self.map_content(
+            |work_row| work_row.table.name().to_owned(),
+            |dead_letter| table_name(&dead_letter.source_table),
         )
     }
 
     fn perspective_name(&self) -> Option<&str> {
-        self.either(
-            |work| &work.perspective_name,
-            |letter| &letter.perspective_name,
+        self.map_content(
+            |work_row| &work_row.perspective_name,
+            |dead_letter| &dead_letter.perspective_name,
         )?
         .as_deref()
     }
 
     fn message_id(&self) -> Option<Uuid> {
-        self.either(|work| work.message_id, |letter| letter.source_id)
+        self.map_content(
+            |work_row| work_row.message_id,
+            |dead_letter| dead_letter.source_id,
+        )
     }
 
     fn dead_letter_id(&self) -> Option<Uuid> {
-        self.either(|_| None, |letter| Some(letter.dead_letter_id))?
+        self.map_content(|_| None, |dead_letter| Some(dead_letter.dead_letter_id))?
     }
 
     fn message_type(&self) -> Option<&str> {
-        self.either(
-            |work| work.message_type.as_deref(),
-            |letter| Some(letter.message_type.as_str()),
+        self.map_content(
+            |work_row| work_row.message_type.as_deref(),
+            |dead_letter| Some(dead_letter.message_type.as_str()),
         )?
     }
 
     fn attempts(&self) -> Option<i32> {
-        self.either(|work| work.attempts, |letter| letter.attempts)
+        self.map_content(
+            |work_row| work_row.attempts,
+            |dead_letter| dead_letter.attempts,
+        )
     }
 
     fn stored_at(&self) -> Option<Instant> {
-        self.either(|work| work.created_at, |letter| letter.dead_lettered_at)
+        self.map_content(
+            |work_row| work_row.created_at,
+            |dead_letter| dead_letter.dead_lettered_at,
+        )
     }
 
     fn error(&self) -> Option<&str> {
-        self.either(|work| &work.error, |letter| &letter.error_text)?
-            .as_deref()
-            .map(first_line)
+        self.map_content(
+            |work_row| &work_row.error,
+            |dead_letter| &dead_letter.error_text,
+        )?
+        .as_deref()
+        .map(first_line)
     }
 
     fn state_cell(&self) -> Cell {
@@ -315,7 +341,7 @@ impl listing::PagedList for StreamRows {
         limit: i64,
         _shown: &ColumnSelection,
     ) -> Result<Vec<ExplainedEntry>> {
-        let (streams, messages) = self.selection(tx).await?;
+        let StreamSelection { streams, messages } = self.resolve_selection(tx).await?;
         if streams.is_empty() {
             return Ok(Vec::new());
         }
@@ -323,7 +349,7 @@ impl listing::PagedList for StreamRows {
         let circumstances = streams::circumstances(tx).await?;
         let after = after.map(|after| (&after.key, after.inclusive));
         let entries = streams::timeline(tx, &streams, messages.as_deref(), after, limit).await?;
-        self.known |= !entries.is_empty();
+        self.is_id_known |= !entries.is_empty();
 
         let rows = entries.into_iter().map(|entry| ExplainedEntry {
             status: entry_status(&entry, &circumstances),
@@ -342,23 +368,23 @@ impl listing::PagedList for StreamRows {
 
     fn known_cells(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
         let key = &row.entry.key;
-        let mut known = vec![
+        let mut cells = vec![
             ("stream_id", key.stream_id.into()),
             ("message_id", row.entry.message_id.into()),
         ];
         if !key.dead_letter_id.is_nil() {
-            known.push(("dead_letter_id", key.dead_letter_id.into()));
+            cells.push(("dead_letter_id", key.dead_letter_id.into()));
         }
         if !key.perspective.is_empty() {
-            known.push(("perspective_name", key.perspective.clone().into()));
+            cells.push(("perspective_name", key.perspective.clone().into()));
         }
 
-        known
+        cells
     }
 
     fn note_shown(&mut self, row: &ExplainedEntry) {
-        if row.status.blocks && self.blocking.is_none() {
-            self.blocking = Some(row.entry.key.stream_id);
+        if row.status.blocks && self.first_blocked_stream.is_none() {
+            self.first_blocked_stream = Some(row.entry.key.stream_id);
         }
     }
 
@@ -399,7 +425,7 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
         )
         .align_right()
         .wide_only()
-        .with_cell(|row| row.work().and(row.entry.position).into()),
+        .with_cell(|row| row.work_row().and(row.entry.position).into()),
         Column::new(
             "state",
             "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by \
@@ -440,21 +466,37 @@ pub static KIND: ReportKind<InService<ExplainedEntry>> = ReportKind {
             .with_cell(|row| row.error().into()),
         Column::new("instance_id", "instance that holds the lease")
             .wide_only()
-            .with_cell(|row| row.work().and_then(|work| work.instance_id).into()),
+            .with_cell(|row| {
+                row.work_row()
+                    .and_then(|work_row| work_row.instance_id)
+                    .into()
+            }),
         Column::new("lease_expiry", "when the lease expires")
             .future_time()
             .wide_only()
-            .with_cell(|row| row.work().and_then(|work| work.lease_expiry).into()),
+            .with_cell(|row| {
+                row.work_row()
+                    .and_then(|work_row| work_row.lease_expiry)
+                    .into()
+            }),
         Column::new("scheduled_for", "earliest time it can run")
             .future_time()
             .wide_only()
-            .with_cell(|row| row.work().and_then(|work| work.scheduled_for).into()),
+            .with_cell(|row| {
+                row.work_row()
+                    .and_then(|work_row| work_row.scheduled_for)
+                    .into()
+            }),
         Column::new("event_id", "event id, for projections")
             .wide_only()
-            .with_cell(|row| row.work().and_then(|work| work.event_id).into()),
+            .with_cell(|row| row.work_row().and_then(|work_row| work_row.event_id).into()),
         Column::new("processed_at", "when it finished")
             .wide_only()
-            .with_cell(|row| row.work().and_then(|work| work.processed_at).into()),
+            .with_cell(|row| {
+                row.work_row()
+                    .and_then(|work_row| work_row.processed_at)
+                    .into()
+            }),
     ],
     id: "message_id",
     shape: ReportShape::List,

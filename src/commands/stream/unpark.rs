@@ -40,14 +40,14 @@ pub struct StreamUnparkArgs {
 }
 
 impl StreamUnparkArgs {
-    /// Messages that were parked individually stay parked.
+    /// Unparks the stream. Messages that were parked individually stay parked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = stream_of(context, self.id).await?;
         let verb = UnparkVerb::new(self.cap, self.retention, self.guards, self.rerun);
-        let chosen = SelectedItems::new(
+        let items = SelectedItems::new(
             MemberSelection::Quarantined(stream),
             json!({"release": stream}),
         );
-        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
+        changes::run(context, &verb, &items, &self.change, &self.bulk).await
     }
 }

@@ -2,61 +2,63 @@
 
 use std::time::{Duration, Instant};
 
-/// The interval is at least this many times as long as our reads take.
+/// The interval is at least this multiple of the time spent reading.
 const IDLE_FACTOR: u32 = 5;
 /// Reads that together take less than this never delay the next sample.
 const CHEAP_READ: Duration = Duration::from_millis(250);
 
 pub struct SamplePace {
+    /// The interval that the user asked for.
     every: Duration,
-    /// When the last sample began. `None` makes the next one due at once.
-    began: Option<Instant>,
-    sample: Duration,
-    /// The time that the sample and the reads after it took.
-    busy: Duration,
+    /// When the last sample started. `None` makes the next one due immediately.
+    started_at: Option<Instant>,
+    /// The duration of the last sample.
+    sample_time: Duration,
+    /// The duration of the last sample and of all reads since.
+    total_read_time: Duration,
 }
 
 impl SamplePace {
-    /// Starts after a first sample that `began` at this time.
-    pub fn new(every: Duration, began: Instant) -> Self {
+    /// Creates the schedule just after the first sample, which started at `started_at`.
+    pub fn new(every: Duration, started_at: Instant) -> Self {
         Self {
             every,
-            began: Some(began),
-            sample: began.elapsed(),
-            busy: began.elapsed(),
+            started_at: Some(started_at),
+            sample_time: started_at.elapsed(),
+            total_read_time: started_at.elapsed(),
         }
     }
 
-    pub fn sampled(&mut self, took: Duration) {
-        self.began = Instant::now().checked_sub(took);
-        self.sample = took;
-        self.busy = took;
+    pub fn sampled(&mut self, elapsed: Duration) {
+        self.started_at = Instant::now().checked_sub(elapsed);
+        self.sample_time = elapsed;
+        self.total_read_time = elapsed;
     }
 
-    /// Accounts for another read. It stretches the interval, so that the load stays that of the
-    /// samples alone.
-    pub fn spent(&mut self, took: Duration) {
-        self.busy += took;
+    /// Records a read other than a sample. This stretches the interval, so that the total load is
+    /// no more than the samples alone would cause.
+    pub fn spent(&mut self, elapsed: Duration) {
+        self.total_read_time += elapsed;
     }
 
     pub fn hurry(&mut self) {
-        self.began = None;
+        self.started_at = None;
     }
 
     fn interval(&self) -> Duration {
         let stretch = self
-            .busy
-            .div_duration_f64(self.sample.max(CHEAP_READ))
+            .total_read_time
+            .div_duration_f64(self.sample_time.max(CHEAP_READ))
             .max(1.0);
         let stretched = Duration::try_from_secs_f64(self.every.as_secs_f64() * stretch)
             .unwrap_or(Duration::MAX);
-        stretched.max(self.busy.saturating_mul(IDLE_FACTOR))
+        stretched.max(self.total_read_time.saturating_mul(IDLE_FACTOR))
     }
 
     /// The time until the next sample.
     pub fn wait(&self) -> Duration {
-        self.began.map_or(Duration::ZERO, |began| {
-            self.interval().saturating_sub(began.elapsed())
+        self.started_at.map_or(Duration::ZERO, |started_at| {
+            self.interval().saturating_sub(started_at.elapsed())
         })
     }
 }
@@ -65,19 +67,19 @@ impl SamplePace {
 mod tests {
     use super::*;
 
-    fn interval(sample: u64, lists: u64) -> u128 {
+    fn interval_millis(sample_millis: u64, list_millis: u64) -> u128 {
         let mut pace = SamplePace::new(Duration::from_secs(5), Instant::now());
-        pace.sampled(Duration::from_millis(sample));
-        pace.spent(Duration::from_millis(lists));
+        pace.sampled(Duration::from_millis(sample_millis));
+        pace.spent(Duration::from_millis(list_millis));
         pace.interval().as_millis()
     }
 
     #[test]
     fn lists_add_no_load_to_a_large_database() {
-        assert_eq!(interval(30, 120), 5_000);
-        assert_eq!(interval(500, 0), 5_000);
-        assert_eq!(interval(500, 1_000), 15_000);
-        assert_eq!(interval(2_000, 0), 10_000);
-        assert_eq!(interval(2_000, 2_000), 20_000);
+        assert_eq!(interval_millis(30, 120), 5_000);
+        assert_eq!(interval_millis(500, 0), 5_000);
+        assert_eq!(interval_millis(500, 1_000), 15_000);
+        assert_eq!(interval_millis(2_000, 0), 10_000);
+        assert_eq!(interval_millis(2_000, 2_000), 20_000);
     }
 }

@@ -1,4 +1,5 @@
-//! The arguments of `watch`, and its samples for scripts. No transaction is open between samples.
+//! The arguments of `watch`, and its machine-readable output. No transaction stays open between
+//! samples.
 
 use std::time::{Duration, Instant};
 
@@ -51,11 +52,12 @@ impl WatchArgs {
             );
         }
 
+        // Fail unless exactly one service is selected.
         context.store.scope().single()?;
         match context.console.layout().format {
-            Format::Table => self.live(context).await,
-            Format::Ndjson => self.stream(context).await,
-            _ if self.samples.is_some() => self.report(context).await,
+            Format::Table => self.run_triage_screen(context).await,
+            Format::Ndjson => self.stream_samples(context).await,
+            _ if self.samples.is_some() => self.report_samples(context).await,
             _ => Err(
                 Error::usage("this output format needs a fixed number of samples")
                     .hint("pass `--samples N`, or use `-o ndjson` for one line per sample"),
@@ -63,14 +65,14 @@ impl WatchArgs {
         }
     }
 
-    async fn fetch(self, context: &mut Context<'_>) -> Result<(Sample, SamplePace)> {
-        let started = Instant::now();
-        let options = self.options(context);
+    async fn fetch_sample(self, context: &mut Context<'_>) -> Result<(Sample, SamplePace)> {
+        let started_at = Instant::now();
+        let options = self.check_options(context);
         let sample = Sample::fetch(&mut context.store, &options).await?;
-        Ok((sample, SamplePace::new(self.every, started)))
+        Ok((sample, SamplePace::new(self.every, started_at)))
     }
 
-    fn options(self, context: &Context<'_>) -> CheckOptions {
+    fn check_options(self, context: &Context<'_>) -> CheckOptions {
         CheckOptions {
             streams: MAX_LISTED,
             for_people: true,
@@ -78,20 +80,22 @@ impl WatchArgs {
         }
     }
 
-    async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    /// Prints each sample as soon as it is taken.
+    async fn stream_samples(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        // Reject unknown columns before the first sample.
         context.console.layout().select_columns(&KIND)?;
 
         let mut previous: Option<Sample> = None;
-        let mut count = 0;
-        let mut warned = false;
+        let mut sample_count = 0;
+        let mut has_warned = false;
         loop {
-            let (sample, pace) = match self.fetch(context).await {
-                // An endless run outlasts a restart of the server, but a wrong address fails at
-                // once.
+            let (sample, pace) = match self.fetch_sample(context).await {
+                // An endless run survives a server restart. The first sample must succeed, so that
+                // a wrong address fails immediately.
                 Err(error)
                     if error.status() == ExitStatus::Unavailable
                         && self.samples.is_none()
-                        && count > 0 =>
+                        && sample_count > 0 =>
                 {
                     context
                         .console
@@ -112,12 +116,12 @@ impl WatchArgs {
 
             // The warning about partial counts is normally printed when the command ends, which an
             // endless run never does.
-            if !warned && self.samples.is_none() {
-                warned = partial_reads::warn(context);
+            if !has_warned && self.samples.is_none() {
+                has_warned = partial_reads::warn(context);
             }
 
-            count += 1;
-            if self.samples.is_some_and(|samples| count >= samples) {
+            sample_count += 1;
+            if self.samples.is_some_and(|samples| sample_count >= samples) {
                 return Ok(ExitStatus::Ok);
             }
 
@@ -125,13 +129,15 @@ impl WatchArgs {
         }
     }
 
-    async fn report(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    /// Collects a fixed number of samples, and prints them as one report.
+    async fn report_samples(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        // Reject unknown columns before the first sample.
         context.console.layout().select_columns(&KIND)?;
 
         let mut rows = Vec::new();
         let samples = self.samples.unwrap_or(1);
         loop {
-            let (sample, pace) = self.fetch(context).await?;
+            let (sample, pace) = self.fetch_sample(context).await?;
             rows.push(sample.after(rows.last()));
             if rows.len() as u64 >= samples {
                 return context.emit(&KIND, &rows, &sample::summary(samples));
@@ -140,7 +146,7 @@ impl WatchArgs {
         }
     }
 
-    async fn live(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    async fn run_triage_screen(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if !context.console.on_terminal()
             || context.env.var("TERM").is_none_or(|term| term == "dumb")
         {
@@ -152,7 +158,7 @@ impl WatchArgs {
         }
 
         let options = triage::TriageOptions {
-            checks: self.options(context),
+            checks: self.check_options(context),
             every: self.every,
             samples: self.samples,
             read_only: self.read_only,

@@ -28,15 +28,15 @@ pub struct Sample {
     /// The time of the previous sample.
     pub since: Option<Instant>,
     previous_counters: Vec<TableCounter>,
-    /// `None` if the role may not read the audit log.
+    /// The open operations, or `None` if the role can't read the audit log.
     pub operations: Option<Vec<OpenOperation>>,
 }
 
 /// Rows inserted and deleted between two samples, according to the server's counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct TableFlow {
-    pub stored: i64,
-    pub taken: i64,
+    inserted: i64,
+    deleted: i64,
 }
 
 impl Sample {
@@ -76,21 +76,22 @@ impl Sample {
         }
     }
 
-    /// A table's flow since the previous sample. `None` for the first sample, or if the counters
-    /// were reset in between.
+    /// Computes a table's flow since the previous sample. Returns `None` for the first sample, or
+    /// if the counters were reset in between.
     fn flow(&self, table: &str) -> Option<TableFlow> {
         let is_table = |counter: &&TableCounter| counter.table_name == table;
-        let now = self.counters.iter().find(is_table)?;
-        let then = self.previous_counters.iter().find(is_table)?;
+        let current = self.counters.iter().find(is_table)?;
+        let previous = self.previous_counters.iter().find(is_table)?;
         let flow = TableFlow {
-            stored: now.stored - then.stored,
-            taken: now.taken - then.taken,
+            inserted: current.stored - previous.stored,
+            deleted: current.taken - previous.taken,
         };
 
-        (flow.stored >= 0 && flow.taken >= 0).then_some(flow)
+        (flow.inserted >= 0 && flow.deleted >= 0).then_some(flow)
     }
 
-    fn tables(&self) -> Option<NestedRows> {
+    fn work_table_rows(&self) -> Option<NestedRows> {
+        // The work tables could not be read.
         self.vitals.states.as_ref()?;
 
         let rows = WorkTable::ALL.map(|table| WorkTableSample {
@@ -98,12 +99,13 @@ impl Sample {
             counts: self.vitals.table(table),
             flow: self.flow(table.wh_name()),
         });
-        Some(NestedRows::new(TABLES, rows))
+        Some(NestedRows::new(TABLE_COLUMNS, rows))
     }
 
     fn new_dead_letters(&self) -> Option<i64> {
+        // The service keeps no dead letters, or they could not be read.
         self.vitals.dead_letters.as_ref()?;
-        Some(self.flow("wh_dead_letters")?.stored)
+        Some(self.flow("wh_dead_letters")?.inserted)
     }
 
     pub(super) fn dead_letters_per_minute(&self) -> Option<i64> {
@@ -111,9 +113,9 @@ impl Sample {
         (self.new_dead_letters()? * 60_000).checked_div(millis)
     }
 
-    fn reasons(&self) -> Option<NestedRows> {
+    fn reason_rows(&self) -> Option<NestedRows> {
         let counts = self.vitals.dead_letters.as_ref()?.unrecovered_by_reason();
-        Some(NestedRows::new(REASONS, counts))
+        Some(NestedRows::new(REASON_COLUMNS, counts))
     }
 
     fn is_partial(&self) -> bool {
@@ -121,7 +123,10 @@ impl Sample {
     }
 
     fn operation_rows(&self) -> Option<NestedRows> {
-        Some(NestedRows::new(OPERATIONS, self.operations.as_ref()?))
+        Some(NestedRows::new(
+            OPERATION_COLUMNS,
+            self.operations.as_ref()?,
+        ))
     }
 }
 
@@ -138,18 +143,18 @@ impl WorkTableSample {
 }
 
 /// The short name of the table that a lane is in.
-fn table_of(lane: &BlockedLaneHead) -> String {
+fn short_table_name(lane: &BlockedLaneHead) -> String {
     WorkTable::from_wh_name(&lane.position.table).map_or_else(
         || lane.position.table.clone(),
         |table| table.name().to_owned(),
     )
 }
 
-pub(super) fn summary(samples: u64) -> Summary {
-    Summary::from_iter([("samples".to_owned(), json!(samples))])
+pub(super) fn summary(sample_count: u64) -> Summary {
+    Summary::from_iter([("samples".to_owned(), json!(sample_count))])
 }
 
-const TABLES: &[Field<WorkTableSample>] = &[
+const TABLE_COLUMNS: &[Field<WorkTableSample>] = &[
     Column::new("table", "outbox, inbox or perspective").with_cell(|row| row.table.name().into()),
     Column::new(
         "waiting",
@@ -185,13 +190,13 @@ const TABLES: &[Field<WorkTableSample>] = &[
         "rows inserted since the previous sample, from the server's statistics; null if unknown",
     )
     .align_right()
-    .with_cell(|row| row.flow.map(|flow| flow.stored).into()),
+    .with_cell(|row| row.flow.map(|flow| flow.inserted).into()),
     Column::new("taken", "rows deleted since the previous sample")
         .align_right()
-        .with_cell(|row| row.flow.map(|flow| flow.taken).into()),
+        .with_cell(|row| row.flow.map(|flow| flow.deleted).into()),
 ];
 
-const REASONS: &[Field<(FailureReason, i64)>] = &[
+const REASON_COLUMNS: &[Field<(FailureReason, i64)>] = &[
     Column::new("failure_reason", "the failure reason")
         .with_cell(|(reason, _)| reason.to_string().into()),
     Column::new(
@@ -202,11 +207,11 @@ const REASONS: &[Field<(FailureReason, i64)>] = &[
     .with_cell(|&(_, count)| count.into()),
 ];
 
-const STREAMS: &[Field<DiagnosedLane>] = &[
+const STREAM_COLUMNS: &[Field<DiagnosedLane>] = &[
     Column::new("stream_id", "the stream; null if the row has none")
         .with_cell(|row| row.lane.stream_id().into()),
     Column::new("table", "the work table: outbox, inbox or perspective")
-        .with_cell(|row| table_of(&row.lane).into()),
+        .with_cell(|row| short_table_name(&row.lane).into()),
     Column::new(
         "cause",
         "why the head is not progressing, as in stream-diagnosis",
@@ -223,7 +228,7 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
         .with_cell(|row| row.lane.position.head.into()),
 ];
 
-const OPERATIONS: &[Field<OpenOperation>] = &[
+const OPERATION_COLUMNS: &[Field<OpenOperation>] = &[
     Column::new("operation_id", "the operation")
         .with_cell(|operation| operation.operation_id.into()),
     Column::new("action", "what it does").with_cell(|operation| operation.action.clone().into()),
@@ -272,9 +277,9 @@ pub static KIND: ReportKind<Sample> = ReportKind {
         Column::nested(
             "tables",
             "the work tables; null if they could not be read",
-            &TABLES,
+            &TABLE_COLUMNS,
         )
-        .with_cell(|sample| sample.tables().into()),
+        .with_cell(|sample| sample.work_table_rows().into()),
         Column::new(
             "died",
             "dead letters added since the previous sample, from the server's statistics; null if \
@@ -285,9 +290,9 @@ pub static KIND: ReportKind<Sample> = ReportKind {
             "reasons",
             "dead letters by reason, most frequent first; null if the service doesn't keep dead \
              letters",
-            &REASONS,
+            &REASON_COLUMNS,
         )
-        .with_cell(|sample| sample.reasons().into()),
+        .with_cell(|sample| sample.reason_rows().into()),
         Column::new("blocked_streams", "stream heads that block later rows")
             .with_cell(|sample| sample.vitals.survey().map(|survey| survey.blocked).into()),
         Column::new(
@@ -303,9 +308,11 @@ pub static KIND: ReportKind<Sample> = ReportKind {
         Column::nested(
             "worst_streams",
             "the ten blocked or stalled streams with the oldest heads",
-            &STREAMS,
+            &STREAM_COLUMNS,
         )
-        .with_cell(|sample| NestedRows::new(STREAMS, sample.vitals.diagnosed_lanes()).into()),
+        .with_cell(|sample| {
+            NestedRows::new(STREAM_COLUMNS, sample.vitals.diagnosed_lanes()).into()
+        }),
         Column::new("instances_live", "live instances")
             .with_cell(|sample| sample.vitals.instances().map(|(live, _)| live).into()),
         Column::new(
@@ -317,7 +324,7 @@ pub static KIND: ReportKind<Sample> = ReportKind {
             "operations",
             "the ten latest planned or running operations; null if the role can't read the audit \
              log",
-            &OPERATIONS,
+            &OPERATION_COLUMNS,
         )
         .with_cell(|sample| sample.operation_rows().into()),
     ],

@@ -1,5 +1,5 @@
-//! `whizbang stream blocked ID`: the head of a stream, why it does not move, what waits behind it,
-//! and what would help.
+//! `whizbang stream blocked ID`: explains why a stream's head doesn't run, which messages wait
+//! behind it, and which remedies would help.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ use crate::store::service::streams::{
 };
 
 /// Default timeout for an unindexed search.
-const SCAN_LIMIT: Duration = Duration::from_secs(2);
+const DEFAULT_SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Selects lanes of the stream. An empty list allows any value.
 pub struct LaneFilter {
@@ -38,7 +38,7 @@ pub struct LaneFilter {
     pub verdicts: Vec<Verdict>,
 }
 
-/// Explains the stream that `id` leads to, in each service of the scope that knows it.
+/// Explains the stream that `id` belongs to, in each selected service that has it.
 pub async fn run(
     context: &mut Context<'_>,
     id: Uuid,
@@ -47,18 +47,18 @@ pub async fn run(
 ) -> Result<ExitStatus> {
     let search = StreamScanLimit {
         scan_limit: scan_limit
-            .unwrap_or(SCAN_LIMIT)
+            .unwrap_or(DEFAULT_SCAN_LIMIT)
             .min(context.store.limits().statement),
         is_explicit: scan_limit.is_some(),
     };
-    let shown = context.console.layout().select_columns(&KIND)?;
+    let columns = context.console.layout().select_columns(&KIND)?;
     let verdict_filter = MessageFilter {
         verdicts: filter.verdicts.clone(),
         judge: judge_for(&filter.verdicts, &context.settings)?,
         ..MessageFilter::default()
     };
     let needs_verdicts =
-        shown.needs(ColumnLookup::Verdict) || verdict_filter.has_client_side_conditions();
+        columns.needs(ColumnLookup::Verdict) || verdict_filter.has_client_side_conditions();
 
     let examine = async |tx: &mut ReadTx<'_>| {
         examine(
@@ -73,22 +73,22 @@ pub async fn run(
     };
     let diagnoses = context.store.read_each(examine).await?;
 
-    let for_people = context.console.layout().is_for_people();
+    let is_human_readable = context.console.layout().is_for_people();
     let mut explanation = StreamExplanation::default();
     for diagnosis in diagnoses {
-        explanation.add(id, diagnosis, for_people);
+        explanation.add(id, diagnosis, is_human_readable);
     }
     explanation.print(context, id, &filter.tables).await
 }
 
-/// What one service knows of the stream.
+/// The diagnosis of the stream in one service.
 struct StreamDiagnosis {
     service: String,
     resolved: ResolvedStream,
     lanes: Vec<(LaneDiagnosis, Option<Judgement>)>,
     /// The searches that didn't finish.
     gaps: Vec<String>,
-    /// Whether the id may mean anything to this service.
+    /// Whether the service has the id, or might have it because a search didn't finish.
     is_known: bool,
     /// Problems of the service as a whole.
     problems: Vec<String>,
@@ -98,34 +98,34 @@ struct StreamDiagnosis {
 #[derive(Default)]
 struct StreamExplanation {
     rows: Vec<InService<LaneReport>>,
-    /// What the id names, in each service where it isn't a stream.
-    identities: Vec<String>,
+    /// A description of the id from each service where it isn't a stream's id.
+    id_descriptions: Vec<String>,
     problems: Vec<String>,
     gaps: Vec<String>,
-    dead_letters: i64,
+    dead_letter_count: i64,
     is_known: bool,
     /// Whether the id names a message that is waiting.
     is_waiting: bool,
 }
 
 impl StreamExplanation {
-    fn add(&mut self, id: Uuid, diagnosis: StreamDiagnosis, for_people: bool) {
+    fn add(&mut self, id: Uuid, diagnosis: StreamDiagnosis, is_human_readable: bool) {
         let resolved = &diagnosis.resolved;
-        self.identities.extend(identity(id, resolved));
+        self.id_descriptions.extend(describe_id(id, resolved));
         self.problems.extend(diagnosis.problems);
         self.gaps.extend(diagnosis.gaps);
-        self.dead_letters += resolved.dead_letters;
+        self.dead_letter_count += resolved.dead_letters;
         self.is_known |= diagnosis.is_known;
 
         let mut lanes = diagnosis.lanes;
         lanes.sort_by(|(a, _), (b, _)| (a.status, &a.lane).cmp(&(b.status, &b.lane)));
 
         let has_message =
-            |lane: &LaneDiagnosis| lane.requested_row_state.is_some() || is_about(lane, id);
+            |lane: &LaneDiagnosis| lane.requested_row_state.is_some() || has_subject(lane, id);
         if lanes.iter().any(|(lane, _)| has_message(lane)) {
             self.is_waiting = true;
-            // A person who asked about one message does not need the healthy lanes of its stream.
-            if for_people {
+            // A user who asked about one message doesn't need the healthy lanes of its stream.
+            if is_human_readable {
                 lanes.retain(|(lane, _)| has_message(lane) || is_blocked(lane));
             }
         }
@@ -154,37 +154,43 @@ impl StreamExplanation {
             context.console.warn(warning);
         }
         if self.is_known && self.rows.is_empty() {
-            context.console.note(&self.nothing_waiting(id, tables));
+            context
+                .console
+                .note(&self.describe_empty_stream(id, tables));
         }
 
-        let status = context.emit(&KIND, &self.rows, &summary(self.dead_letters, &self.gaps))?;
+        let status = context.emit(
+            &KIND,
+            &self.rows,
+            &summary(self.dead_letter_count, &self.gaps),
+        )?;
 
-        // An unknown id is not a free stream: a typo must not sound like good news.
+        // Warn about an unknown id, so that a typo isn't mistaken for a healthy stream.
         if !self.is_known {
-            let instead = other_ids::explain(context, id).await?;
-            context.console.warn(&instead);
+            let explanation = other_ids::explain(context, id).await?;
+            context.console.warn(&explanation);
             let any_found = false;
             let any_unknown = true;
             return Ok(lookup_status(status, any_found, any_unknown));
         }
 
-        for identity in &self.identities {
-            context.console.note(identity);
+        for description in &self.id_descriptions {
+            context.console.note(description);
         }
         if self.is_waiting {
             context.next_step("report for a ticket", &command!("message report {id}"));
         }
-        if self.dead_letters > 0 {
-            let letters = counted(self.dead_letters, "dead letter", "dead letters");
+        if self.dead_letter_count > 0 {
+            let dead_letters = counted(self.dead_letter_count, "dead letter", "dead letters");
             context.next_step(
-                &format!("the stream also has {letters}"),
+                &format!("the stream also has {dead_letters}"),
                 &command!("stream show {id}"),
             );
         }
         Ok(status)
     }
 
-    fn nothing_waiting(&self, id: Uuid, tables: &[WorkTable]) -> String {
+    fn describe_empty_stream(&self, id: Uuid, tables: &[WorkTable]) -> String {
         if !tables.is_empty() {
             let names: Vec<&str> = tables.iter().map(|table| table.name()).collect();
             let names = names.join(" or ");
@@ -198,9 +204,9 @@ impl StreamExplanation {
 }
 
 /// The summary of [`KIND`].
-pub(super) fn summary(dead_letters: i64, gaps: &[String]) -> Summary {
+pub(super) fn summary(dead_letter_count: i64, gaps: &[String]) -> Summary {
     let mut summary = Summary::new();
-    summary.insert("dead_letters".to_owned(), json!(dead_letters));
+    summary.insert("dead_letters".to_owned(), json!(dead_letter_count));
     summary.insert("not_searched".to_owned(), json!(gaps));
     summary
 }
@@ -247,10 +253,10 @@ async fn examine(
     })
 }
 
-/// Lines that explain why a stream's messages wait in this table and the best way to free them.
+/// Explains why a stream's messages wait in this table, and gives the best remedy.
 ///
-/// Empty if nothing is in the way. A message named by its own id is explained even if it holds up
-/// no other.
+/// Returns no lines if nothing blocks the stream. If `id` is a message, that message is explained
+/// even if it blocks no other.
 pub async fn advice(
     tx: &mut ReadTx<'_>,
     id: Uuid,
@@ -262,7 +268,7 @@ pub async fn advice(
         ..MessageFilter::default()
     };
     let search = StreamScanLimit {
-        scan_limit: SCAN_LIMIT,
+        scan_limit: DEFAULT_SCAN_LIMIT,
         is_explicit: false,
     };
     let needs_verdicts = true;
@@ -270,7 +276,7 @@ pub async fn advice(
 
     let mut lines = Vec::new();
     for (lane, _) in &diagnosis.lanes {
-        if !is_blocked(lane) && !is_about(lane, id) {
+        if !is_blocked(lane) && !has_subject(lane, id) {
             continue;
         }
 
@@ -293,7 +299,7 @@ fn subject_row(lane: &LaneDiagnosis) -> Option<&WorkRow> {
 }
 
 /// Whether this message is the subject of the lane's diagnosis.
-fn is_about(lane: &LaneDiagnosis, id: Uuid) -> bool {
+fn has_subject(lane: &LaneDiagnosis, id: Uuid) -> bool {
     subject_row(lane).is_some_and(|row| row.message_id == id)
 }
 
@@ -327,15 +333,15 @@ async fn judge_lanes(
     Ok(admitted)
 }
 
-/// If the id is not a stream's, says what it is and which stream it belongs to.
-fn identity(id: Uuid, resolved: &ResolvedStream) -> Option<String> {
+/// Describes the object that `id` refers to and its stream. Returns `None` for a stream's id.
+fn describe_id(id: Uuid, resolved: &ResolvedStream) -> Option<String> {
     if resolved.is_stream {
         return None;
     }
 
     let source = resolved.source_table.as_ref()?;
-    let what = match (resolved.dead_letter_id, source.as_str()) {
-        (Some(dead), _) if dead == id => "a dead letter".to_owned(),
+    let kind = match (resolved.dead_letter_id, source.as_str()) {
+        (Some(dead_letter_id), _) if dead_letter_id == id => "a dead letter".to_owned(),
         (Some(_), _) => "a dead-lettered message".to_owned(),
         (None, "wh_event_store") => "an event".to_owned(),
         (None, source) => match WorkTable::from_wh_name(source) {
@@ -349,5 +355,5 @@ fn identity(id: Uuid, resolved: &ResolvedStream) -> Option<String> {
         Some(stream) => format!("in stream {stream}"),
         None => "without a stream, so it neither waits for nor blocks other messages".to_owned(),
     };
-    Some(format!("this id is {what}, {stream}"))
+    Some(format!("this id is {kind}, {stream}"))
 }

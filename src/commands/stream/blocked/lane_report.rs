@@ -16,8 +16,8 @@ use crate::output::format::{
 };
 use crate::reporting::verdicts::{rule_cell, verdict_cell};
 
-/// The remedies worth showing. If the message neither fails nor blocks others, only those that make
-/// it run sooner.
+/// Selects the remedies worth showing. If the message neither fails nor blocks others, these are
+/// only the ones that make it run sooner.
 pub(super) fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &LaneRemedy> {
     let is_failing = lane
         .subject
@@ -34,7 +34,7 @@ pub(super) fn useful_remedies(lane: &LaneDiagnosis) -> impl Iterator<Item = &Lan
     })
 }
 
-/// A line for the remedy, followed by its command if it has one.
+/// Formats a line for the remedy, followed by its command if it has one.
 pub(super) fn remedy_lines(remedy: &LaneRemedy) -> Vec<String> {
     let mut lines = vec![format!("{}: {}", remedy.name, remedy.effect)];
     lines.extend(remedy.command.clone());
@@ -78,7 +78,7 @@ impl LaneReport {
         self.diagnosis.blocks.then(|| self.diagnosis.followers())
     }
 
-    fn blockers(&self) -> Option<i64> {
+    fn blocker_count(&self) -> Option<i64> {
         self.diagnosis
             .blocks
             .then_some(self.diagnosis.counts.blockers)
@@ -125,7 +125,7 @@ impl LaneReport {
         Some(self.diagnosis.notes.clone()).filter(|notes| !notes.is_empty())
     }
 
-    fn choices(&self) -> impl Iterator<Item = String> {
+    fn choice_lines(&self) -> impl Iterator<Item = String> {
         useful_remedies(&self.diagnosis).flat_map(remedy_lines)
     }
 
@@ -152,7 +152,7 @@ impl LaneReport {
     }
 }
 
-/// Nested rows, or null if there are none.
+/// Builds a cell of nested rows, or null if there are none.
 fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Cell {
     let mut rows = rows.into_iter().peekable();
     if rows.peek().is_some() {
@@ -162,7 +162,7 @@ fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borr
     }
 }
 
-const FURTHER: &[Field<(RowFacts, WaitCause)>] = &[
+const FURTHER_BLOCKER_COLUMNS: &[Field<(RowFacts, WaitCause)>] = &[
     Column::new("message_id", "another blocking row behind the head")
         .with_cell(|(facts, _)| facts.row.message_id.into()),
     Column::new("cause", "why it isn't running").with_cell(|(_, cause)| cause.name().into()),
@@ -180,7 +180,7 @@ const FURTHER: &[Field<(RowFacts, WaitCause)>] = &[
         .with_cell(|(facts, _)| facts.row.error.as_deref().map(first_line).into()),
 ];
 
-const REMEDIES: &[Field<LaneRemedy>] = &[
+const REMEDY_COLUMNS: &[Field<LaneRemedy>] = &[
     Column::new("remedy", "wait, retry, release, park or promote")
         .with_cell(|remedy| remedy.name.into()),
     Column::new(
@@ -207,19 +207,20 @@ const REMEDIES: &[Field<LaneRemedy>] = &[
     .with_cell(|remedy| remedy.command.clone().into()),
 ];
 
-const CHOICES: &[Field<String>] =
+const CHOICE_COLUMNS: &[Field<String>] =
     &[
         Column::new("choice", "a remedy and its effect, or its command")
             .no_truncate()
             .with_cell(|line| line.as_str().into()),
     ];
 
-const COMMANDS: &[Field<String>] = &[Column::new("command", "commands that apply the remedies")
-    .no_truncate()
-    .with_cell(|command| command.as_str().into())];
+const COMMAND_COLUMNS: &[Field<String>] =
+    &[Column::new("command", "commands that apply the remedies")
+        .no_truncate()
+        .with_cell(|command| command.as_str().into())];
 
 /// The columns that a person needs in order to decide what to do. `--wide` shows the rest.
-static BRIEF: Abbreviation = Abbreviation {
+static ABBREVIATION: Abbreviation = Abbreviation {
     when_column: "state",
     values: &["blocked", "stalled", "waiting", "moving", "unknown"],
     columns: &[
@@ -351,7 +352,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         Column::new("waiting", "number of unprocessed rows; null if not counted")
             .with_cell(|lane| lane.diagnosis.counts.waiting.into()),
         Column::new("blockers", "number of blocking rows, including the head")
-            .with_cell(|lane| lane.blockers().into()),
+            .with_cell(|lane| lane.blocker_count().into()),
         Column::new("followers", "number of rows behind the head")
             .with_cell(|lane| lane.followers().map(|(count, _)| count).into()),
         Column::new(
@@ -368,30 +369,34 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
         Column::nested(
             "further_blockers",
             "the first 20 other blocking rows behind the head",
-            &FURTHER,
+            &FURTHER_BLOCKER_COLUMNS,
         )
-        .with_cell(|lane| rows_or_null(FURTHER, &lane.diagnosis.later_blockers)),
+        .with_cell(|lane| rows_or_null(FURTHER_BLOCKER_COLUMNS, &lane.diagnosis.later_blockers)),
         // The remedies need the verdict, because it decides which of them comes first.
         Column::nested(
             "remedies",
             "effect of each remedy on this stream, best first",
-            &REMEDIES,
+            &REMEDY_COLUMNS,
         )
         .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
+        .with_cell(|lane| rows_or_null(REMEDY_COLUMNS, &lane.diagnosis.remedies)),
         Column::nested(
             "what_you_can_do",
             "remedies that would have an effect",
-            &CHOICES,
+            &CHOICE_COLUMNS,
         )
         .table_only()
         .requires_lookup(ColumnLookup::Verdict)
-        .with_cell(|lane| rows_or_null(CHOICES, lane.choices())),
-        Column::nested("commands", "commands that apply the remedies", &COMMANDS)
-            .table_only()
-            .wide_only()
-            .requires_lookup(ColumnLookup::Verdict)
-            .with_cell(|lane| rows_or_null(COMMANDS, lane.commands())),
+        .with_cell(|lane| rows_or_null(CHOICE_COLUMNS, lane.choice_lines())),
+        Column::nested(
+            "commands",
+            "commands that apply the remedies",
+            &COMMAND_COLUMNS,
+        )
+        .table_only()
+        .wide_only()
+        .requires_lookup(ColumnLookup::Verdict)
+        .with_cell(|lane| rows_or_null(COMMAND_COLUMNS, lane.commands())),
         Column::new(
             "error_verdict",
             "recommended action for its error (see `classify`): retry, compensate, quarantine, \
@@ -405,7 +410,7 @@ pub static KIND: ReportKind<InService<LaneReport>> = ReportKind {
             .with_cell(|lane| rule_cell(lane.judgement.as_ref())),
     ],
     id: "message_id",
-    shape: ReportShape::AbbreviatedRecord(&BRIEF),
+    shape: ReportShape::AbbreviatedRecord(&ABBREVIATION),
     summary: &[
         (
             "dead_letters",

@@ -1,5 +1,5 @@
-//! `whizbang stream blocked`: all blocked streams, longest waiting first; with an ID, why that
-//! stream does not move.
+//! `whizbang stream blocked`: lists the blocked streams, longest waiting first, or explains why one
+//! stream is blocked.
 
 pub mod explain;
 mod lane_report;
@@ -38,7 +38,7 @@ use crate::store::service::health::{self, CheckupExtent};
 use crate::store::service::streams::{self, LanePosition};
 use crate::store::{DecodedRow, ReadTx};
 
-/// How many matches of `--where` are followed to their streams.
+/// The maximum number of `--where` matches whose streams are looked up.
 const MAX_MATCHES: i64 = 10_000;
 
 #[derive(Args, Clone, Debug)]
@@ -87,11 +87,11 @@ pub struct StreamBlockedArgs {
 impl StreamBlockedArgs {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.oldest {
-            let found = context
+            let oldest_by_service = context
                 .store
                 .read_each(async |tx| streams::oldest(tx, &self.tables).await)
                 .await?;
-            self.id = found
+            self.id = oldest_by_service
                 .into_iter()
                 .flatten()
                 .min()
@@ -156,7 +156,7 @@ struct BlockedStreams {
 struct ServiceSurvey {
     survey: LaneSurvey,
     gaps: Vec<String>,
-    /// Why nothing is claimed, if that is so.
+    /// The reason why the service claims no work at all, if there is one.
     standstill: Option<&'static str>,
     /// Notes about the service as a whole.
     notes: Vec<String>,
@@ -164,12 +164,12 @@ struct ServiceSurvey {
 
 /// A blocked lane. Its position is known even if its head is unreadable.
 struct BlockedLane {
-    place: LanePosition,
+    position: LanePosition,
     stream_id: Option<Uuid>,
     head: DecodedRow<BlockedHead>,
 }
 
-/// The head of a blocked lane, and why it does not move.
+/// The head of a blocked lane, and why it doesn't run.
 pub struct BlockedHead {
     stream_id: Option<Uuid>,
     since: Instant,
@@ -180,7 +180,7 @@ pub struct BlockedHead {
 }
 
 impl BlockedLane {
-    /// Explains a lane. `next_judgement` is called only if its head is readable.
+    /// Diagnoses a lane. `next_judgement` is called only if the lane's head is readable.
     fn new(
         lane: streams::BlockedLaneHead,
         circumstances: &ServiceCircumstances,
@@ -196,7 +196,7 @@ impl BlockedLane {
             judgement: next_judgement(),
         });
         Self {
-            place: lane.position,
+            position: lane.position,
             stream_id,
             head,
         }
@@ -263,22 +263,22 @@ impl listing::PagedList for BlockedStreams {
         }
 
         let after = after.map(|after| (&after.key, after.inclusive));
-        let found = streams::blocked(tx, &filter, after, &circumstances, limit).await?;
-        let survey = found.survey();
-        circumstances.grouped = found.grouped;
+        let blocked = streams::blocked(tx, &filter, after, &circumstances, limit).await?;
+        let survey = blocked.survey();
+        circumstances.grouped = blocked.grouped;
 
         let service = tx.capabilities().service.clone();
         let mut notes = checkup.notes;
         notes.extend(circumstances.service_notes(&service));
         let service_survey = ServiceSurvey {
             survey,
-            gaps: found.gaps,
+            gaps: blocked.gaps,
             standstill: circumstances.standstill(),
             notes,
         };
         self.by_service.insert(service, service_survey);
 
-        let heads: Vec<&WorkRow> = found
+        let heads: Vec<&WorkRow> = blocked
             .lanes
             .iter()
             .filter_map(|row| row.head.as_read())
@@ -290,7 +290,7 @@ impl listing::PagedList for BlockedStreams {
             .await?
             .into_iter();
 
-        let lanes = found
+        let lanes = blocked
             .lanes
             .into_iter()
             .map(|lane| BlockedLane::new(lane, &circumstances, || judged.next()?.judgement));
@@ -307,7 +307,7 @@ impl listing::PagedList for BlockedStreams {
     }
 
     fn key(&self, row: &Self::Row) -> LanePosition {
-        row.place.clone()
+        row.position.clone()
     }
 
     fn known_cells(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
@@ -316,7 +316,7 @@ impl listing::PagedList for BlockedStreams {
             table,
             perspective,
             ..
-        } = &row.place;
+        } = &row.position;
         let perspective = Some(perspective).filter(|name| !name.is_empty()).cloned();
 
         vec![
@@ -463,7 +463,8 @@ pub static KIND: ReportKind<InService<BlockedHead>> = ReportKind {
     summary: SURVEY_FIELDS,
 };
 
-/// The numbers that `stream blocked` and `overview` have in common.
+/// Builds the summary fields that `stream blocked` and `overview` share. These are the first three
+/// of [`SURVEY_FIELDS`].
 pub fn survey_fields(survey: &LaneSurvey) -> impl Iterator<Item = (String, Value)> + use<> {
     let numbers = [survey.stalled, survey.resuming(), survey.blocked].map(Value::from);
     SURVEY_FIELDS

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::keys::{BINDINGS, TriageSelection};
 use super::page::TriagePage;
-use super::row::{KeyTarget, ListBand, RowDetails, Section, TriageRow};
+use super::row::{KeyTarget, ListBand, LoadedDetails, Section, TriageRow};
 use crate::base::instant::Instant;
 use crate::invocation::catalog::{self, CommandEffect};
 use crate::invocation::suggest::{PROGRAM_NAMES, SuggestedCommand};
@@ -18,26 +18,27 @@ use crate::invocation::suggest::{PROGRAM_NAMES, SuggestedCommand};
 /// How far Page Up and Page Down move.
 const PAGE_LINES: isize = 10;
 
-/// What the caller must do after a key.
+/// The action that the event loop must take after a key press.
 #[derive(Clone, Debug, PartialEq)]
 pub enum KeyAction {
     Nothing,
-    /// Run this command line, which lacks only the program's name and the connection flags.
+    /// Run the command with these arguments, which exclude the program name and connection flags.
     Run(Vec<String>),
     Quit,
     Interrupt,
 }
 
+/// Determines how key presses are interpreted.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum InputMode {
     #[default]
     List,
-    /// The arrow keys scroll the details, which are at this line.
+    /// The arrow keys scroll the details. Holds the index of the first visible line.
     Details(usize),
     Help,
     Filter,
     Command,
-    /// This command is waiting for its reason.
+    /// The user is typing the reason for the command with these arguments.
     Reason(Vec<String>),
 }
 
@@ -46,14 +47,23 @@ pub enum InputMode {
 pub struct BoardFigures {
     /// The server's time of the sample.
     pub now: Instant,
+    /// The description of the live instances, such as "2 live instances".
     pub instances: String,
-    /// The overview's table of work rows.
+    /// The lines of the overview's table of work rows.
     pub table: Vec<String>,
     pub is_complete: bool,
-    /// The backlog and the new dead letters per minute, oldest first.
-    pub trend: VecDeque<(i64, Option<i64>)>,
+    /// One point for each sample, oldest first.
+    pub trend: VecDeque<TrendPoint>,
 }
 
+/// The values that one sample adds to the charts.
+#[derive(Debug)]
+pub struct TrendPoint {
+    pub backlog: i64,
+    pub dead_letters_per_minute: Option<i64>,
+}
+
+/// The whole state of the triage screen.
 #[derive(Debug)]
 pub struct Board {
     /// The service, database and environment.
@@ -66,25 +76,25 @@ pub struct Board {
     pub opened: Vec<TriagePage>,
     pub mode: InputMode,
     pub input: Input,
-    /// The last reason, which is offered again.
+    /// The last reason that was entered, which is the default for the next change.
     pub reason: String,
-    /// The output of the command that explains a row.
-    pub report: Option<(RowDetails, Vec<String>)>,
+    /// The most recently loaded details, which may belong to a row that is no longer selected.
+    pub report: Option<LoadedDetails>,
     /// How many lines of the details didn't fit in the last frame.
     pub hidden_details: usize,
-    /// A remark about the last key or command.
+    /// A message in the footer about the last key or command.
     pub notice: Option<String>,
-    /// Why there is no newer sample.
+    /// The error from the last refresh, if it failed.
     pub last_error: Option<String>,
 }
 
 impl Board {
-    pub fn new(title: String, vitals: BoardFigures) -> Self {
+    pub fn new(title: String, figures: BoardFigures) -> Self {
         Self {
             title,
             is_production: false,
             read_only: false,
-            vitals,
+            vitals: figures,
             home: TriagePage::default(),
             opened: Vec::new(),
             mode: InputMode::List,
@@ -97,6 +107,7 @@ impl Board {
         }
     }
 
+    /// The page that is currently shown.
     pub fn page(&self) -> &TriagePage {
         self.opened.last().unwrap_or(&self.home)
     }
@@ -112,6 +123,7 @@ impl Board {
             .flat_map(|page| &mut page.sections)
     }
 
+    /// Collects everything that a key could act on now.
     pub fn chosen(&self) -> TriageSelection<'_> {
         let last_change = self.log().iter().rev().find_map(|row| match row.target {
             KeyTarget::Change(id) => Some(id),
@@ -133,7 +145,8 @@ impl Board {
             .map_or(&[], |section| &section.rows)
     }
 
-    /// Adds an entry to the log. `undone` is the change that it has reverted, if any.
+    /// Adds an entry to the log. If its command undid the change `undone`, that change can no
+    /// longer be selected for undo.
     pub fn record(&mut self, entry: TriageRow, undone: Option<Uuid>) {
         if self.log().is_empty() {
             let heading = TriageRow {
@@ -198,9 +211,9 @@ impl Board {
             }
             (InputMode::Command, KeyCode::Enter) => {
                 let line = self.input.value().to_owned();
-                return self.start(&line);
+                return self.submit_command(&line);
             }
-            (InputMode::Reason(words), KeyCode::Enter) => return self.submit_reason(words),
+            (InputMode::Reason(args), KeyCode::Enter) => return self.submit_reason(args),
             (InputMode::Filter, _) => {
                 self.input.handle_event(&Event::Key(key));
                 let filter = self.input.value().to_owned();
@@ -210,18 +223,18 @@ impl Board {
                 self.input.handle_event(&Event::Key(key));
             }
             (InputMode::Details(_), KeyCode::Tab) => self.mode = InputMode::List,
-            // Ctrl-D and the like must not be taken for their letters.
+            // Ignore Ctrl-D and similar keys, instead of treating them as plain letters.
             _ if key
                 .modifiers
                 .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT) => {}
             (mode @ (InputMode::List | InputMode::Details(_)), code) => {
-                match (mode, movement(code)) {
+                match (mode, movement_distance(code)) {
                     (InputMode::Details(top), Some(lines)) => {
                         let top = top.min(self.hidden_details).saturating_add_signed(lines);
                         self.mode = InputMode::Details(top.min(self.hidden_details));
                     }
                     (_, Some(lines)) => self.page_mut().step(lines),
-                    (_, None) => return self.browse(code),
+                    (_, None) => return self.handle_list_key(code),
                 }
             }
         }
@@ -229,7 +242,7 @@ impl Board {
         KeyAction::Nothing
     }
 
-    fn browse(&mut self, key: KeyCode) -> KeyAction {
+    fn handle_list_key(&mut self, key: KeyCode) -> KeyAction {
         self.mode = InputMode::List;
         let page = self.page_mut();
         match key {
@@ -250,6 +263,7 @@ impl Board {
             KeyCode::Esc | KeyCode::Left | KeyCode::Backspace | KeyCode::Char('h') => {
                 self.opened.pop();
             }
+            // The guard toggles the mark, so this arm runs only if the row can't be marked.
             KeyCode::Char(' ') if !page.toggle_mark() => {
                 self.notice =
                     Some("Only messages, dead letters and error groups can be marked.".to_owned());
@@ -266,20 +280,20 @@ impl Board {
             }
             KeyCode::Char('?') => self.mode = InputMode::Help,
             KeyCode::Char('q') => return KeyAction::Quit,
-            KeyCode::Char(key) => return self.dispatch(key),
+            KeyCode::Char(key) => return self.handle_command_key(key),
             _ => {}
         }
 
         KeyAction::Nothing
     }
 
-    fn dispatch(&mut self, key: char) -> KeyAction {
+    fn handle_command_key(&mut self, key: char) -> KeyAction {
         let Some(binding) = BINDINGS.iter().find(|binding| binding.key == key) else {
             return KeyAction::Nothing;
         };
 
         if let Some(offer) = (binding.offer)(&self.chosen()) {
-            return self.start(&SuggestedCommand::new(offer.command).arguments());
+            return self.submit_command(&SuggestedCommand::new(offer.command).arguments());
         }
 
         match self.page().selection() {
@@ -289,71 +303,67 @@ impl Board {
         }
     }
 
-    /// Runs a command line, or first asks for its reason.
-    fn start(&mut self, line: &str) -> KeyAction {
-        let Some(mut words) = shlex::split(line) else {
+    /// Checks a command line and asks to run it, or prompts for a reason if it makes a change.
+    fn submit_command(&mut self, line: &str) -> KeyAction {
+        let Some(mut args) = shlex::split(line) else {
             return self.refuse("Missing closing quote.");
         };
 
-        if words
+        if args
             .first()
             .is_some_and(|word| PROGRAM_NAMES.contains(&word.as_str()))
         {
-            words.remove(0);
+            args.remove(0);
         }
 
         self.mode = InputMode::List;
-        let Some(command) = catalog::find(&words.join(" ")) else {
+        let Some(command) = catalog::find(&args.join(" ")) else {
             return self.refuse(&format!(
                 "Unknown command `{}`. Run `help all` to list commands.",
-                words.join(" ")
+                args.join(" ")
             ));
         };
         if self.read_only && !is_read_only(line) {
             return self.refuse("This screen is read-only.");
         }
 
-        let has = |flag: &str| {
-            words
-                .iter()
-                .any(|word| word.split('=').next() == Some(flag))
-        };
-        let is_change = command.effect == CommandEffect::Changes || has("--ack");
-        if is_change && !has("--reason") && !has("--dry-run") {
+        let has_flag = |flag: &str| args.iter().any(|word| word.split('=').next() == Some(flag));
+        let is_change = command.effect == CommandEffect::Changes || has_flag("--ack");
+        if is_change && !has_flag("--reason") && !has_flag("--dry-run") {
             self.input = Input::default();
-            self.mode = InputMode::Reason(words);
+            self.mode = InputMode::Reason(args);
             return KeyAction::Nothing;
         }
 
-        KeyAction::Run(words)
+        KeyAction::Run(args)
     }
 
-    fn submit_reason(&mut self, mut words: Vec<String>) -> KeyAction {
-        let typed = self.input.value().trim();
-        if !typed.is_empty() {
-            typed.clone_into(&mut self.reason);
+    fn submit_reason(&mut self, mut args: Vec<String>) -> KeyAction {
+        let input = self.input.value().trim();
+        if !input.is_empty() {
+            input.clone_into(&mut self.reason);
         }
         if self.reason.is_empty() {
             return self.refuse("Enter a reason for this change, for the audit log.");
         }
 
         self.mode = InputMode::List;
-        let end_of_flags = words
+        let end_of_flags = args
             .iter()
             .position(|word| word == "--")
-            .unwrap_or(words.len());
-        words.insert(end_of_flags, format!("--reason={}", self.reason));
-        KeyAction::Run(words)
+            .unwrap_or(args.len());
+        args.insert(end_of_flags, format!("--reason={}", self.reason));
+        KeyAction::Run(args)
     }
 
-    fn refuse(&mut self, why: &str) -> KeyAction {
-        self.notice = Some(why.to_owned());
+    fn refuse(&mut self, message: &str) -> KeyAction {
+        self.notice = Some(message.to_owned());
         KeyAction::Nothing
     }
 }
 
-/// How many lines a key moves down in the list or the details.
-fn movement(key: KeyCode) -> Option<isize> {
+/// Returns how many lines a movement key moves down (or up, if negative).
+fn movement_distance(key: KeyCode) -> Option<isize> {
     Some(match key {
         KeyCode::Up | KeyCode::Char('k') => -1,
         KeyCode::Down | KeyCode::Char('j') => 1,
@@ -365,15 +375,15 @@ fn movement(key: KeyCode) -> Option<isize> {
     })
 }
 
-/// Whether a command line is known to change nothing. Commands such as `runbook` and `check` may,
-/// depending on their arguments.
+/// Whether a command line is certain to change nothing. This is false for commands such as
+/// `runbook` and `check`, whose effect depends on their arguments.
 pub fn is_read_only(line: &str) -> bool {
-    let words = shlex::split(line).unwrap_or_default();
-    let words: Vec<&str> = words
+    let args = shlex::split(line).unwrap_or_default();
+    let args: Vec<&str> = args
         .iter()
         .map(String::as_str)
         .skip_while(|word| PROGRAM_NAMES.contains(word))
         .collect();
-    catalog::find(&words.join(" "))
+    catalog::find(&args.join(" "))
         .is_some_and(|command| command.effect == CommandEffect::Reads || command.path == "help")
 }

@@ -1,4 +1,4 @@
-//! Runs a command line as a child process that has the terminal, and describes how it went.
+//! Runs a command as a foreground child process, and describes its outcome for the log.
 
 use std::ffi::OsString;
 
@@ -20,6 +20,11 @@ use crate::session::context::Context;
 use crate::store::operator::audit::AuditedOperation;
 use crate::store::operator::undo::undone_operation;
 
+const EXIT_OK: i32 = ExitStatus::Ok as i32;
+const EXIT_PARTIAL: i32 = ExitStatus::Partial as i32;
+const EXIT_NOT_CONFIRMED: i32 = ExitStatus::Declined as i32;
+const EXIT_INTERRUPTED: i32 = ExitStatus::Interrupted as i32;
+
 /// Starts commands on the same database as the screen.
 pub struct TriageLauncher {
     environment: Vec<(OsString, OsString)>,
@@ -38,99 +43,124 @@ impl TriageLauncher {
         }
     }
 
-    /// Returns the exit code, or `None` if a signal ended the command.
-    pub async fn run(&self, words: &[String]) -> Result<Option<i32>> {
-        let failed =
+    /// Runs a command to its end. Returns the exit code, or `None` if a signal killed it.
+    pub async fn run(&self, args: &[String]) -> Result<Option<i32>> {
+        let run_error =
             |error| Error::new(ExitStatus::Failed, "could not run the command").because(error);
-        let mut command = Command::new(std::env::current_exe().map_err(failed)?);
+        let mut command = Command::new(std::env::current_exe().map_err(run_error)?);
         command
             .arg0(program())
-            .args(words)
+            .args(args)
             .env_clear()
             .envs(self.environment.iter().cloned());
-        let mut child = ChildGuard(command.spawn().map_err(failed)?);
+        let mut child = ChildGuard(command.spawn().map_err(run_error)?);
 
-        Ok(child.0.wait().await.map_err(failed)?.code())
+        Ok(child.0.wait().await.map_err(run_error)?.code())
     }
 }
 
-/// The command as one would type it.
-pub fn shown(words: &[String]) -> String {
-    let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
-    suggest::SuggestedCommand::new(words.join(" ")).line()
+/// Formats a command line as a user would type it.
+pub fn format_command_line(args: &[String]) -> String {
+    let args: Vec<String> = args.iter().map(|word| quote_argument(word)).collect();
+    suggest::SuggestedCommand::new(args.join(" ")).line()
 }
 
 /// A command that has ended.
 pub struct FinishedCommand {
-    pub words: Vec<String>,
-    pub exit: Option<i32>,
-    /// A time on the server's clock before it started.
-    pub since: Instant,
+    pub args: Vec<String>,
+    /// The exit code, or `None` if a signal killed the command.
+    pub exit_code: Option<i32>,
+    /// A time on the server's clock from before the command started.
+    pub started_after: Instant,
 }
 
 impl FinishedCommand {
-    /// The entry for the log, given the operations that the command recorded, and the change that
-    /// it reverted.
-    pub fn entry(&self, operations: &[AuditedOperation]) -> (TriageRow, Option<Uuid>) {
-        let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
-        let title = match self.words.iter().skip_while(|word| *word != "--ack").nth(1) {
+    /// Whether the command processed its items, even if it skipped some.
+    pub fn ran_to_completion(&self) -> bool {
+        matches!(self.exit_code, Some(EXIT_OK | EXIT_PARTIAL))
+    }
+
+    /// Builds the log entry, given the operations that the command recorded.
+    pub fn to_log_row(&self, operations: &[AuditedOperation]) -> TriageRow {
+        let path = catalog::find(&self.args.join(" ")).map_or("", |command| command.path);
+        let title = match self.acknowledged_check() {
             Some(check) => format!("acknowledge {check}"),
-            None => name.to_owned(),
+            None => path.to_owned(),
         };
 
         // A repair also records an operation for holding the saga's messages, which is not shown.
         let repair = operations
             .iter()
-            .find(|operation| name.strip_prefix("saga ") == Some(operation.action.as_str()));
+            .find(|operation| path.strip_prefix("saga ") == Some(operation.action.as_str()));
         let listed = repair.map_or(operations, std::slice::from_ref);
-        let mut details = vec![format!("$ {}", shown(&self.words))];
-        for operation in listed {
-            let show = format!("audit show {}", operation.operation_id);
-            details.push(suggest::SuggestedCommand::new(show).line());
-        }
 
-        let mut target = KeyTarget::Nothing;
-        let mut undone = None;
-        if let [change] = operations
-            && change.done > 0
-            && change.pending == 0
-        {
-            if change.action.parse().is_ok_and(ChangeAction::can_be_undone)
-                && change.action != ChangeAction::Undo.name()
-            {
-                target = KeyTarget::Change(change.operation_id);
-            }
-            undone = undone_operation(&change.parameters);
-        }
-
-        let row = TriageRow {
-            text: format!("{title}: {}", self.result(listed)),
+        TriageRow {
+            text: format!("{title}: {}", self.outcome_text(listed)),
             at: Some(
                 operations
                     .first()
-                    .map_or(self.since, AuditedOperation::ran_at),
+                    .map_or(self.started_after, AuditedOperation::ran_at),
             ),
-            target,
-            details: RowDetails::Text(details),
+            target: undo_target(operations),
+            details: RowDetails::Text(self.detail_lines(listed)),
             ..TriageRow::default()
-        };
-        (row, undone)
+        }
     }
 
-    /// How the command ended, by its operations or else by its exit code.
-    fn result(&self, operations: &[AuditedOperation]) -> String {
-        match (operations, self.exit) {
-            ([], Some(0)) => "done".to_owned(),
-            ([], Some(5)) => "not confirmed".to_owned(),
-            ([], Some(130) | None) => "interrupted".to_owned(),
+    /// The value of `--ack`, if the command has that flag.
+    fn acknowledged_check(&self) -> Option<&String> {
+        self.args.iter().skip_while(|arg| *arg != "--ack").nth(1)
+    }
+
+    /// The command line, followed by the command that shows each operation.
+    fn detail_lines(&self, operations: &[AuditedOperation]) -> Vec<String> {
+        let mut lines = vec![format!("$ {}", format_command_line(&self.args))];
+        for operation in operations {
+            let show = format!("audit show {}", operation.operation_id);
+            lines.push(suggest::SuggestedCommand::new(show).line());
+        }
+        lines
+    }
+
+    /// Describes the outcome from the command's operations, or from its exit code if it has none.
+    fn outcome_text(&self, operations: &[AuditedOperation]) -> String {
+        match (operations, self.exit_code) {
+            ([], Some(EXIT_OK)) => "done".to_owned(),
+            ([], Some(EXIT_NOT_CONFIRMED)) => "not confirmed".to_owned(),
+            ([], Some(EXIT_INTERRUPTED) | None) => "interrupted".to_owned(),
             ([], Some(code)) => format!("failed with exit code {code}"),
             ([only], _) if only.state == "settled" || only.state == "refused" => counts(only),
             ([only], _) => only.state.replace('-', " "),
             (several, _) => {
-                let done: i64 = several.iter().map(|operation| operation.done).sum();
+                let done_count: i64 = several.iter().map(|operation| operation.done).sum();
                 let total = counted(several.len(), "operation", "operations");
-                format!("{done} of {total} succeeded")
+                format!("{done_count} of {total} succeeded")
             }
         }
     }
+}
+
+/// Returns a command's only operation, if it has finished and changed something.
+fn completed_change(operations: &[AuditedOperation]) -> Option<&AuditedOperation> {
+    match operations {
+        [change] if change.done > 0 && change.pending == 0 => Some(change),
+        _ => None,
+    }
+}
+
+/// Returns the target of the undo key for a command that recorded these operations.
+fn undo_target(operations: &[AuditedOperation]) -> KeyTarget {
+    if let Some(change) = completed_change(operations)
+        && change.action.parse().is_ok_and(ChangeAction::can_be_undone)
+        && change.action != ChangeAction::Undo.name()
+    {
+        KeyTarget::Change(change.operation_id)
+    } else {
+        KeyTarget::Nothing
+    }
+}
+
+/// Returns the id of the change that these operations undid, if any.
+pub fn undone_change(operations: &[AuditedOperation]) -> Option<Uuid> {
+    undone_operation(&completed_change(operations)?.parameters)
 }

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use uuid::Uuid;
 
-use super::board::{Board, BoardFigures, KeyAction};
+use super::board::{Board, BoardFigures, KeyAction, TrendPoint};
 use super::child::{self, FinishedCommand, TriageLauncher};
-use super::reader::{BackgroundReader, ReadResult, ReadTask};
+use super::reader::{BackgroundReader, CompletedRead, ReadResult, ReadTask};
 use super::row::{ListBand, RowDetails};
 use super::{frame, outline};
 use crate::commands::overview;
@@ -23,14 +23,14 @@ use crate::session::context::Context;
 use crate::store::cancel;
 
 /// How often the screen is drawn without any event, to keep the age of the data current.
-const TICK: Duration = Duration::from_millis(250);
+const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
 /// The details are read once the selection has rested this long, so that scrolling causes no
 /// queries.
 const DETAILS_DELAY: Duration = Duration::from_millis(150);
 /// A list is read again when its count changes, and otherwise after this time.
 const LIST_LIFETIME: Duration = Duration::from_secs(30);
 /// How many samples the charts keep: ten minutes at the default interval.
-const HISTORY: usize = 120;
+const MAX_TREND_POINTS: usize = 120;
 /// The timeout for cancelling an abandoned statement.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -41,9 +41,10 @@ pub struct TriageOptions {
     pub read_only: bool,
 }
 
+/// Shows the triage screen until the user quits, then prints a summary of the session.
 pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<ExitStatus> {
     // Take the first sample before opening the screen, so that an error is printed normally.
-    let started = Instant::now();
+    let started_at = Instant::now();
     let sample = Sample::fetch(&mut context.store, &options.checks).await?;
     context.store.forbid_prompts();
 
@@ -54,20 +55,20 @@ pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<Ex
 
     let mut session = TriageSession {
         background: BackgroundReader::new(context.with_console(&mut console), options.checks),
-        pace: SamplePace::new(options.every, started),
+        pace: SamplePace::new(options.every, started_at),
         board: &mut board,
         launcher,
         sample,
         samples_left: options.samples.map(|samples| samples - 1),
         sampled_at: Instant::now(),
         listed_at: Instant::now(),
-        pressed_at: started,
+        pressed_at: started_at,
         finished: Vec::new(),
         logged: BTreeSet::new(),
     };
-    session.show_sample();
+    session.apply_sample();
 
-    let ended = session.run(context.console).await;
+    let result = session.run(context.console).await;
     let TriageSession {
         background,
         finished: unlogged,
@@ -82,11 +83,10 @@ pub async fn run(context: &mut Context<'_>, options: TriageOptions) -> Result<Ex
     }
 
     for finished in &unlogged {
-        let (entry, _) = finished.entry(&[]);
-        board.record(entry, None);
+        board.record(finished.to_log_row(&[]), None);
     }
-    context.console.print(&summary(&board))?;
-    ended
+    context.console.print(&format_exit_summary(&board))?;
+    result
 }
 
 fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
@@ -99,7 +99,7 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
         "{} on {}{environment}",
         sample.vitals.service, settings.target.database.value
     );
-    let vitals = BoardFigures {
+    let figures = BoardFigures {
         now: sample.vitals.now,
         instances: String::new(),
         table: Vec::new(),
@@ -107,7 +107,7 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
         trend: VecDeque::new(),
     };
 
-    let mut board = Board::new(title, vitals);
+    let mut board = Board::new(title, figures);
     board.is_production = settings.is_production();
     board.read_only = read_only;
     if let Some(reason) = &settings.reason {
@@ -116,8 +116,8 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
     board
 }
 
-/// The log and the postponed work, for the terminal's history and the next shift.
-fn summary(board: &Board) -> String {
+/// Formats the log and the postponed work, so that they remain in the terminal's scrollback.
+fn format_exit_summary(board: &Board) -> String {
     let mut text = String::new();
     for (index, row) in board.log().iter().enumerate() {
         let RowDetails::Text(lines) = &row.details else {
@@ -140,6 +140,7 @@ fn summary(board: &Board) -> String {
     text
 }
 
+/// The state of the event loop.
 struct TriageSession<'s, 'c> {
     board: &'s mut Board,
     background: BackgroundReader<'c>,
@@ -148,10 +149,13 @@ struct TriageSession<'s, 'c> {
     sample: Sample,
     samples_left: Option<u64>,
     sampled_at: Instant,
+    /// When all lists were last marked as stale because of their age.
     listed_at: Instant,
+    /// When the last key was pressed.
     pressed_at: Instant,
     /// The commands whose operations have not been looked up yet, oldest first.
     finished: Vec<FinishedCommand>,
+    /// The operations that are already in the log.
     logged: BTreeSet<Uuid>,
 }
 
@@ -162,20 +166,20 @@ impl TriageSession<'_, '_> {
             let (width, height) = screen.size();
             self.board.home.preview = frame::preview(height);
             if self.background.is_idle()
-                && let Some(request) = self.next_request(width.into())
+                && let Some(task) = self.next_task(width.into())
             {
-                self.background.start(request);
+                self.background.start(task);
             }
 
             let age = self.sampled_at.elapsed();
             screen.draw(|frame| self.board.hidden_details = frame::draw(frame, self.board, age))?;
             let key = tokio::select! {
                 key = screen.key() => key?,
-                (answer, took) = self.background.answer() => {
-                    self.accept(answer, took);
+                completed = self.background.next_result() => {
+                    self.apply_read(completed);
                     None
                 }
-                () = tokio::time::sleep(TICK) => None,
+                () = tokio::time::sleep(REDRAW_INTERVAL) => None,
             };
             let Some(key) = key else { continue };
 
@@ -186,9 +190,9 @@ impl TriageSession<'_, '_> {
                 KeyAction::Interrupt => {
                     return Err(Error::new(ExitStatus::Interrupted, "interrupted"));
                 }
-                KeyAction::Run(words) => {
+                KeyAction::Run(args) => {
                     drop(screen);
-                    self.run_command(console, words).await?;
+                    self.run_command(console, args).await?;
                     screen = FullScreen::open(console.layout().colour)?;
                 }
             }
@@ -196,46 +200,57 @@ impl TriageSession<'_, '_> {
         Ok(ExitStatus::Ok)
     }
 
-    async fn run_command(&mut self, console: &mut Console, words: Vec<String>) -> Result<()> {
+    /// Runs a command in the foreground, and waits for the user to return to the list.
+    async fn run_command(&mut self, console: &mut Console, args: Vec<String>) -> Result<()> {
         let _interrupts = leave_interrupts_to_child();
-        console.print(&format!("\n$ {}\n", child::shown(&words)))?;
-        let since = self.sample.vitals.now;
+        console.print(&format!("\n$ {}\n", child::format_command_line(&args)))?;
+        let started_after = self.sample.vitals.now;
 
-        // A read that is under way must end, or its transaction would stay open during the prompt.
-        let mut answered = None;
-        let exit = {
+        // Keep polling a running read, or its transaction would stay open during the prompt.
+        let mut completed_read = None;
+        let exit_code = {
             let command = async {
-                let exit = self.launcher.run(&words).await?;
+                let exit_code = self.launcher.run(&args).await?;
                 FullScreen::pause("\nPress Enter to return to the list ").await?;
-                Ok::<_, Error>(exit)
+                Ok::<_, Error>(exit_code)
             };
             tokio::pin!(command);
 
             loop {
                 tokio::select! {
-                    exit = &mut command => break exit?,
-                    answer = self.background.answer() => answered = Some(answer),
+                    exit_code = &mut command => break exit_code?,
+                    completed = self.background.next_result() => completed_read = Some(completed),
                 }
             }
         };
 
-        if let Some((answer, took)) = answered {
-            self.accept(answer, took);
+        if let Some(completed) = completed_read {
+            self.apply_read(completed);
         }
 
-        // After a cancelled command, the same key must act on the same rows, not on the one under
-        // the cursor.
-        if matches!(exit, Some(0 | 3)) {
+        // Keep the marks after a cancelled or failed command, so that the same key acts on the same
+        // rows again instead of on the row under the cursor.
+        let finished = FinishedCommand {
+            args,
+            exit_code,
+            started_after,
+        };
+        if finished.ran_to_completion() {
             self.board.page_mut().clear_marks();
         }
 
-        self.finished.push(FinishedCommand { words, exit, since });
+        self.finished.push(finished);
         Ok(())
     }
 
-    fn next_request(&mut self, width: usize) -> Option<ReadTask> {
+    /// Picks the most urgent read: a finished command's operations, a due sample, a stale list or
+    /// the selected row's details.
+    fn next_task(&mut self, width: usize) -> Option<ReadTask> {
         if let Some(finished) = self.finished.first() {
-            return Some(ReadTask::Operations(finished.words.clone(), finished.since));
+            return Some(ReadTask::Operations {
+                args: finished.args.clone(),
+                started_after: finished.started_after,
+            });
         }
         if self.pace.wait().is_zero() {
             return Some(ReadTask::Sample);
@@ -252,34 +267,40 @@ impl TriageSession<'_, '_> {
         }
 
         let row = page.selection()?.row();
-        let is_read = self
+        let is_loaded = self
             .board
             .report
             .as_ref()
-            .is_some_and(|(read, _)| *read == row.details);
+            .is_some_and(|loaded| loaded.source == row.details);
         let is_wanted = row.details.command().is_some()
             && !row.gone
             && self.pressed_at.elapsed() >= DETAILS_DELAY;
 
-        (is_wanted && !is_read).then(|| ReadTask::Details(row.details.clone(), width))
+        if !is_wanted || is_loaded {
+            return None;
+        }
+        Some(ReadTask::Details {
+            details: row.details.clone(),
+            width,
+        })
     }
 
-    fn accept(&mut self, answer: ReadResult, took: Duration) {
-        match answer {
+    fn apply_read(&mut self, CompletedRead { result, elapsed }: CompletedRead) {
+        match result {
             ReadResult::Sample(sample) => {
-                self.pace.sampled(took);
+                self.pace.sampled(elapsed);
                 self.samples_left = self.samples_left.map(|left| left.saturating_sub(1));
                 match *sample {
                     Ok(sample) => {
                         self.sample = sample.after(Some(&self.sample));
-                        self.show_sample();
+                        self.apply_sample();
                     }
                     // Keep going, because the server may come back.
                     Err(error) => self.board.last_error = Some(error.with_causes()),
                 }
             }
-            ReadResult::List(listing, rows) => {
-                self.pace.spent(took);
+            ReadResult::List { listing, rows } => {
+                self.pace.spent(elapsed);
                 for section in self.board.sections_mut() {
                     if section.listing.as_ref() == Some(&listing) && !section.heading.gone {
                         section.update_rows(rows.clone());
@@ -287,13 +308,13 @@ impl TriageSession<'_, '_> {
                     }
                 }
             }
-            ReadResult::Details(details, lines) => self.board.report = Some((details, lines)),
+            ReadResult::Details(loaded) => self.board.report = Some(loaded),
             ReadResult::Operations(operations) => {
-                // Without the audit log, the entry has only the exit code.
+                // If the audit log can't be read, the log entry shows only the exit code.
                 let mut operations = operations.unwrap_or_default();
                 operations.retain(|operation| self.logged.insert(operation.operation_id));
-                let (entry, undone) = self.finished.remove(0).entry(&operations);
-                self.board.record(entry, undone);
+                let row = self.finished.remove(0).to_log_row(&operations);
+                self.board.record(row, child::undone_change(&operations));
                 self.board.report = None;
                 self.board.expire();
                 self.pace.hurry();
@@ -301,10 +322,11 @@ impl TriageSession<'_, '_> {
         }
     }
 
-    fn show_sample(&mut self) {
+    /// Updates the headings, figures and charts from the latest sample.
+    fn apply_sample(&mut self) {
         let sample = &self.sample;
         let board = &mut *self.board;
-        let service = &sample.vitals;
+        let vitals = &sample.vitals;
 
         if board.last_error.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
             self.listed_at = Instant::now();
@@ -314,25 +336,26 @@ impl TriageSession<'_, '_> {
         self.sampled_at = Instant::now();
         board.home.update(outline::sections(sample));
 
-        let vitals = &mut board.vitals;
-        vitals.now = service.now;
-        vitals.is_complete = service.is_complete();
-        vitals.instances = overview::live_instances(service);
-        vitals.table = overview::table(service, service.now);
+        let figures = &mut board.vitals;
+        figures.now = vitals.now;
+        figures.is_complete = vitals.is_complete();
+        figures.instances = overview::live_instances(vitals);
+        figures.table = overview::table(vitals, vitals.now);
 
-        if let Some(backlog) = backlog(sample) {
-            vitals
-                .trend
-                .push_back((backlog, sample.dead_letters_per_minute()));
+        if let Some(backlog) = count_backlog(sample) {
+            figures.trend.push_back(TrendPoint {
+                backlog,
+                dead_letters_per_minute: sample.dead_letters_per_minute(),
+            });
         }
-        while vitals.trend.len() > HISTORY {
-            vitals.trend.pop_front();
+        while figures.trend.len() > MAX_TREND_POINTS {
+            figures.trend.pop_front();
         }
     }
 }
 
-/// The rows that have yet to run, if all tables could be counted.
-fn backlog(sample: &Sample) -> Option<i64> {
+/// Counts the work rows that have yet to run. Returns `None` if a table could not be counted.
+fn count_backlog(sample: &Sample) -> Option<i64> {
     let states = [
         WorkState::Waiting,
         WorkState::Retrying,

@@ -1,12 +1,12 @@
-//! Draws the screen. It depends only on the [`Board`], and says everything in words, so it works
-//! without colour.
+//! Draws the [`Board`]. Colour never carries information of its own, so the screen also works in
+//! monochrome.
 
 use std::time::Duration;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Style, Stylize};
-use ratatui::text::{Line as Text, Span};
+use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Borders, Paragraph};
 use unicode_width::UnicodeWidthStr;
 
@@ -23,13 +23,17 @@ use crate::output::format::{sparkline, wrap};
 
 /// From this height on, the screen has room for the table of work rows and for more rows in each
 /// section.
-const TALL: u16 = 36;
+const MIN_TALL_HEIGHT: u16 = 36;
 /// From this width on, rows show their extra facts.
-const WIDE: u16 = 110;
+const MIN_WIDE_WIDTH: u16 = 110;
 /// The maximum number of bars in a chart.
 const CHART_BARS: usize = 16;
+/// The maximum width of the previous reason in the reason prompt.
+const MAX_REASON_WIDTH: usize = 30;
+/// The maximum number of lines of a notice in the footer.
+const MAX_NOTICE_LINES: usize = 2;
 
-const NAVIGATION: [(&str, &str); 8] = [
+const NAVIGATION_KEYS: [(&str, &str); 8] = [
     (
         "j k g G",
         "move down, up, to the top, to the bottom (or use the arrow keys)",
@@ -43,70 +47,86 @@ const NAVIGATION: [(&str, &str); 8] = [
     ("q", "quit and print the log"),
 ];
 
-/// How many rows a section shows on a terminal of this height.
+/// Returns how many rows a collapsed section shows on a terminal of this height.
 pub fn preview(height: u16) -> usize {
-    if height < TALL { 2 } else { 3 }
+    if height < MIN_TALL_HEIGHT { 2 } else { 3 }
 }
 
-/// Returns how many lines of the details don't fit. `age` is the time since the last sample.
+/// Draws the board, and returns how many lines of the details don't fit. `age` is the time since
+/// the last sample.
 pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     let area = frame.area();
-    let table = if area.height >= TALL {
+    let table = if area.height >= MIN_TALL_HEIGHT {
         board.vitals.table.as_slice()
     } else {
         &[]
     };
-    let footer = footer(board, usize::from(area.width));
+    let footer = render_footer(board, usize::from(area.width));
     let height = |lines: usize| Constraint::Length(u16::try_from(lines).unwrap_or(u16::MAX));
-    let trouble_lines = if board.last_error.is_some() { 1 } else { 0 };
-    let [top, trouble, list, figures, details, bottom] = area.layout(&Layout::vertical([
+    let error_height = if board.last_error.is_some() { 1 } else { 0 };
+    let [
+        header_area,
+        error_area,
+        list_area,
+        figures_area,
+        details_area,
+        footer_area,
+    ] = area.layout(&Layout::vertical([
         height(1),
-        height(trouble_lines),
+        height(error_height),
         Constraint::Fill(3),
         height(table.len() + 1),
         Constraint::Fill(2),
         height(footer.len()),
     ]));
-    frame.render_widget(header(board, age, top.width), top);
+    frame.render_widget(render_header(board, age, header_area.width), header_area);
 
     if let Some(error) = &board.last_error {
         frame.render_widget(
-            plain(&format!("Refresh failed: {error}")).red().bold(),
-            trouble,
+            escaped_line(&format!("Refresh failed: {error}"))
+                .red()
+                .bold(),
+            error_area,
         );
     }
 
-    let (explanation, hidden_details) = explanation(board, details);
+    let (details, hidden_details) = render_details(board, details_area);
     if board.mode == InputMode::Help {
-        frame.render_widget(Paragraph::new(help()), list.union(details));
+        frame.render_widget(Paragraph::new(render_help()), list_area.union(details_area));
     } else {
-        frame.render_widget(Paragraph::new(rows(board, list)), list);
-        let lines = table.iter().map(|line| plain(line)).chain([trend(board)]);
-        frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()).dim(), figures);
-        frame.render_widget(explanation, details);
+        frame.render_widget(Paragraph::new(render_list(board, list_area)), list_area);
+        let lines = table
+            .iter()
+            .map(|line| escaped_line(line))
+            .chain([render_trend(board)]);
+        frame.render_widget(
+            Paragraph::new(lines.collect::<Vec<_>>()).dim(),
+            figures_area,
+        );
+        frame.render_widget(details, details_area);
     }
 
-    frame.render_widget(Paragraph::new(footer), bottom);
-    if let Some(prompt) = prompt(board)
-        && !bottom.is_empty()
+    frame.render_widget(Paragraph::new(footer), footer_area);
+    if let Some(prompt) = prompt_text(board)
+        && !footer_area.is_empty()
     {
-        let (_, column) = input_line(board, &prompt, usize::from(bottom.width));
+        let (_, column) = render_input(board, &prompt, usize::from(footer_area.width));
         frame.set_cursor_position((
             u16::try_from(column).unwrap_or_default(),
-            bottom.bottom() - 1,
+            footer_area.bottom() - 1,
         ));
     }
 
     hidden_details
 }
 
-/// Text that may come from the database.
-fn plain(text: &str) -> Text<'static> {
-    Text::raw(escape_terminal(text).into_owned())
+/// Creates a line with control characters escaped, because the text may come from the database.
+fn escaped_line(text: &str) -> Line<'static> {
+    Line::raw(escape_terminal(text).into_owned())
 }
 
-/// Fills a line with two texts, and truncates the left one if they don't fit.
-fn left_and_right(left: &str, right: &str, width: u16) -> String {
+/// Aligns one text to each edge of a line, and truncates the left one if they don't fit.
+fn justify(left: &str, right: &str, width: u16) -> String {
     let left = escape_terminal(left);
     let right = escape_terminal(right);
     let width = usize::from(width);
@@ -117,7 +137,7 @@ fn left_and_right(left: &str, right: &str, width: u16) -> String {
     format!("{left}{:padding$}{right}", "")
 }
 
-fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
+fn render_header(board: &Board, age: Duration, width: u16) -> Line<'static> {
     let title = format!(
         "{}{}",
         board.title,
@@ -127,9 +147,9 @@ fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
         0 => "updated just now".to_owned(),
         seconds => format!("updated {} ago", coarse(Duration::from_secs(seconds))),
     };
-    let both = format!("{}, {age}", board.vitals.instances);
-    let right = if title.width() + both.width() < usize::from(width) {
-        both
+    let instances_and_age = format!("{}, {age}", board.vitals.instances);
+    let right = if title.width() + instances_and_age.width() < usize::from(width) {
+        instances_and_age
     } else {
         age
     };
@@ -139,15 +159,15 @@ fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
         Style::new()
     };
 
-    Text::styled(left_and_right(&title, &right, width), style.bold())
+    Line::styled(justify(&title, &right, width), style.bold())
 }
 
-/// The part of the list around the selection.
-fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
+/// Renders the part of the list around the selection.
+fn render_list(board: &Board, area: Rect) -> Vec<Line<'static>> {
     let page = board.page();
     let lines = page.lines();
-    let mut texts = Vec::new();
-    let mut selected = 0;
+    let mut rendered = Vec::new();
+    let mut selected_index = 0;
     let mut band = None;
     let has_problems = page
         .sections
@@ -160,79 +180,83 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
         } else {
             "No known problems."
         };
-        texts.push(plain(text).green());
+        rendered.push(escaped_line(text).green());
     }
 
     if lines.is_empty() && !page.filter().is_empty() {
-        texts.push(plain("No rows match the filter."));
+        rendered.push(escaped_line("No rows match the filter."));
     }
 
     for (index, line) in lines.iter().enumerate() {
         if band != Some(line.section.band) {
             band = Some(line.section.band);
-            texts.extend(title(line.section.band));
+            rendered.extend(render_band_title(line.section.band));
         }
 
         let is_selected = index == page.position(&lines);
         if is_selected {
-            selected = texts.len();
+            selected_index = rendered.len();
         }
 
         // The shown lines include the heading.
-        let shown = lines
+        let shown_count = lines
             .iter()
             .filter(|other| std::ptr::eq(other.section, line.section))
             .count();
-        let folded = page.count(line.section) + 1 - shown;
-        texts.push(row(
+        let folded_count = page.count(line.section) + 1 - shown_count;
+        rendered.push(render_row(
             *line,
             is_selected,
-            folded,
+            folded_count,
             board.vitals.now,
             area.width,
         ));
     }
 
-    scroll_to(selected, texts, usize::from(area.height))
+    scroll_to(selected_index, rendered, usize::from(area.height))
 }
 
-/// The `height` lines around line `selected`. The last one says if more follow.
-fn scroll_to(selected: usize, texts: Vec<Text<'static>>, height: usize) -> Vec<Text<'static>> {
-    let top = selected
+/// Keeps the `height` lines around the selected one. If more follow, the last line counts them.
+fn scroll_to(
+    selected_index: usize,
+    rendered: Vec<Line<'static>>,
+    height: usize,
+) -> Vec<Line<'static>> {
+    let top = selected_index
         .saturating_sub(height / 2)
-        .min(texts.len().saturating_sub(height));
-    let below = texts.len().saturating_sub(top + height);
+        .min(rendered.len().saturating_sub(height));
+    let below_count = rendered.len().saturating_sub(top + height);
 
-    let mut visible: Vec<Text<'_>> = texts.into_iter().skip(top).take(height).collect();
-    if below > 0
+    let mut visible: Vec<Line<'_>> = rendered.into_iter().skip(top).take(height).collect();
+    if below_count > 0
         && height > 2
         && let Some(last) = visible.last_mut()
     {
-        *last = plain(&format!("  ↓ {} more lines", below + 1)).dim();
+        *last = escaped_line(&format!("  ↓ {} more lines", below_count + 1)).dim();
     }
     visible
 }
 
-fn title(band: ListBand) -> Option<Text<'static>> {
+fn render_band_title(band: ListBand) -> Option<Line<'static>> {
     Some(match band {
-        ListBand::Attention => plain("NEEDS ATTENTION").red().bold(),
-        ListBand::Unknown => plain("UNKNOWN").yellow(),
-        ListBand::InProgress => plain("OPERATIONS").yellow(),
-        ListBand::OnHold => plain("ON HOLD").yellow(),
-        ListBand::Automatic => plain("NO ACTION NEEDED").dim(),
-        ListBand::Log => plain("LOG").dim(),
+        ListBand::Attention => escaped_line("NEEDS ATTENTION").red().bold(),
+        ListBand::Unknown => escaped_line("UNKNOWN").yellow(),
+        ListBand::InProgress => escaped_line("OPERATIONS").yellow(),
+        ListBand::OnHold => escaped_line("ON HOLD").yellow(),
+        ListBand::Automatic => escaped_line("NO ACTION NEEDED").dim(),
+        ListBand::Log => escaped_line("LOG").dim(),
         ListBand::Opened => return None,
     })
 }
 
-/// `folded` is the number of rows of the section that are not shown.
-fn row(
+/// Renders a row or heading. `folded_count` is the number of the section's rows that are hidden.
+fn render_row(
     line: PageLine<'_>,
     is_selected: bool,
-    folded: usize,
+    folded_count: usize,
     now: Instant,
     width: u16,
-) -> Text<'static> {
+) -> Line<'static> {
     let row = line.row();
     let section = line.section;
     let cursor = if is_selected { '>' } else { ' ' };
@@ -245,8 +269,8 @@ fn row(
     let right = match line.row {
         _ if row.gone => "no longer listed".to_owned(),
         None if section.is_loading() => "loading…".to_owned(),
-        None if folded > 0 => format!("Enter shows {folded} more"),
-        _ => facts(row, now, width),
+        None if folded_count > 0 => format!("Enter shows {folded_count} more"),
+        _ => format_facts(row, now, width),
     };
 
     let style = match (line.row, section.band) {
@@ -258,16 +282,16 @@ fn row(
         _ => Style::new(),
     };
 
-    Text::styled(
-        left_and_right(&left, &right, width),
+    Line::styled(
+        justify(&left, &right, width),
         if is_selected { style.reversed() } else { style },
     )
 }
 
-/// The right edge of a row.
-fn facts(row: &TriageRow, now: Instant, width: u16) -> String {
+/// Formats the text at the right edge of a row.
+fn format_facts(row: &TriageRow, now: Instant, width: u16) -> String {
     let mut parts = Vec::new();
-    if width >= WIDE {
+    if width >= MIN_WIDE_WIDTH {
         parts.push(row.extra.clone());
     }
     parts.push(row.facts.clone());
@@ -279,19 +303,23 @@ fn facts(row: &TriageRow, now: Instant, width: u16) -> String {
     parts.join("  ")
 }
 
-fn trend(board: &Board) -> Text<'static> {
+fn render_trend(board: &Board) -> Line<'static> {
     let trend = &board.vitals.trend;
-    let backlog: Vec<i64> = trend.iter().map(|(backlog, _)| *backlog).collect();
-    let rates: Vec<i64> = trend.iter().filter_map(|(_, rate)| *rate).collect();
+    let backlog: Vec<i64> = trend.iter().map(|point| point.backlog).collect();
+    let rates: Vec<i64> = trend
+        .iter()
+        .filter_map(|point| point.dead_letters_per_minute)
+        .collect();
 
     let mut charts = Vec::new();
-    charts.extend(chart("Backlog", &backlog, ""));
-    charts.extend(chart("New dead letters", &rates, "/min"));
-    plain(&charts.join("   "))
+    charts.extend(format_chart("Backlog", &backlog, ""));
+    charts.extend(format_chart("New dead letters", &rates, "/min"));
+    escaped_line(&charts.join("   "))
 }
 
-/// Each bar is the peak of a group of samples, so that the chart covers the whole history.
-fn chart(label: &str, values: &[i64], unit: &str) -> Option<String> {
+/// Formats a sparkline. Each bar is the peak of several samples, so that it covers the whole
+/// history.
+fn format_chart(label: &str, values: &[i64], unit: &str) -> Option<String> {
     let latest = values.last()?;
     let peaks: Vec<i64> = values
         .rchunks(values.len().div_ceil(CHART_BARS))
@@ -301,8 +329,8 @@ fn chart(label: &str, values: &[i64], unit: &str) -> Option<String> {
     Some(format!("{label} {latest}{unit} {}", sparkline(&peaks)))
 }
 
-/// The details of the selected row, and how many of their lines don't fit.
-fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'static>, usize) {
+/// Renders the details of the selected row, and returns how many of their lines don't fit.
+fn render_details(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'static>, usize) {
     let page = board.page();
     let Some(row) = page.selection().map(PageLine::row) else {
         return Default::default();
@@ -315,7 +343,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
             .cloned()
             .chain(key_hints(board, page))
             .collect(),
-        (details, Some((read, lines))) if details == read => lines.clone(),
+        (details, Some(loaded)) if *details == loaded.source => loaded.lines.clone(),
         _ => vec!["Loading…".to_owned()],
     };
     let escaped: Vec<_> = lines.iter().map(|line| escape_terminal(line)).collect();
@@ -329,20 +357,20 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         .collect();
 
     // The border takes one line.
-    let hidden = (lines.len() + 1).saturating_sub(height.into());
+    let hidden_count = (lines.len() + 1).saturating_sub(height.into());
     let title = row
         .details
         .command()
         .map(|command| format!("─ {} {command} ", program()))
         .unwrap_or_default();
     let (top, style) = match board.mode {
-        InputMode::Details(top) => (top.min(hidden), Style::new().bold()),
+        InputMode::Details(top) => (top.min(hidden_count), Style::new().bold()),
         _ => (0, Style::new().dim()),
     };
     let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
     let hint = match board.mode {
         InputMode::Details(_) => " j/k scroll, Tab go back ",
-        _ if hidden > 0 => " Tab for more ",
+        _ if hidden_count > 0 => " Tab for more ",
         _ => "",
     };
 
@@ -350,117 +378,129 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         .borders(Borders::TOP)
         .border_style(style)
         .title(Span::styled(title, style))
-        .title(Text::styled(hint, style).right_aligned());
-    let shown: Vec<Text<'_>> = lines
+        .title(Line::styled(hint, style).right_aligned());
+    let visible: Vec<Line<'_>> = lines
         .into_iter()
         .skip(top)
-        .map(|line| Text::raw(line.into_owned()))
+        .map(|line| Line::raw(line.into_owned()))
         .collect();
 
-    (Paragraph::new(shown).block(block), hidden)
+    (Paragraph::new(visible).block(block), hidden_count)
 }
 
-/// Says what the keys do on a heading, where they act on all of its rows.
+/// Describes the keys for a selected heading, where they act on all of its rows.
 fn key_hints(board: &Board, page: &TriagePage) -> Vec<String> {
-    let chosen = page.chosen();
-    if !chosen.is_heading || board.read_only {
+    let selection = page.chosen();
+    if !selection.is_heading || board.read_only {
         return Vec::new();
     }
 
     let mut lines = Vec::new();
     // Acknowledging and undoing don't act on the rows.
-    let acts_on_rows = chosen.offers().any(|(key, _)| !matches!(key, 'a' | 'u'));
-    if chosen.targets.len() > 1 && acts_on_rows {
+    let acts_on_rows = selection.offers().any(|(key, _)| !matches!(key, 'a' | 'u'));
+    if selection.targets.len() > 1 && acts_on_rows {
         lines.push("Select a row below, or act on all of them:".to_owned());
     }
-    for (key, offer) in chosen.offers() {
+    for (key, offer) in selection.offers() {
         lines.push(format!("{key}  {}", offer.description()));
     }
     lines
 }
 
-fn help() -> Vec<Text<'static>> {
+fn render_help() -> Vec<Line<'static>> {
     let commands = BINDINGS
         .iter()
         .map(|binding| (binding.key.to_string(), binding.help));
-    let keys = NAVIGATION
+    let keys = NAVIGATION_KEYS
         .iter()
-        .map(|(key, what)| ((*key).to_owned(), *what))
+        .map(|(key, label)| ((*key).to_owned(), *label))
         .chain(commands);
-    let keys = keys.map(|(key, what)| Text::from(vec![format!("{key:>8}  ").bold(), what.into()]));
-    let safety = "Each key runs the regular command, with a preview and a confirmation prompt.";
+    let keys =
+        keys.map(|(key, label)| Line::from(vec![format!("{key:>8}  ").bold(), label.into()]));
+    let safety_note =
+        "Each key runs the regular command, with a preview and a confirmation prompt.";
 
-    keys.chain([Text::default(), plain(safety)]).collect()
+    keys.chain([Line::default(), escaped_line(safety_note)])
+        .collect()
 }
 
-fn prompt(board: &Board) -> Option<String> {
+fn prompt_text(board: &Board) -> Option<String> {
     match &board.mode {
         InputMode::Filter => Some("/".to_owned()),
         InputMode::Command => Some(format!(": {} ", program())),
         InputMode::Reason(_) if board.reason.is_empty() => Some("Reason: ".to_owned()),
-        InputMode::Reason(_) => Some(format!("Reason [{}]: ", truncate_width(&board.reason, 30))),
+        InputMode::Reason(_) => Some(format!(
+            "Reason [{}]: ",
+            truncate_width(&board.reason, MAX_REASON_WIDTH)
+        )),
         InputMode::List | InputMode::Details(_) | InputMode::Help => None,
     }
 }
 
-/// The line with the prompt and the visible part of the input, and the column of the cursor.
-fn input_line(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
-    let hidden = board
+/// Renders the prompt and the visible part of the input, and returns the cursor's column.
+fn render_input(board: &Board, prompt: &str, width: usize) -> (Line<'static>, usize) {
+    let scroll_offset = board
         .input
         .visual_scroll(width.saturating_sub(prompt.width() + 1).max(1));
-    let visible: String = board.input.value().chars().skip(hidden).collect();
+    let visible: String = board.input.value().chars().skip(scroll_offset).collect();
 
     (
-        plain(&format!("{prompt}{visible}")),
-        prompt.width() + board.input.visual_cursor().saturating_sub(hidden),
+        escaped_line(&format!("{prompt}{visible}")),
+        prompt.width() + board.input.visual_cursor().saturating_sub(scroll_offset),
     )
 }
 
-fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
+fn render_footer(board: &Board, width: usize) -> Vec<Line<'static>> {
     let notice = board
         .notice
         .iter()
         .flat_map(|notice| wrap(notice, width))
-        .take(2);
-    let mut lines: Vec<Text<'_>> = notice.map(|line| plain(&line).yellow().bold()).collect();
-    if let InputMode::Reason(words) = &board.mode {
-        if words.iter().any(|word| word == "--ack") {
+        .take(MAX_NOTICE_LINES);
+    let mut lines: Vec<Line<'_>> = notice
+        .map(|line| escaped_line(&line).yellow().bold())
+        .collect();
+    if let InputMode::Reason(args) = &board.mode {
+        if args.iter().any(|word| word == "--ack") {
             lines.push(
-                plain("This acknowledges every row under the heading. It doesn't fix them.")
+                escaped_line("This acknowledges every row under the heading. It doesn't fix them.")
                     .yellow(),
             );
         }
 
-        let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
-        let command = format!("$ {} {}", program(), words.join(" "));
-        lines.push(plain(&truncate_width(&command, width)).bold());
+        let args: Vec<String> = args.iter().map(|word| quote_argument(word)).collect();
+        let command = format!("$ {} {}", program(), args.join(" "));
+        lines.push(escaped_line(&truncate_width(&command, width)).bold());
     }
 
-    let last_line = match prompt(board) {
-        Some(prompt) => input_line(board, &prompt, width).0,
-        None => key_bar(board, width),
+    let last_line = match prompt_text(board) {
+        Some(prompt) => {
+            let (line, _cursor_column) = render_input(board, &prompt, width);
+            line
+        }
+        None => render_key_bar(board, width),
     };
     lines.push(last_line);
     lines
 }
 
-/// As many of the available keys as fit, always followed by those for help and quitting.
-fn key_bar(board: &Board, width: usize) -> Text<'static> {
+/// Renders as many of the available keys as fit, always followed by the keys for help and quit.
+fn render_key_bar(board: &Board, width: usize) -> Line<'static> {
     let mut keys = available_keys(board);
-    let always =
-        [("?", "help"), ("q", "quit")].map(|(key, what)| (key.to_owned(), what.to_owned()));
-    let length = |keys: &[(String, String)]| -> usize {
+    let fixed_keys =
+        [("?", "help"), ("q", "quit")].map(|(key, label)| (key.to_owned(), label.to_owned()));
+    // Each key has one space before its label and two after it. The last two may be cut off.
+    let total_width = |keys: &[(String, String)]| -> usize {
         keys.iter()
-            .map(|(key, what)| key.width() + what.width() + 3)
+            .map(|(key, label)| key.width() + label.width() + 3)
             .sum()
     };
-    while !keys.is_empty() && length(&keys) + length(&always) > width + 2 {
+    while !keys.is_empty() && total_width(&keys) + total_width(&fixed_keys) > width + 2 {
         keys.pop();
     }
 
     keys.into_iter()
-        .chain(always)
-        .flat_map(|(key, what)| [key.bold(), format!(" {}  ", escape_terminal(&what)).into()])
+        .chain(fixed_keys)
+        .flat_map(|(key, label)| [key.bold(), format!(" {}  ", escape_terminal(&label)).into()])
         .collect()
 }
 
@@ -468,7 +508,7 @@ fn key_bar(board: &Board, width: usize) -> Text<'static> {
 fn available_keys(board: &Board) -> Vec<(String, String)> {
     let page = board.page();
     let mut keys = Vec::new();
-    let mut add = |key: &str, what: &str| keys.push((key.to_owned(), what.to_owned()));
+    let mut add = |key: &str, label: &str| keys.push((key.to_owned(), label.to_owned()));
 
     for (key, offer) in board.chosen().offers() {
         if !board.read_only || is_read_only(&offer.command) {
@@ -476,9 +516,9 @@ fn available_keys(board: &Board) -> Vec<(String, String)> {
         }
     }
 
-    let marked = page.marked().len();
-    if marked > 0 {
-        add("Esc", &format!("unmark {marked}"));
+    let marked_count = page.marked().len();
+    if marked_count > 0 {
+        add("Esc", &format!("unmark {marked_count}"));
     } else if !page.filter().is_empty() {
         add("Esc", &format!("clear /{}", page.filter()));
     } else if !board.opened.is_empty() {

@@ -8,11 +8,13 @@ use uuid::Uuid;
 use super::row::{DeadLetterGroupTarget, KeyTarget};
 use crate::invocation::suggest::quote;
 
-/// What the user has selected or marked.
+/// The rows that the user has selected or marked, as the keys see them.
 #[derive(Debug, Default)]
 pub struct TriageSelection<'p> {
     pub targets: Vec<&'p KeyTarget>,
+    /// Whether a heading is selected, so that `targets` holds the rows under it.
     pub is_heading: bool,
+    /// The health check behind the selected section.
     pub check: Option<&'static str>,
     /// The latest change from this screen that can be undone.
     pub last_change: Option<Uuid>,
@@ -22,12 +24,12 @@ pub struct TriageSelection<'p> {
 #[derive(Clone, Debug, PartialEq)]
 pub struct KeyOffer {
     pub label: &'static str,
-    /// Without the program's name, the connection flags and the reason.
+    /// The command line, without the program name, connection flags and reason.
     pub command: String,
 }
 
 impl KeyOffer {
-    /// Says what the command does on a heading.
+    /// Describes the command's effect on all the rows under a heading.
     pub fn description(&self) -> &'static str {
         match self.label {
             "replay" => "replay: run them again",
@@ -43,13 +45,15 @@ impl KeyOffer {
     }
 }
 
+/// A key that runs a command.
 pub struct KeyBinding {
     pub key: char,
     pub help: &'static str,
-    /// Completes "`r` works on ..".
+    /// The kinds of row that the key accepts, to complete the sentence "`r` works on ...".
     pub works_on: &'static str,
     /// The remedy of `stream blocked` that the key applies.
     pub remedy: Option<&'static str>,
+    /// Builds the command, or returns `None` if the key doesn't apply to the selection.
     pub offer: fn(&TriageSelection<'_>) -> Option<KeyOffer>,
 }
 
@@ -59,63 +63,63 @@ pub const BINDINGS: [KeyBinding; 9] = [
         help: "replay dead letters, retry messages now, or resume an operation",
         works_on: "dead letters, messages and operations",
         remedy: Some("retry"),
-        offer: |chosen| chosen.run_again(),
+        offer: |selection| selection.run_again_offer(),
     },
     KeyBinding {
         key: 'd',
         help: "promote: dead-letter messages so that others can run",
         works_on: "queued messages",
         remedy: Some("promote"),
-        offer: |chosen| chosen.messages("promote"),
+        offer: |selection| selection.message_offer("promote"),
     },
     KeyBinding {
         key: 'p',
         help: "hold dead letters, or park messages",
         works_on: "dead letters and messages",
         remedy: Some("park"),
-        offer: |chosen| chosen.pause(),
+        offer: |selection| selection.pause_offer(),
     },
     KeyBinding {
         key: 'x',
         help: "give up on dead letters, or cancel an operation",
         works_on: "dead letters and operations",
         remedy: None,
-        offer: |chosen| chosen.abandon(),
+        offer: |selection| selection.abandon_offer(),
     },
     KeyBinding {
         key: 'c',
         help: "compensate a saga; on the heading, repair all stuck sagas",
         works_on: "configured sagas",
         remedy: None,
-        offer: |chosen| chosen.repair(),
+        offer: |selection| selection.repair_offer(),
     },
     KeyBinding {
         key: 'A',
         help: "approve another person's operation",
         works_on: "operations that are waiting for approval",
         remedy: None,
-        offer: |chosen| chosen.approve(),
+        offer: |selection| selection.approve_offer(),
     },
     KeyBinding {
         key: 'a',
         help: "acknowledge a problem for 4 hours, unless it gets worse",
         works_on: "the problems that need attention",
         remedy: None,
-        offer: |chosen| chosen.acknowledge(),
+        offer: |selection| selection.acknowledge_offer(),
     },
     KeyBinding {
         key: 'm',
         help: "print a message report for a ticket",
         works_on: "a single message or dead letter",
         remedy: None,
-        offer: |chosen| chosen.report(),
+        offer: |selection| selection.report_offer(),
     },
     KeyBinding {
         key: 'u',
         help: "undo the selected change in the log, or the last one",
         works_on: "changes that you made on this screen",
         remedy: None,
-        offer: |chosen| chosen.undo(),
+        offer: |selection| selection.undo_offer(),
     },
 ];
 
@@ -131,7 +135,7 @@ impl TriageSelection<'_> {
             .filter_map(|binding| Some((binding.key, (binding.offer)(self)?)))
     }
 
-    /// The command that `:` starts with.
+    /// The initial text of the `:` prompt.
     pub fn default_command(&self) -> String {
         match self.targets[..] {
             [KeyTarget::Finding(id)] if !self.is_heading => {
@@ -145,29 +149,29 @@ impl TriageSelection<'_> {
         }
     }
 
-    fn run_again(&self) -> Option<KeyOffer> {
-        match self.operation() {
+    fn run_again_offer(&self) -> Option<KeyOffer> {
+        match self.selected_operation() {
             Some((id, "planned")) => Some(offer("apply", format!("operation apply {id}"))),
             Some((id, "running")) => Some(offer("resume", format!("operation resume {id}"))),
             _ => self
-                .dead_letters("replay", "replay")
-                .or_else(|| self.messages("retry")),
+                .dead_letter_offer("replay", "replay")
+                .or_else(|| self.message_offer("retry")),
         }
     }
 
-    fn pause(&self) -> Option<KeyOffer> {
-        self.dead_letters("hold", "dlq hold")
-            .or_else(|| self.messages("park"))
+    fn pause_offer(&self) -> Option<KeyOffer> {
+        self.dead_letter_offer("hold", "dlq hold")
+            .or_else(|| self.message_offer("park"))
     }
 
-    fn abandon(&self) -> Option<KeyOffer> {
-        match self.operation() {
+    fn abandon_offer(&self) -> Option<KeyOffer> {
+        match self.selected_operation() {
             Some((id, _)) => Some(offer("cancel", format!("operation cancel {id}"))),
-            None => self.dead_letters("give up", "dlq give-up"),
+            None => self.dead_letter_offer("give up", "dlq give-up"),
         }
     }
 
-    fn repair(&self) -> Option<KeyOffer> {
+    fn repair_offer(&self) -> Option<KeyOffer> {
         let KeyTarget::Saga {
             name,
             id,
@@ -188,19 +192,19 @@ impl TriageSelection<'_> {
         }
     }
 
-    fn approve(&self) -> Option<KeyOffer> {
-        match self.operation()? {
+    fn approve_offer(&self) -> Option<KeyOffer> {
+        match self.selected_operation()? {
             (id, "awaiting-approval") => Some(offer("approve", format!("operation approve {id}"))),
             _ => None,
         }
     }
 
-    fn acknowledge(&self) -> Option<KeyOffer> {
+    fn acknowledge_offer(&self) -> Option<KeyOffer> {
         let command = format!("check --ack {} --until +4h", self.check?);
         Some(offer("acknowledge", command))
     }
 
-    fn report(&self) -> Option<KeyOffer> {
+    fn report_offer(&self) -> Option<KeyOffer> {
         match self.targets[..] {
             [KeyTarget::Message { id, .. } | KeyTarget::DeadLetter(id)] if !self.is_heading => {
                 Some(offer("report", format!("message report {id}")))
@@ -209,7 +213,7 @@ impl TriageSelection<'_> {
         }
     }
 
-    fn undo(&self) -> Option<KeyOffer> {
+    fn undo_offer(&self) -> Option<KeyOffer> {
         let id = match self.targets[..] {
             [&KeyTarget::Change(id)] => id,
             _ => self.last_change?,
@@ -217,17 +221,21 @@ impl TriageSelection<'_> {
         Some(offer("undo", format!("undo {id}")))
     }
 
-    /// What `part` takes from each target, or `None` if one of them is of another kind.
-    fn each<'t, T>(&'t self, part: impl Fn(&'t KeyTarget) -> Option<T>) -> Option<Vec<T>> {
+    /// Applies `extract` to every target. Returns `None` if there are no targets, or if `extract`
+    /// rejects any of them.
+    fn map_targets<'t, T>(
+        &'t self,
+        extract: impl Fn(&'t KeyTarget) -> Option<T>,
+    ) -> Option<Vec<T>> {
         self.targets
             .iter()
-            .map(|target| part(target))
+            .map(|target| extract(target))
             .collect::<Option<Vec<T>>>()
-            .filter(|all| !all.is_empty())
+            .filter(|values| !values.is_empty())
     }
 
-    fn messages(&self, verb: &'static str) -> Option<KeyOffer> {
-        let messages = self.each(|target| match target {
+    fn message_offer(&self, verb: &'static str) -> Option<KeyOffer> {
+        let messages = self.map_targets(|target| match target {
             KeyTarget::Message { id, table } => Some((id.as_str(), table.as_str())),
             _ => None,
         })?;
@@ -235,29 +243,31 @@ impl TriageSelection<'_> {
         tables.dedup();
 
         // An id can be in two tables. Without `--table`, the command refuses such an id.
-        let table = if let [table] = tables[..] {
+        let table_flag = if let [table] = tables[..] {
             format!(" --table {table}")
         } else {
             String::new()
         };
-        Some(offer(verb, format!("{verb} {}{table}", ids.join(" "))))
+        Some(offer(verb, format!("{verb} {}{table_flag}", ids.join(" "))))
     }
 
-    fn dead_letters(&self, label: &'static str, verb: &str) -> Option<KeyOffer> {
-        let ids = self.each(|target| match target {
+    fn dead_letter_offer(&self, label: &'static str, verb: &str) -> Option<KeyOffer> {
+        let ids = self.map_targets(|target| match target {
             KeyTarget::DeadLetter(id) => Some(id.as_str()),
             _ => None,
         });
-        let groups = self.each(|target| match target {
+        let groups = self.map_targets(|target| match target {
             KeyTarget::Group(group) => Some(group),
             _ => None,
         });
-        let selection = ids.map(|ids| ids.join(" ")).or_else(|| filter(&groups?))?;
+        let selection = ids
+            .map(|ids| ids.join(" "))
+            .or_else(|| group_filter(&groups?))?;
 
         Some(offer(label, format!("{verb} {selection}")))
     }
 
-    fn operation(&self) -> Option<(Uuid, &str)> {
+    fn selected_operation(&self) -> Option<(Uuid, &str)> {
         if let [KeyTarget::Operation { id, state }] = self.targets[..] {
             Some((*id, state))
         } else {
@@ -266,8 +276,8 @@ impl TriageSelection<'_> {
     }
 }
 
-/// The filter for exactly the dead letters that were counted in these groups.
-fn filter(groups: &[&DeadLetterGroupTarget]) -> Option<String> {
+/// Builds the filter flags for exactly the dead letters that were counted in these groups.
+fn group_filter(groups: &[&DeadLetterGroupTarget]) -> Option<String> {
     let DeadLetterGroupTarget {
         status, counted_at, ..
     } = groups.first()?;

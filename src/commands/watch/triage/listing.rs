@@ -9,12 +9,15 @@ use crate::base::time_input::parse_time;
 use crate::invocation::suggest::quote;
 use crate::output::format::{short_error, short_type};
 
-/// The most rows of one list. For more, the command line is the better tool.
-const LIMIT: u32 = 200;
+/// The maximum number of rows in one list. Longer lists are better handled on the command line.
+const MAX_ROWS: u32 = 200;
 
 const NEEDS_DECISION: &str = "needs-decision";
-const TRANSIENT: (&str, &str) = ("undecided", "--verdict retry");
+/// The status and filter that select the dead letters with a transient error.
+const TRANSIENT_STATUS: &str = "undecided";
+const TRANSIENT_CONDITION: &str = "--verdict retry";
 
+/// A list command whose report supplies the rows of a section.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Listing {
     Streams {
@@ -34,7 +37,7 @@ pub enum Listing {
 }
 
 impl Listing {
-    /// The list behind the count of a check.
+    /// Returns the listing of the items that a health check counts, if there is one.
     pub fn for_check(check: &str) -> Option<Self> {
         Some(match check {
             "blocked-streams" => Self::Streams { stuck: true },
@@ -62,10 +65,10 @@ impl Listing {
             Self::Findings => "finding list --state open".to_owned(),
         };
 
-        format!("{list} --limit {LIMIT}")
+        format!("{list} --limit {MAX_ROWS}")
     }
 
-    /// The columns to read, for reports in which others cost extra queries.
+    /// The columns to request, for reports whose other columns would cost extra queries.
     pub fn columns(&self) -> Option<&'static str> {
         match self {
             Self::Streams { .. } => {
@@ -81,61 +84,63 @@ impl Listing {
         }
     }
 
-    /// The command that counts the dead letters to replay after an outage, if this list offers
-    /// that.
+    /// The command that counts the dead letters with a transient error, if this listing starts with
+    /// a row for replaying them.
     pub fn transient_command(&self) -> Option<String> {
-        let (status, condition) = TRANSIENT;
         (*self == Self::Groups(NEEDS_DECISION))
-            .then(|| format!("dlq groups --status {status} {condition}"))
+            .then(|| format!("dlq groups --status {TRANSIENT_STATUS} {TRANSIENT_CONDITION}"))
     }
 
-    /// `read_at` is the server's time of the report.
+    /// Converts this listing's JSON report to rows. `read_at` is the server's time of the report.
     pub fn rows(&self, report: &Value, read_at: Instant) -> Vec<TriageRow> {
         let data = report["data"].as_array().map_or(&[][..], Vec::as_slice);
         let mut rows: Vec<TriageRow> = data
             .iter()
-            .map(|row| self.row(JsonFields(row), read_at))
+            .map(|row| self.parse_row(JsonFields(row), read_at))
             .collect();
 
         if report["page"]["next"].is_string()
             || report["summary"]["groups"].as_u64() > Some(data.len() as u64)
         {
-            rows.push(note(format!("Only the first {LIMIT} are listed.")));
+            rows.push(note(format!("Only the first {MAX_ROWS} are listed.")));
         }
         rows
     }
 
-    fn row(&self, row: JsonFields<'_>, read_at: Instant) -> TriageRow {
+    fn parse_row(&self, row: JsonFields<'_>, read_at: Instant) -> TriageRow {
         match self {
-            Self::Streams { .. } => blocked_stream(row),
-            Self::Stream(_) => stream_entry(row),
-            Self::Groups(status) => error_group(row, status, read_at),
+            Self::Streams { .. } => blocked_stream_row(row),
+            Self::Stream(_) => stream_entry_row(row),
+            Self::Groups(status) => error_group_row(row, status, read_at),
             Self::DeadLetters(_) => TriageRow {
                 at: row.time("dead_lettered_at"),
                 extra: row.text("next").to_owned(),
-                ..dead_letter(row)
+                ..dead_letter_row(row)
             },
-            Self::FailingMessages => failing_message(row),
+            Self::FailingMessages => failing_message_row(row),
             Self::FailedCompensations | Self::StuckSagas => {
-                saga(row, *self == Self::FailedCompensations)
+                let compensation_failed = *self == Self::FailedCompensations;
+                saga_row(row, compensation_failed)
             }
-            // They have no repairs, so no key acts on them.
-            Self::LibrarySagas => TriageRow {
-                facts: row.text("progress").to_owned(),
-                target: KeyTarget::Nothing,
-                ..saga(row, false)
-            },
-            Self::Findings => finding(row),
+            // Library sagas can't be repaired, so no key acts on them.
+            Self::LibrarySagas => {
+                let compensation_failed = false;
+                TriageRow {
+                    facts: row.text("progress").to_owned(),
+                    target: KeyTarget::Nothing,
+                    ..saga_row(row, compensation_failed)
+                }
+            }
+            Self::Findings => finding_row(row),
         }
     }
 }
 
-/// The row for the report of [`Listing::transient_command`], unless that found nothing.
+/// Converts the report of [`Listing::transient_command`] to a row. Returns `None` if it is empty.
 pub fn transient_row(report: &Value, read_at: Instant) -> Option<TriageRow> {
     let count = report["summary"]["total"]
         .as_u64()
         .filter(|count| *count > 0)?;
-    let (status, condition) = TRANSIENT;
     let errors = report["data"].as_array().into_iter().flatten();
     let errors = errors.map(|row| {
         format!(
@@ -145,21 +150,26 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<TriageRow> {
         )
     });
 
-    let about = "These errors look transient, so a replay may succeed once the outage is over. \
-                 The count includes dead letters that the service would retry later.";
+    let introduction = "These errors look transient, so a replay may succeed once the outage is \
+                        over. The count includes dead letters that the service would retry later.";
     Some(TriageRow {
         text: format!("After an outage: replay {count} with a transient error"),
-        details: RowDetails::Text([about.to_owned()].into_iter().chain(errors).collect()),
-        ..group(DeadLetterGroupTarget {
-            status,
-            condition: condition.to_owned(),
+        details: RowDetails::Text(
+            [introduction.to_owned()]
+                .into_iter()
+                .chain(errors)
+                .collect(),
+        ),
+        ..group_row(DeadLetterGroupTarget {
+            status: TRANSIENT_STATUS,
+            condition: TRANSIENT_CONDITION.to_owned(),
             count,
             counted_at: read_at,
         })
     })
 }
 
-/// A row that only informs.
+/// Creates an informational row that no key acts on.
 pub fn note(text: String) -> TriageRow {
     TriageRow {
         id: "note".to_owned(),
@@ -169,7 +179,7 @@ pub fn note(text: String) -> TriageRow {
     }
 }
 
-fn blocked_stream(row: JsonFields<'_>) -> TriageRow {
+fn blocked_stream_row(row: JsonFields<'_>) -> TriageRow {
     let followers = row.0["followers"].as_i64();
     TriageRow {
         text: format!("{}: {}", row.name(), row.text("cause").replace('-', " ")),
@@ -178,15 +188,15 @@ fn blocked_stream(row: JsonFields<'_>) -> TriageRow {
             .unwrap_or_default(),
         at: row.time("since"),
         opens: Some(Listing::Stream(row.text("message_id").to_owned())),
-        ..message(row)
+        ..message_row(row)
     }
 }
 
-fn stream_entry(row: JsonFields<'_>) -> TriageRow {
+fn stream_entry_row(row: JsonFields<'_>) -> TriageRow {
     let mut entry = if row.0["dead_letter_id"].is_string() {
-        dead_letter(row)
+        dead_letter_row(row)
     } else {
-        message(row)
+        message_row(row)
     };
     entry.facts = row.text("state").replace('-', " ");
     entry.at = row.time("at");
@@ -196,7 +206,7 @@ fn stream_entry(row: JsonFields<'_>) -> TriageRow {
     entry
 }
 
-fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> TriageRow {
+fn error_group_row(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> TriageRow {
     let signature = row.0["signature"].as_str().unwrap_or("none");
     let count = row.0["count"].as_u64().unwrap_or_default();
     let facts = if row.0["new"] == true { "new" } else { "" };
@@ -206,7 +216,7 @@ fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> T
         extra: format!("{}  {signature}", row.text("verdict")),
         at: row.time("last_seen"),
         details: RowDetails::Report(format!("dlq show {}", row.text("sample_id"))),
-        ..group(DeadLetterGroupTarget {
+        ..group_row(DeadLetterGroupTarget {
             status,
             condition: format!("--signature {signature}"),
             count,
@@ -215,16 +225,16 @@ fn error_group(row: JsonFields<'_>, status: &'static str, read_at: Instant) -> T
     }
 }
 
-fn failing_message(row: JsonFields<'_>) -> TriageRow {
+fn failing_message_row(row: JsonFields<'_>) -> TriageRow {
     let attempts = row.0["failures"].as_i64().or(row.0["attempts"].as_i64());
     TriageRow {
         facts: format!("{} attempts", attempts.unwrap_or_default()),
         at: row.time("created_at"),
-        ..message(row)
+        ..message_row(row)
     }
 }
 
-fn finding(row: JsonFields<'_>) -> TriageRow {
+fn finding_row(row: JsonFields<'_>) -> TriageRow {
     let id = row.text("finding_id");
     TriageRow {
         id: id.to_owned(),
@@ -237,7 +247,7 @@ fn finding(row: JsonFields<'_>) -> TriageRow {
     }
 }
 
-fn group(group: DeadLetterGroupTarget) -> TriageRow {
+fn group_row(group: DeadLetterGroupTarget) -> TriageRow {
     TriageRow {
         id: group.condition.clone(),
         opens: Some(Listing::DeadLetters(format!(
@@ -249,7 +259,7 @@ fn group(group: DeadLetterGroupTarget) -> TriageRow {
     }
 }
 
-fn message(row: JsonFields<'_>) -> TriageRow {
+fn message_row(row: JsonFields<'_>) -> TriageRow {
     let id = row.text("message_id").to_owned();
     let table = row.text("table").to_owned();
     TriageRow {
@@ -262,7 +272,7 @@ fn message(row: JsonFields<'_>) -> TriageRow {
     }
 }
 
-fn dead_letter(row: JsonFields<'_>) -> TriageRow {
+fn dead_letter_row(row: JsonFields<'_>) -> TriageRow {
     let id = row.text("dead_letter_id").to_owned();
     TriageRow {
         id: id.clone(),
@@ -273,7 +283,7 @@ fn dead_letter(row: JsonFields<'_>) -> TriageRow {
     }
 }
 
-fn saga(row: JsonFields<'_>, compensation_failed: bool) -> TriageRow {
+fn saga_row(row: JsonFields<'_>, compensation_failed: bool) -> TriageRow {
     let name = row.text("saga").to_owned();
     let id = row.text("saga_id").to_owned();
     TriageRow {
@@ -293,7 +303,7 @@ fn saga(row: JsonFields<'_>, compensation_failed: bool) -> TriageRow {
     }
 }
 
-/// One row of a report.
+/// Accessors for one row of a JSON report. Missing text fields read as empty.
 #[derive(Clone, Copy)]
 struct JsonFields<'r>(&'r Value);
 
@@ -306,6 +316,7 @@ impl<'r> JsonFields<'r> {
         parse_time(self.0[key].as_str()?, Instant::Infinity).ok()
     }
 
+    /// The short name of the row's projection, or else of its message type.
     fn name(self) -> &'r str {
         short_type(
             self.0["perspective_name"]

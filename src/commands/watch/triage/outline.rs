@@ -1,4 +1,5 @@
-//! Turns a sample into the headings of the first page. They are the lines of the overview.
+//! Builds the sections of the home page from a sample. Their headings match the lines of
+//! `overview`.
 
 use super::listing::Listing;
 use super::row::{KeyTarget, ListBand, RowDetails, Section, TriageRow};
@@ -11,7 +12,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     let vitals = &sample.vitals;
     let mut sections: Vec<Section> = attention::needs(&vitals.findings)
         .iter()
-        .map(problem)
+        .map(problem_section)
         .collect();
 
     let notes = vitals
@@ -21,7 +22,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     for (index, note) in notes.enumerate() {
         sections.push(Section::new(
             ListBand::Attention,
-            heading(format!("note {index}"), note.clone(), [note]),
+            text_heading(format!("note {index}"), note.clone(), [note]),
         ));
     }
 
@@ -29,23 +30,26 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         let text = format!("{}: {}", finding.name, finding.message);
         Section::new(
             ListBand::Unknown,
-            heading(format!("unknown {}", finding.name), text.clone(), [text]),
+            text_heading(format!("unknown {}", finding.name), text.clone(), [text]),
         )
     }));
 
-    for open in sample.operations.iter().flatten() {
-        sections.push(Section::new(ListBand::InProgress, operation(open)));
+    for operation in sample.operations.iter().flatten() {
+        sections.push(Section::new(
+            ListBand::InProgress,
+            operation_heading(operation),
+        ));
     }
 
     for postponed in attention::postponed(vitals) {
-        let about = [
+        let details = [
             postponed.text.clone(),
             format!("List them with {}.", postponed.command),
         ];
-        let heading = heading(
+        let heading = text_heading(
             format!("postponed {}", postponed.command),
             postponed.text,
-            about,
+            details,
         );
         let opens = if postponed.acknowledged {
             Listing::for_check(postponed.check)
@@ -60,7 +64,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     }
 
     sections.extend(attention::automatic(vitals).map(|text| {
-        let heading = heading("automatic".to_owned(), text.clone(), [text]);
+        let heading = text_heading("automatic".to_owned(), text.clone(), [text]);
         Section::new(
             ListBand::Automatic,
             TriageRow {
@@ -73,45 +77,46 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     sections
 }
 
-fn heading(id: String, text: String, about: impl IntoIterator<Item = String>) -> TriageRow {
+/// Creates a heading whose details are fixed text.
+fn text_heading(id: String, text: String, details: impl IntoIterator<Item = String>) -> TriageRow {
     TriageRow {
         id,
         text,
-        details: RowDetails::Text(about.into_iter().collect()),
+        details: RowDetails::Text(details.into_iter().collect()),
         ..TriageRow::default()
     }
 }
 
-fn problem(need: &attention::AttentionItem<'_>) -> Section {
+fn problem_section(item: &attention::AttentionItem<'_>) -> Section {
     let CheckResult {
         name,
         state,
         message,
         ..
-    } = need.finding;
+    } = item.finding;
     let listing = Listing::for_check(name);
 
     // The check's message may count more than the heading does, such as dead letters that the
     // service will retry.
     let summary = if listing.is_some() {
-        need.text
+        item.text
     } else {
         message
     };
-    let words = need.command.words();
+    let args = item.command.words();
     let details =
-        if listing.is_none() && need.remedy.is_none() && words.starts_with("stream blocked") {
+        if listing.is_none() && item.remedy.is_none() && args.starts_with("stream blocked") {
             // A diagnosis would offer keys, but this heading has no message for them to act on.
-            RowDetails::Report(words.to_owned())
+            RowDetails::Report(args.to_owned())
         } else {
             let mut lines = vec![format!("{}: {summary}", state.name())];
-            lines.extend(need.remedy.map(str::to_owned));
-            lines.push(format!("On the command line, start with {}.", need.command));
+            lines.extend(item.remedy.map(str::to_owned));
+            lines.push(format!("On the command line, start with {}.", item.command));
             RowDetails::Text(lines)
         };
     let heading = TriageRow {
         id: (*name).to_owned(),
-        text: need.text.to_owned(),
+        text: item.text.to_owned(),
         details,
         ..TriageRow::default()
     };
@@ -124,7 +129,7 @@ fn problem(need: &attention::AttentionItem<'_>) -> Section {
     }
 }
 
-fn operation(open: &OpenOperation) -> TriageRow {
+fn operation_heading(operation: &OpenOperation) -> TriageRow {
     let OpenOperation {
         operation_id: id,
         action,
@@ -133,13 +138,13 @@ fn operation(open: &OpenOperation) -> TriageRow {
         matched,
         pending,
         ..
-    } = open;
+    } = operation;
 
     TriageRow {
         id: id.to_string(),
         text: format!("{action} by {actor}: {}", state.replace('-', " ")),
         facts: format!("{} of {matched} done", matched - pending),
-        at: Some(open.started_at),
+        at: Some(operation.started_at),
         target: KeyTarget::Operation {
             id: *id,
             state: state.clone(),

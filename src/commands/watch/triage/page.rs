@@ -1,5 +1,6 @@
-//! One list with its selection, marks and filter. They follow ids, so a refresh never changes what
-//! a key acts on.
+//! One page of the triage screen, with its selection, marks and filter.
+//!
+//! The selection and marks refer to rows by id, so a refresh never changes what a key acts on.
 
 use super::keys::TriageSelection;
 use super::row::{KeyTarget, ListBand, Section, TriageRow};
@@ -8,30 +9,35 @@ use super::row::{KeyTarget, ListBand, Section, TriageRow};
 #[derive(Clone, Copy, Debug)]
 pub struct PageLine<'p> {
     pub section: &'p Section,
-    /// `None` for the heading.
+    /// The row, or `None` if this line is the section's heading.
     pub row: Option<&'p TriageRow>,
 }
 
 impl<'p> PageLine<'p> {
+    /// The row or heading that this line shows.
     pub fn row(self) -> &'p TriageRow {
         self.row.unwrap_or(&self.section.heading)
     }
 
     fn id(self) -> LineId {
-        (
-            self.section.heading.id.clone(),
-            self.row.map(|row| row.id.clone()),
-        )
+        LineId {
+            section: self.section.heading.id.clone(),
+            row: self.row.map(|row| row.id.clone()),
+        }
     }
 }
 
-/// The ids of a section and of one of its rows.
-type LineId = (String, Option<String>);
+/// Identifies a [`PageLine`] across refreshes.
+#[derive(Debug, PartialEq)]
+struct LineId {
+    section: String,
+    row: Option<String>,
+}
 
 #[derive(Debug, Default)]
 pub struct TriagePage {
     pub sections: Vec<Section>,
-    /// `None` until the user moves, which selects the first line.
+    /// The selected line. `None` selects the first line.
     selected: Option<LineId>,
     filter: String,
     /// How many rows a section shows until it is expanded.
@@ -39,7 +45,7 @@ pub struct TriagePage {
 }
 
 impl TriagePage {
-    /// The page that Enter opens.
+    /// Creates the page that Enter opens on `row`, if the row has one.
     pub fn for_row(row: &TriageRow) -> Option<Self> {
         let heading = TriageRow {
             id: row.id.clone(),
@@ -58,7 +64,8 @@ impl TriagePage {
         })
     }
 
-    /// Takes new headings. Those that are already shown keep their order and their rows.
+    /// Merges in the sections of a new sample. Existing sections keep their order and rows, and
+    /// missing ones are flagged as gone.
     pub fn update(&mut self, sections: Vec<Section>) {
         for section in &mut self.sections {
             if section.band != ListBand::Log {
@@ -66,15 +73,15 @@ impl TriagePage {
             }
         }
 
-        let mut next = 0;
+        let mut insert_index = 0;
         for section in sections {
             let Some(index) = self
                 .sections
                 .iter()
                 .position(|existing| existing.heading.id == section.heading.id)
             else {
-                self.sections.insert(next, section);
-                next += 1;
+                self.sections.insert(insert_index, section);
+                insert_index += 1;
                 continue;
             };
 
@@ -82,7 +89,7 @@ impl TriagePage {
             existing.is_current &= existing.heading.text == section.heading.text;
             existing.heading = section.heading;
             existing.critical = section.critical;
-            next = next.max(index + 1);
+            insert_index = insert_index.max(index + 1);
         }
 
         self.sections.sort_by_key(|section| section.band);
@@ -106,26 +113,27 @@ impl TriagePage {
     }
 
     /// The rows of a section that pass the filter, including those that are folded away.
-    fn rows<'p>(&'p self, section: &'p Section) -> impl Iterator<Item = &'p TriageRow> {
+    fn filtered_rows<'p>(&'p self, section: &'p Section) -> impl Iterator<Item = &'p TriageRow> {
         section
             .rows
             .iter()
             .filter(move |row| self.matches_filter(section, row))
     }
 
+    /// The visible lines, from top to bottom.
     pub fn lines(&self) -> Vec<PageLine<'_>> {
         let mut lines = Vec::new();
         for section in &self.sections {
-            let unfolded = section.expanded || !self.filter.is_empty();
+            let is_unfolded = section.expanded || !self.filter.is_empty();
             let rows: Vec<PageLine<'_>> = self
-                .rows(section)
+                .filtered_rows(section)
                 .map(|row| PageLine {
                     section,
                     row: Some(row),
                 })
                 .enumerate()
                 .filter(|(index, line)| {
-                    unfolded || *index < self.preview || self.selected == Some(line.id())
+                    is_unfolded || *index < self.preview || self.selected == Some(line.id())
                 })
                 .map(|(_, line)| line)
                 .collect();
@@ -139,9 +147,10 @@ impl TriagePage {
 
     /// The number of rows of a section that pass the filter.
     pub fn count(&self, section: &Section) -> usize {
-        self.rows(section).count()
+        self.filtered_rows(section).count()
     }
 
+    /// The index of the selected line in `lines`.
     pub fn position(&self, lines: &[PageLine<'_>]) -> usize {
         lines
             .iter()
@@ -157,24 +166,24 @@ impl TriagePage {
     /// Moves the selection, and removes the rows that are gone.
     pub fn step(&mut self, distance: isize) {
         let lines = self.lines();
-        let here = self.position(&lines);
-        let present = |line: &&PageLine<'_>| !line.row().gone;
-        let before: Vec<_> = lines[..here].iter().rev().filter(present).collect();
-        let after: Vec<_> = lines.iter().skip(here + 1).filter(present).collect();
+        let current = self.position(&lines);
+        let is_present = |line: &&PageLine<'_>| !line.row().gone;
+        let before: Vec<_> = lines[..current].iter().rev().filter(is_present).collect();
+        let after: Vec<_> = lines.iter().skip(current + 1).filter(is_present).collect();
         let (ahead, behind) = if distance < 0 {
             (before, after)
         } else {
             (after, before)
         };
-        let next = ahead
+        let furthest_ahead = ahead
             .iter()
             .take(distance.unsigned_abs())
             .next_back()
             .copied();
-        let next = next
-            .or(lines.get(here).filter(present))
-            .or(behind.first().copied());
-        self.selected = next.map(|line| line.id());
+        self.selected = furthest_ahead
+            .or(lines.get(current).filter(is_present))
+            .or(behind.first().copied())
+            .map(|line| line.id());
 
         self.sections.retain(|section| !section.heading.gone);
         for section in &mut self.sections {
@@ -186,7 +195,7 @@ impl TriagePage {
         &self.filter
     }
 
-    /// Hidden rows lose their marks, because keys act only on what is shown.
+    /// Sets the filter. Rows that it hides lose their marks, because keys act only on visible rows.
     pub fn set_filter(&mut self, filter: &str) {
         filter.clone_into(&mut self.filter);
         let lines = self.lines();
@@ -202,7 +211,10 @@ impl TriagePage {
     fn set_marks(&mut self, marked: &[LineId]) {
         for section in &mut self.sections {
             for row in &mut section.rows {
-                row.marked = marked.contains(&(section.heading.id.clone(), Some(row.id.clone())));
+                row.marked = marked.contains(&LineId {
+                    section: section.heading.id.clone(),
+                    row: Some(row.id.clone()),
+                });
                 section.expanded |= row.marked;
             }
         }
@@ -219,24 +231,25 @@ impl TriagePage {
         self.set_marks(&[]);
     }
 
-    /// The row itself, or for a heading the rows that it counts.
-    fn covered<'p>(&'p self, line: PageLine<'p>) -> Vec<PageLine<'p>> {
+    /// The lines that a key acts on when `line` is selected: the line itself, or the rows under it
+    /// if it is a heading.
+    fn target_lines<'p>(&'p self, line: PageLine<'p>) -> Vec<PageLine<'p>> {
         if line.row.is_some() || line.section.listing.is_none() {
             return vec![line];
         }
 
         let rows: Vec<&TriageRow> = self
-            .rows(line.section)
+            .filtered_rows(line.section)
             .filter(|row| !row.gone && row.target != KeyTarget::Nothing)
             .collect();
 
-        // The first row may be a shortcut that overlaps with the others.
+        // The first row may be the group of transient errors, which overlaps the other groups, so
+        // the last row determines which kind of row is counted.
         let Some(last) = rows.last().map(|row| &row.target) else {
             return Vec::new();
         };
 
-        let is_counted =
-            |row: &&TriageRow| row.target.combines_with(last) || !last.combines_with(last);
+        let is_counted = |row: &&TriageRow| row.target.combines_with(last) || !last.is_markable();
         rows.iter()
             .copied()
             .filter(is_counted)
@@ -247,15 +260,19 @@ impl TriagePage {
             .collect()
     }
 
-    /// Marks or unmarks the selection. Marks on another kind of row are dropped. Returns false if
-    /// it can't be marked.
+    /// Marks or unmarks the selection, and unmarks rows of any other kind. Returns false if the
+    /// selection can't be marked.
     pub fn toggle_mark(&mut self) -> bool {
-        let covered = self
+        let targets = self
             .selection()
-            .map(|line| self.covered(line))
+            .map(|line| self.target_lines(line))
             .unwrap_or_default();
-        let markable = |row: &&TriageRow| !row.gone && row.target.combines_with(&row.target);
-        let Some(first) = covered.first().and_then(|line| line.row).filter(markable) else {
+        let is_markable = |row: &&TriageRow| !row.gone && row.target.is_markable();
+        let Some(first) = targets
+            .first()
+            .and_then(|line| line.row)
+            .filter(is_markable)
+        else {
             return false;
         };
 
@@ -264,43 +281,44 @@ impl TriagePage {
             .into_iter()
             .filter(|line| line.row().target.combines_with(&first.target));
         let mut marked: Vec<LineId> = kept.map(PageLine::id).collect();
-        if covered.iter().all(|line| line.row().marked) {
-            marked.retain(|id| covered.iter().all(|line| line.id() != *id));
+        if targets.iter().all(|line| line.row().marked) {
+            marked.retain(|id| targets.iter().all(|line| line.id() != *id));
         } else {
-            marked.extend(covered.into_iter().map(PageLine::id));
+            marked.extend(targets.into_iter().map(PageLine::id));
         }
 
         self.set_marks(&marked);
         true
     }
 
+    /// Expands or collapses the selected section. A section with marked rows stays expanded.
     pub fn toggle_expanded(&mut self) {
-        let Some((id, _)) = self.selection().map(PageLine::id) else {
+        let Some(selected) = self.selection().map(PageLine::id) else {
             return;
         };
 
         for section in self
             .sections
             .iter_mut()
-            .filter(|section| section.heading.id == id)
+            .filter(|section| section.heading.id == selected.section)
         {
             section.expanded = !section.expanded || section.rows.iter().any(|row| row.marked);
         }
     }
 
-    /// What a key acts on: the marked rows, or else the selection.
+    /// Collects the targets for a key: the marked rows, or else the selected line.
     pub fn chosen(&self) -> TriageSelection<'_> {
-        let mut chosen = TriageSelection::default();
+        let mut selection = TriageSelection::default();
         let mut lines = self.marked();
         if lines.is_empty()
             && let Some(line) = self.selection().filter(|line| !line.row().gone)
         {
-            chosen.is_heading = line.row.is_none();
-            chosen.check = line.section.check;
-            lines = self.covered(line);
+            selection.is_heading = line.row.is_none();
+            selection.check = line.section.check;
+            lines = self.target_lines(line);
         }
 
-        chosen.targets = lines.into_iter().map(|line| &line.row().target).collect();
-        chosen
+        selection.targets = lines.into_iter().map(|line| &line.row().target).collect();
+        selection
     }
 }

@@ -1,7 +1,8 @@
-//! Reads for the screen in the background, one request at a time. Lists and details are ordinary
-//! read-only commands.
+//! Loads data for the triage screen in the background, one task at a time.
+//!
+//! Lists and details come from ordinary read-only commands, which run in this process.
 
-use std::time::{Duration, Instant as Clock};
+use std::time::Duration;
 
 use clap::Parser;
 use futures_util::future::LocalBoxFuture;
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 use super::keys::BINDINGS;
 use super::listing::{Listing, note, transient_row};
-use super::row::{RowDetails, TriageRow};
+use super::row::{LoadedDetails, RowDetails, TriageRow};
 use crate::base::instant::Instant;
 use crate::base::time_bound::TimeBound;
 use crate::changes::verbs::replay::outlooks;
@@ -27,23 +28,42 @@ use crate::session::context::Context;
 use crate::store::operator::audit::{self, AuditedOperation, OperationFilter};
 use crate::store::{ReadTx, Store};
 
-/// How many of the latest operations are searched for those of a command.
-const RECENT_OPERATIONS: i64 = 200;
+/// How many of the latest operations to search for the ones that a command recorded.
+const RECENT_OPERATION_LIMIT: i64 = 200;
+/// How many remedies the details show for each lane.
+const MAX_REMEDIES: usize = 2;
 
+/// A request for data that the screen needs.
 pub enum ReadTask {
     Sample,
     List(Listing),
-    /// The details of a row, wrapped to this width.
-    Details(RowDetails, usize),
-    /// The operations that this command line has recorded since this time.
-    Operations(Vec<String>, Instant),
+    /// The details of a row, wrapped to `width` columns.
+    Details {
+        details: RowDetails,
+        width: usize,
+    },
+    /// The operations that the command with these arguments recorded.
+    Operations {
+        args: Vec<String>,
+        started_after: Instant,
+    },
 }
 
+/// The result of the [`ReadTask`] with the same name.
 pub enum ReadResult {
     Sample(Box<Result<Sample>>),
-    List(Listing, Vec<TriageRow>),
-    Details(RowDetails, Vec<String>),
+    List {
+        listing: Listing,
+        rows: Vec<TriageRow>,
+    },
+    Details(LoadedDetails),
     Operations(Result<Vec<AuditedOperation>>),
+}
+
+/// A finished task and its duration.
+pub struct CompletedRead {
+    pub result: ReadResult,
+    pub elapsed: Duration,
 }
 
 /// The commands that supply rows and details.
@@ -65,14 +85,15 @@ enum ReadOnlyCommand {
     Stream(stream::StreamCommand),
 }
 
-/// Owns the connection, and lends it to the request that is under way.
+/// Owns the connection, and lends it to the running task. Exactly one field is `Some`.
 pub struct BackgroundReader<'c> {
     idle: Option<TriageReader<'c>>,
-    busy: Option<LocalBoxFuture<'c, (TriageReader<'c>, ReadResult, Duration)>>,
+    busy: Option<LocalBoxFuture<'c, (TriageReader<'c>, CompletedRead)>>,
 }
 
 impl<'c> BackgroundReader<'c> {
-    /// `context` must have a console of its own, which is replaced for each command.
+    /// Creates an idle reader. `context` must not share its console, because the reader replaces
+    /// the console for each command.
     pub fn new(context: Context<'c>, options: CheckOptions) -> Self {
         let layout = Layout {
             colour: false,
@@ -91,7 +112,7 @@ impl<'c> BackgroundReader<'c> {
         }
     }
 
-    /// Gives the connection back, unless a request is under way.
+    /// Returns the connection, or `None` if a task is still using it.
     pub fn into_store(self) -> Option<Store> {
         self.idle.map(|reader| reader.context.store)
     }
@@ -100,32 +121,35 @@ impl<'c> BackgroundReader<'c> {
         self.idle.is_some()
     }
 
-    /// Does nothing unless it is idle.
-    pub fn start(&mut self, request: ReadTask) {
+    /// Starts a task. Does nothing if another task is running.
+    pub fn start(&mut self, task: ReadTask) {
         let Some(mut reader) = self.idle.take() else {
             return;
         };
 
         self.busy = Some(Box::pin(async move {
-            let started = Clock::now();
-            let answer = reader.answer(request).await;
-            (reader, answer, started.elapsed())
+            let started_at = std::time::Instant::now();
+            let result = reader.execute(task).await;
+            let elapsed = started_at.elapsed();
+            (reader, CompletedRead { result, elapsed })
         }));
     }
 
-    /// Waits for the answer and says how long it took. Dropping this future doesn't lose the
-    /// request.
-    pub async fn answer(&mut self) -> (ReadResult, Duration) {
+    /// Waits for the running task to finish, or forever if the reader is idle.
+    ///
+    /// This is cancel safe: the task continues with the next call.
+    pub async fn next_result(&mut self) -> CompletedRead {
         let Some(busy) = &mut self.busy else {
             return std::future::pending().await;
         };
-        let (reader, answer, took) = busy.await;
+        let (reader, completed) = busy.await;
         self.idle = Some(reader);
         self.busy = None;
-        (answer, took)
+        completed
     }
 }
 
+/// Executes read tasks on one connection.
 struct TriageReader<'c> {
     context: Context<'c>,
     options: CheckOptions,
@@ -133,47 +157,57 @@ struct TriageReader<'c> {
 }
 
 impl TriageReader<'_> {
-    async fn answer(&mut self, request: ReadTask) -> ReadResult {
-        match request {
+    async fn execute(&mut self, task: ReadTask) -> ReadResult {
+        match task {
             ReadTask::Sample => ReadResult::Sample(Box::new(
                 Sample::fetch(&mut self.context.store, &self.options).await,
             )),
             ReadTask::List(listing) => {
-                let rows = self.list(&listing).await;
-                ReadResult::List(
-                    listing,
-                    rows.unwrap_or_else(|error| vec![note(failure(&error))]),
-                )
+                let rows = self
+                    .fetch_rows(&listing)
+                    .await
+                    .unwrap_or_else(|error| vec![note(format_read_error(&error))]);
+                ReadResult::List { listing, rows }
             }
-            ReadTask::Details(details, width) => {
-                let lines = self.details(&details, width).await;
-                ReadResult::Details(details, lines.unwrap_or_else(|error| vec![failure(&error)]))
+            ReadTask::Details { details, width } => {
+                let lines = self
+                    .fetch_details(&details, width)
+                    .await
+                    .unwrap_or_else(|error| vec![format_read_error(&error)]);
+                ReadResult::Details(LoadedDetails {
+                    source: details,
+                    lines,
+                })
             }
-            ReadTask::Operations(argv, since) => {
-                ReadResult::Operations(self.operations(&argv, since).await)
-            }
+            ReadTask::Operations {
+                args,
+                started_after,
+            } => ReadResult::Operations(self.fetch_recorded_operations(&args, started_after).await),
         }
     }
 
-    async fn list(&mut self, listing: &Listing) -> Result<Vec<TriageRow>> {
+    async fn fetch_rows(&mut self, listing: &Listing) -> Result<Vec<TriageRow>> {
         let mut rows = Vec::new();
         if let Some(command) = listing.transient_command() {
             let report = self
-                .json(&command, Some("count,error,service,sample_id"))
+                .run_as_json(&command, Some("count,error,service,sample_id"))
                 .await?;
-            if self.may_replay(&report).await {
+            if self.has_replayable_group(&report).await {
                 rows.extend(transient_row(&report, self.context.now()));
             }
         }
 
-        let report = self.json(&listing.command(), listing.columns()).await?;
+        let report = self
+            .run_as_json(&listing.command(), listing.columns())
+            .await?;
         rows.extend(listing.rows(&report, self.context.now()));
         Ok(rows)
     }
 
-    /// False if a replay would refuse the newest dead letter of every group in this report.
-    async fn may_replay(&mut self, groups: &Value) -> bool {
-        let sample = |group: &Value| {
+    /// Whether a bulk replay might accept any group of this `dlq groups` report, judging by the
+    /// newest dead letter of each group.
+    async fn has_replayable_group(&mut self, groups: &Value) -> bool {
+        let parse_sample = |group: &Value| {
             Some((
                 group["service"].as_str()?.to_owned(),
                 group["sample_id"].as_str()?.parse().ok()?,
@@ -184,23 +218,25 @@ impl TriageReader<'_> {
             .as_array()
             .into_iter()
             .flatten()
-            .filter_map(sample)
+            .filter_map(parse_sample)
             .collect();
 
-        let found = outlooks(&mut self.context.store, &self.context.settings, &samples)
+        let outlook_by_id = outlooks(&mut self.context.store, &self.context.settings, &samples)
             .await
             .unwrap_or_default();
         samples.iter().any(|(_, id)| {
-            found
+            outlook_by_id
                 .get(id)
                 .is_none_or(|outlook| outlook.replayable_in_bulk)
         })
     }
 
-    async fn details(&mut self, details: &RowDetails, width: usize) -> Result<Vec<String>> {
+    async fn fetch_details(&mut self, details: &RowDetails, width: usize) -> Result<Vec<String>> {
         match details {
             RowDetails::Text(lines) => Ok(lines.clone()),
-            RowDetails::Diagnosis(command) => Ok(diagnosis(&self.json(command, None).await?)),
+            RowDetails::Diagnosis(command) => {
+                Ok(format_diagnosis(&self.run_as_json(command, None).await?))
+            }
             RowDetails::Report(command) => {
                 let layout = Layout {
                     format: Format::Table,
@@ -221,8 +257,8 @@ impl TriageReader<'_> {
         }
     }
 
-    async fn json(&mut self, command: &str, columns: Option<&str>) -> Result<Value> {
-        let columns = columns.map(|keys| keys.split(',').map(str::to_owned).collect());
+    async fn run_as_json(&mut self, command: &str, columns: Option<&str>) -> Result<Value> {
+        let columns = columns.map(|names| names.split(',').map(str::to_owned).collect());
         let layout = Layout {
             format: Format::Json,
             columns,
@@ -233,14 +269,15 @@ impl TriageReader<'_> {
             .map_err(|error| Error::bug("a report is not valid JSON").because(error))
     }
 
-    /// Returns the command's report and its other output.
+    /// Runs a read-only command, and returns its rendered report and the rest of its output.
     async fn run(&mut self, command: &str, layout: Layout) -> Result<(String, Transcript)> {
-        let source = parse_read_only(command)
+        let parsed = parse_read_only(command)
             .ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
         let context = &mut self.context;
         *context.console = Console::recording(layout, Vec::new());
 
-        match source {
+        // The exit status is dropped, because the screen needs only the recorded output.
+        match parsed {
             ReadOnlyCommand::Dlq(command) => drop(Box::pin(command.run(context)).await?),
             ReadOnlyCommand::Finding(command) => drop(Box::pin(command.run(context)).await?),
             ReadOnlyCommand::Operation(command) => drop(Box::pin(command.run(context)).await?),
@@ -265,27 +302,28 @@ impl TriageReader<'_> {
         Ok((text.unwrap_or_default(), transcript))
     }
 
-    async fn operations(
+    /// Fetches the operations that this user's command, given by `args`, recorded.
+    async fn fetch_recorded_operations(
         &mut self,
-        argv: &[String],
+        args: &[String],
         since: Instant,
     ) -> Result<Vec<AuditedOperation>> {
         let actor = self.context.actor()?.name;
-        let argv = redact_argv(argv, &self.context.settings.redactor());
+        let argv = redact_argv(args, &self.context.settings.redactor());
         let filter = OperationFilter {
             since: Some(TimeBound::from_instant(since)),
             ..OperationFilter::default()
         };
         let list = async |tx: &mut ReadTx<'_>| {
-            audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATIONS).await
+            audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATION_LIMIT).await
         };
         let mut operations = self.context.store.read_bare(list).await?;
 
-        // A runner records the command line in the form in which it was requested.
-        let is_this = |operation: &AuditedOperation| {
+        // A runner records the command line of the request, which may differ from `argv`.
+        let matches_command = |operation: &AuditedOperation| {
             operation.argv.get(1..) == Some(&argv) || operation.selection.get("runner").is_some()
         };
-        operations.retain(|operation| operation.actor == actor && is_this(operation));
+        operations.retain(|operation| operation.actor == actor && matches_command(operation));
         Ok(operations)
     }
 }
@@ -294,27 +332,28 @@ fn parse_read_only(command: &str) -> Option<ReadOnlyCommand> {
     if catalog::effect(command) != CommandEffect::Reads {
         return None;
     }
-    let words = shlex::split(&SuggestedCommand::new(command).arguments())?;
-    ReadOnlyCommand::try_parse_from(words).ok()
+    let args = shlex::split(&SuggestedCommand::new(command).arguments())?;
+    ReadOnlyCommand::try_parse_from(args).ok()
 }
 
-fn failure(error: &Error) -> String {
+fn format_read_error(error: &Error) -> String {
     format!("Could not read this: {}", error.with_causes())
 }
 
-/// The report of `stream blocked ID`, with a key for each remedy.
-fn diagnosis(report: &Value) -> Vec<String> {
+/// Formats the report of `stream blocked ID`, with the key to press for each remedy.
+fn format_diagnosis(report: &Value) -> Vec<String> {
     let mut lines = Vec::new();
     for lane in report["data"].as_array().into_iter().flatten() {
-        let text = |key: &str| lane[key].as_str().map(str::to_owned);
+        let text = |field: &str| lane[field].as_str().map(str::to_owned);
         lines.extend(text("asked"));
         lines.extend(text("verdict"));
 
-        // The remedies are for the head of the stream, but the keys act on the selected message.
+        // `asked` is set if the selected message is not the head. The remedies are for the head,
+        // but the keys act on the selected message, so they are then left out.
         if lane["asked"].is_null()
             && let Some(remedies) = lane["remedies"].as_array()
         {
-            lines.extend(remedies.iter().filter_map(remedy).take(2));
+            lines.extend(remedies.iter().filter_map(format_remedy).take(MAX_REMEDIES));
         }
         lines.extend(text("why").map(|why| format!("Why: {why}")));
         lines.extend(text("error").map(|error| format!("Error: {error}")));
@@ -327,17 +366,19 @@ fn diagnosis(report: &Value) -> Vec<String> {
     }
 }
 
-fn remedy(remedy: &Value) -> Option<String> {
+/// Formats a remedy after its key. A remedy that has no key, or needs extra flags, is shown after
+/// `:`, the key for typing a command.
+fn format_remedy(remedy: &Value) -> Option<String> {
     let name = remedy["remedy"].as_str()?;
     let effect = remedy["effect"].as_str()?;
     let command = remedy["command"].as_str()?;
-    let usual = SuggestedCommand::new(format!("{name} --table")).line();
-    let flags: Vec<&str> = command
+    let default_command_line = SuggestedCommand::new(format!("{name} --table")).line();
+    let extra_flags: Vec<&str> = command
         .split(' ')
-        .filter(|word| word.starts_with("--") && !usual.contains(word))
+        .filter(|word| word.starts_with("--") && !default_command_line.contains(word))
         .collect();
-    if !flags.is_empty() {
-        return Some(format!(":  {name} {}: {effect}", flags.join(" ")));
+    if !extra_flags.is_empty() {
+        return Some(format!(":  {name} {}: {effect}", extra_flags.join(" ")));
     }
 
     let binding = BINDINGS.iter().find(|binding| binding.remedy == Some(name));

@@ -5,27 +5,28 @@ use uuid::Uuid;
 use super::listing::Listing;
 use crate::base::instant::Instant;
 
+/// One line of the list: either a section's heading or a row under it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TriageRow {
-    /// Unique within a page, and the same after a refresh.
+    /// An id that is unique within a page and stable across refreshes.
     pub id: String,
     pub text: String,
-    /// A few words for the right edge.
+    /// Short text at the right edge, such as a count.
     pub facts: String,
-    /// More facts, for wide terminals.
+    /// Additional text at the right edge, shown only on wide terminals.
     pub extra: String,
-    /// Shown as an age.
+    /// The time from which the row's age is calculated.
     pub at: Option<Instant>,
     pub target: KeyTarget,
     pub details: RowDetails,
-    /// What Enter opens.
+    /// The list that Enter opens on this row.
     pub opens: Option<Listing>,
-    /// The row is no longer in its report. It stays until the selection moves.
+    /// Whether the row has disappeared from its report. It stays until the selection moves.
     pub gone: bool,
     pub marked: bool,
 }
 
-/// What a key acts on.
+/// The object that a key's command acts on.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum KeyTarget {
     #[default]
@@ -51,10 +52,11 @@ pub enum KeyTarget {
     Change(Uuid),
 }
 
+/// A group of dead letters, described by the filter that selects them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DeadLetterGroupTarget {
     pub status: &'static str,
-    /// Such as `--signature none`.
+    /// The filter flags other than `--status`, such as `--signature none`.
     pub condition: String,
     pub count: u64,
     /// When the group was counted. Later dead letters were not shown, so they don't belong to it.
@@ -62,7 +64,7 @@ pub struct DeadLetterGroupTarget {
 }
 
 impl KeyTarget {
-    /// Whether one command can act on both.
+    /// Whether one command can act on both targets.
     pub fn combines_with(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Message { .. }, Self::Message { .. })
@@ -71,9 +73,14 @@ impl KeyTarget {
             _ => false,
         }
     }
+
+    /// Whether one command can act on several targets of this kind.
+    pub fn is_markable(&self) -> bool {
+        self.combines_with(self)
+    }
 }
 
-/// Where the explanation of a row comes from.
+/// The source of the details pane's text for a row.
 #[derive(Clone, Debug, PartialEq)]
 pub enum RowDetails {
     Text(Vec<String>),
@@ -98,7 +105,14 @@ impl RowDetails {
     }
 }
 
-/// The parts of the list, from top to bottom.
+/// The output of the command that explains a row.
+#[derive(Debug)]
+pub struct LoadedDetails {
+    pub source: RowDetails,
+    pub lines: Vec<String>,
+}
+
+/// The groups of sections on a page, from top to bottom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ListBand {
     Attention,
@@ -119,7 +133,7 @@ pub struct Section {
     pub critical: bool,
     /// The check that `a` acknowledges.
     pub check: Option<&'static str>,
-    /// The report that supplies the rows. Without one, they come with the heading.
+    /// The report that supplies the rows, or `None` if the rows are not read from a report.
     pub listing: Option<Listing>,
     pub rows: Vec<TriageRow>,
     /// Whether the rows have been read since the heading last changed.
@@ -128,7 +142,7 @@ pub struct Section {
 }
 
 impl Section {
-    /// Whether its rows have yet to be read for the first time.
+    /// Whether the rows have yet to be read for the first time.
     pub fn is_loading(&self) -> bool {
         self.listing.is_some() && !self.is_current && self.rows.is_empty()
     }
@@ -146,7 +160,8 @@ impl Section {
         }
     }
 
-    /// Takes the new rows, but keeps the order and the marks of those that are already shown.
+    /// Merges in newly read rows. Existing rows keep their order and marks, new rows go last, and
+    /// missing rows are flagged as gone.
     pub fn update_rows(&mut self, rows: Vec<TriageRow>) {
         for row in &mut self.rows {
             row.gone = true;

@@ -9,14 +9,15 @@ use ratatui::backend::TestBackend;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::board::{Board, BoardFigures, KeyAction};
+use super::board::{Board, BoardFigures, KeyAction, TrendPoint};
 use super::frame;
 use super::listing::{Listing, transient_row};
-use super::row::{KeyTarget, ListBand, RowDetails, Section, TriageRow};
+use super::row::{KeyTarget, ListBand, LoadedDetails, RowDetails, Section, TriageRow};
 use crate::base::instant::Instant;
 use crate::cli::args::Cli;
 
-const COUNTED: &str = "--older-than 2000-01-01T00:00:00.000000Z";
+/// The flag that limits a group to the dead letters that existed at [`now`].
+const CUTOFF_FLAG: &str = "--older-than 2000-01-01T00:00:00.000000Z";
 
 fn now() -> Instant {
     Instant::from_pg_micros(0)
@@ -63,7 +64,7 @@ fn headings() -> Vec<Section> {
     ]
 }
 
-fn streams(numbers: &[u128]) -> Vec<TriageRow> {
+fn stream_rows(numbers: &[u128]) -> Vec<TriageRow> {
     let stream = |number: &u128| {
         json!({
             "message_id": id(*number),
@@ -81,17 +82,22 @@ fn streams(numbers: &[u128]) -> Vec<TriageRow> {
     )
 }
 
-/// Its lines are: streams, 1, 2; dead letters, transient, two groups; sagas, one saga; an
-/// operation.
+/// Builds a board with these ten lines: the streams heading and two streams; the dead letters
+/// heading, the transient row and two error groups; the sagas heading and a saga; an operation.
 fn board() -> Board {
-    let vitals = BoardFigures {
+    let figures = BoardFigures {
         now: now(),
         instances: "2 live instances".to_owned(),
         table: vec!["        waiting".to_owned(), "outbox     2098".to_owned()],
         is_complete: true,
-        trend: [(4000, None), (3000, Some(12)), (1000, Some(0))].into(),
+        trend: [(4000, None), (3000, Some(12)), (1000, Some(0))]
+            .map(|(backlog, dead_letters_per_minute)| TrendPoint {
+                backlog,
+                dead_letters_per_minute,
+            })
+            .into(),
     };
-    let mut board = Board::new("orders on shop".to_owned(), vitals);
+    let mut board = Board::new("orders on shop".to_owned(), figures);
     board.home.preview = 3;
     board.home.update(headings());
 
@@ -118,7 +124,7 @@ fn board() -> Board {
         "currency": "EUR",
     }]);
     let lists = [
-        streams(&[1, 2]),
+        stream_rows(&[1, 2]),
         transient
             .chain(rows(&Listing::Groups("needs-decision"), groups))
             .collect(),
@@ -134,7 +140,8 @@ fn board() -> Board {
     board
 }
 
-/// Presses the keys, and returns the command line that the last one runs.
+/// Presses the keys, and returns the command line that the last one runs. `\r` is Enter, `\u{1b}`
+/// is Esc, and `\u{15}` is Ctrl-U, which clears the input.
 fn press(board: &mut Board, keys: &str) -> Option<String> {
     let code = |key| match key {
         '\r' => KeyCode::Enter,
@@ -147,11 +154,11 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
     };
 
     let mut action = KeyAction::Nothing;
-    for letter in keys.chars() {
-        action = board.press(key(letter));
+    for character in keys.chars() {
+        action = board.press(key(character));
     }
     match action {
-        KeyAction::Run(words) => Some(words.join(" ")),
+        KeyAction::Run(args) => Some(args.join(" ")),
         _ => None,
     }
 }
@@ -161,7 +168,7 @@ fn each_key_builds_the_command_for_its_rows() {
     let one = id(1);
     let two = id(2);
     let plan = id(9);
-    let open = "--status needs-decision";
+    let status_flag = "--status needs-decision";
     for (keys, command) in [
         ("jd", format!("promote {one} --table outbox")),
         ("jjr", format!("retry {two} --table outbox")),
@@ -170,22 +177,23 @@ fn each_key_builds_the_command_for_its_rows() {
         ("a", "check --ack blocked-streams --until +4h".to_owned()),
         (
             "jjjjr",
-            format!("replay --status undecided --verdict retry {COUNTED} --expect 6"),
+            format!("replay --status undecided --verdict retry {CUTOFF_FLAG} --expect 6"),
         ),
         (
             "jjjjjjx",
-            format!("dlq give-up {open} --signature none {COUNTED} --expect 4"),
+            format!("dlq give-up {status_flag} --signature none {CUTOFF_FLAG} --expect 4"),
         ),
         (
             "jjjp",
             format!(
-                "dlq hold {open} --signature 00000000000000aa --signature none {COUNTED} --expect 9"
+                "dlq hold {status_flag} --signature 00000000000000aa --signature none \
+                 {CUTOFF_FLAG} --expect 9"
             ),
         ),
         // A mark on another kind of row replaces the earlier ones.
         (
             "j jjjjj p",
-            format!("dlq hold {open} --signature none {COUNTED} --expect 4"),
+            format!("dlq hold {status_flag} --signature none {CUTOFF_FLAG} --expect 4"),
         ),
         // A filter drops the marks that it hides, and narrows what a heading stands for.
         (
@@ -229,18 +237,18 @@ fn every_offered_command_parses_and_has_no_override() {
                 KeyAction::Nothing => board.press(KeyCode::Enter.into()),
                 action => action,
             };
-            let KeyAction::Run(words) = action else {
+            let KeyAction::Run(args) = action else {
                 panic!("{key} ran nothing")
             };
 
-            Cli::try_parse_from(["whizbang".to_owned()].iter().chain(&words)).unwrap();
-            let mut flags = words
+            Cli::try_parse_from(["whizbang".to_owned()].iter().chain(&args)).unwrap();
+            let mut flags = args
                 .iter()
                 .filter(|word| word.starts_with("--"))
                 .filter_map(|word| word.split('=').next());
             assert!(
-                flags.all(|flag| allowed.split(' ').any(|known| known == flag)),
-                "{words:?}"
+                flags.all(|flag| allowed.split(' ').any(|allowed_flag| allowed_flag == flag)),
+                "{args:?}"
             );
         }
         press(&mut board, "j");
@@ -278,7 +286,7 @@ fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reas
             .collect(),
     );
 
-    board.home.sections[1].update_rows(streams(&[3, 2, 1]));
+    board.home.sections[1].update_rows(stream_rows(&[3, 2, 1]));
     let promote = Some(format!("promote {} --table outbox --reason=why", id(2)));
     assert_eq!(press(&mut board, "\r"), promote);
     assert_eq!(press(&mut board, "d\r"), promote);
@@ -294,7 +302,7 @@ fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reas
 fn a_row_that_is_gone_stays_without_keys_until_the_selection_moves() {
     let mut board = board();
     press(&mut board, "j ");
-    board.home.sections[0].update_rows(streams(&[2]));
+    board.home.sections[0].update_rows(stream_rows(&[2]));
     assert!(board.home.selection().unwrap().row().gone);
     assert_eq!(press(&mut board, "d"), None);
     assert!(board.notice.is_some());
@@ -367,7 +375,7 @@ fn undo_takes_the_last_change_that_was_not_undone() {
     );
 }
 
-fn drawn(board: &mut Board, width: u16, height: u16) -> String {
+fn render(board: &mut Board, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
     terminal
         .draw(|frame| board.hidden_details = frame::draw(frame, board, Duration::from_secs(2)))
@@ -382,9 +390,12 @@ fn the_frames_are_as_recorded() {
     for keys in ["j", "jjjj ", "p", "\u{1b}?"] {
         press(&mut board, keys);
         let details = board.home.selection().unwrap().row().details.clone();
-        board.report = Some((details, vec!["The explanation.".to_owned()]));
+        board.report = Some(LoadedDetails {
+            source: details,
+            lines: vec!["The explanation.".to_owned()],
+        });
         frames.extend(
-            [(80, 24), (120, 40)].map(|(width, height)| drawn(&mut board, width, height) + "\n"),
+            [(80, 24), (120, 40)].map(|(width, height)| render(&mut board, width, height) + "\n"),
         );
     }
 
@@ -407,8 +418,11 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
     let lines = (0..30)
         .map(|number| format!("<{number}> {}", "wraps ".repeat(20)))
         .chain(["the end".to_owned()]);
-    board.report = Some((selected.details.clone(), lines.collect()));
-    drawn(&mut board, 80, 24);
+    board.report = Some(LoadedDetails {
+        source: selected.details.clone(),
+        lines: lines.collect(),
+    });
+    render(&mut board, 80, 24);
 
     for (keys, shown, hidden) in [
         ("G", "the end", "<0>"),
@@ -416,11 +430,9 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
         ("g", "<0>", "<29>"),
     ] {
         press(&mut board, keys);
-        let frame = drawn(&mut board, 80, 24);
-        assert!(
-            frame.contains(shown) && !frame.contains(hidden),
-            "{keys}:\n{frame}"
-        );
+        let frame = render(&mut board, 80, 24);
+        assert!(frame.contains(shown), "{keys}:\n{frame}");
+        assert!(!frame.contains(hidden), "{keys}:\n{frame}");
         assert_eq!(board.home.selection().unwrap().row().id, selected.id);
     }
 }
@@ -430,10 +442,13 @@ fn any_size_can_be_drawn_in_any_mode() {
     for keys in ["", "G", "jd", "/nothing", ":", "?"] {
         let mut board = board();
         board.last_error = Some("the server went away".to_owned());
-        board.report = Some((RowDetails::default(), Vec::new()));
+        board.report = Some(LoadedDetails {
+            source: RowDetails::default(),
+            lines: Vec::new(),
+        });
         press(&mut board, keys);
         for (width, height) in [(1, 1), (20, 3), (5, 50), (300, 2)] {
-            assert!(!drawn(&mut board, width, height).contains('\u{1b}'));
+            assert!(!render(&mut board, width, height).contains('\u{1b}'));
         }
     }
 }
