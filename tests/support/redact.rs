@@ -149,16 +149,16 @@ pub fn for_comparison(redacted: &str) -> String {
 #[test]
 fn redacting_keeps_the_columns_in_place() {
     let screen = "\
-ID                                    SINCE                 ROLE                                   N
-019a0c1e-0000-7000-8000-00000000000A  2026-11-30T19:18:01Z  role_0123456789abcdef0123456789abcdef  1
-019a0c1e-0000-7000-8000-00000000000b  2026-11-30 19:18      postgres                               2
-019A0c1e-0000-7000-8000-00000000000a  2026-11-30            postgres                               3";
+ID                                    SINCE              ROLE                                   N
+019a0c1e-0000-7000-8000-00000000000A  2026-11-30T19:18Z  role_0123456789abcdef0123456789abcdef  1
+019a0c1e-0000-7000-8000-00000000000b  2026-11-30 19:18   postgres                               2
+019A0c1e-0000-7000-8000-00000000000a  2026-11-30         postgres                               3";
 
     let expected = "\
-ID                                    SINCE                 ROLE                                   N
-00000000-0000-0000-0000-000000000001  2000-01-01T00:00:00Z  [role]                                 1
-00000000-0000-0000-0000-000000000002  2000-01-01 00:00      postgres                               2
-00000000-0000-0000-0000-000000000001  2026-11-30            postgres                               3";
+ID                                    SINCE              ROLE                                   N
+00000000-0000-0000-0000-000000000001  2000-01-01T00:00Z  [role]                                 1
+00000000-0000-0000-0000-000000000002  2000-01-01 00:00   postgres                               2
+00000000-0000-0000-0000-000000000001  2026-11-30         postgres                               3";
     assert_eq!(redact(screen), expected);
 }
 

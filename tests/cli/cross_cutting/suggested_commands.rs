@@ -1,10 +1,11 @@
 //! Printed commands with concrete arguments work when pasted.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::Parser;
 use clap::error::ErrorKind;
+use regex_lite::Regex;
 use uuid::Uuid;
 use whizbang::testing::{Cli, SuggestedCommand};
 
@@ -159,93 +160,106 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     assert!(text.contains(&remedy), "{text}");
 }
 
-/// Replaces each `{placeholder}` of a command with a value that fits it.
+/// Replaces each `{placeholder}` of a command with a value that suits the word before it.
 fn fill_placeholders(command: &str) -> String {
     let mut parts = command.split('{');
     let mut filled = parts.next().unwrap().to_owned();
     for part in parts {
         let (name, rest) = part.split_once('}').unwrap();
-        let value = match name {
-            "repairs" => "3",
-            "name" => "poison",
-            "reasons" => "throttled,transport-exception",
-            "place_name" => "work",
-            _ if filled.ends_with("--table ") => "inbox",
-            "within" => "30s",
-            "filter" => "--type x",
-            "signature" => "f330e5307ef2f8c2",
-            _ if filled.ends_with(' ') => "0198c9a4-0000-7000-8000-000000000001",
-            // A flag, or nothing.
-            _ => "",
+        let previous_word = filled
+            .strip_suffix(' ')
+            .and_then(|text| text.rsplit(' ').next());
+        let value = match previous_word {
+            // A placeholder that is attached to a word holds optional flags.
+            None => "",
+            Some("check" | "--ack") => "poison",
+            Some("--in") => "work",
+            Some("--signature") => "f330e5307ef2f8c2",
+            Some("--since" | "--within") => "30s",
+            Some("--table") => "inbox",
+            Some(_) if name == "filter" => "--type x",
+            Some(_) => "0198c9a4-0000-7000-8000-000000000001",
         };
         filled = [&filled, value, rest].concat();
     }
     filled
 }
 
-/// Parses every command in the sources, with an id for each placeholder.
+/// Each file below `dir` with its text. Comments are removed, and wrapped strings are joined.
+fn sources(dir: &Path) -> Vec<(PathBuf, String)> {
+    let comment_or_continuation = Regex::new(r"(?m)^ *//.*$|\\\n *").unwrap();
+
+    let mut sources_in_dir = Vec::new();
+    for entry in fs::read_dir(dir).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            sources_in_dir.extend(sources(&path));
+        } else if !path.ends_with("invocation/suggest.rs") {
+            // That file defines `command!`, and tests it with commands that don't exist.
+            let text = fs::read_to_string(&path).unwrap();
+            let code = comment_or_continuation.replace_all(&text, "").into_owned();
+            sources_in_dir.push((path, code));
+        }
+    }
+    sources_in_dir
+}
+
 #[test]
-fn every_printed_command_is_one_that_the_program_takes() {
-    let mut seen = 0;
-    let mut mentioned = 0;
+fn every_suggested_command_in_the_sources_parses() {
+    let suggestion = Regex::new(r#"command!\(\s*"([^"]*)""#).unwrap();
+
+    let mut checked_count = 0;
     let mut rejected = Vec::new();
-    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
-            let path = entry.unwrap().path();
-            if path.is_dir() {
-                folders.push(path);
+    for (path, code) in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
+        for captures in suggestion.captures_iter(&code) {
+            let command = &captures[1];
+            // Skip commands whose name is a placeholder, and those that the user has to complete.
+            if command.starts_with('{') || command.contains("_ID") {
                 continue;
             }
 
-            let text = fs::read_to_string(&path).unwrap();
-            let defines_the_macro = path.ends_with("domain/printed.rs");
-            for line in text
-                .lines()
-                .filter(|line| !defines_the_macro && !line.trim_start().starts_with("//"))
+            checked_count += 1;
+            let line = SuggestedCommand::new(fill_placeholders(command)).line();
+            if let Err(error) = Cli::try_parse_from(words(&line))
+                && error.kind() != ErrorKind::DisplayHelp
             {
-                let printed = line
-                    .split("command!(\"")
-                    .skip(1)
-                    .map(|rest| rest.split('"').next().unwrap());
-
-                // Skip commands whose name is itself a placeholder.
-                for command in
-                    printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
-                {
-                    seen += 1;
-                    let line = SuggestedCommand::new(fill_placeholders(command)).line();
-                    match Cli::try_parse_from(words(&line)) {
-                        Ok(_) => {}
-                        Err(error) if error.kind() == ErrorKind::DisplayHelp => {}
-                        Err(error) => rejected.push(format!("{}: {line}: {error}", path.display())),
-                    }
-                }
-
-                // Other commands are only mentioned, without arguments.
-                for command in commands(line)
-                    .into_iter()
-                    .filter(|command| !command.contains(" .."))
-                {
-                    mentioned += 1;
-                    match Cli::try_parse_from(words(command)) {
-                        Ok(_) => {}
-                        Err(error)
-                            if matches!(
-                                error.kind(),
-                                ErrorKind::DisplayHelp
-                                    | ErrorKind::MissingRequiredArgument
-                                    | ErrorKind::ValueValidation
-                            ) => {}
-                        Err(error) => panic!("{}: {command}: {error}", path.display()),
-                    }
-                }
+                rejected.push(format!("{}: {line}: {error}", path.display()));
             }
         }
     }
 
     assert!(rejected.is_empty(), "{}", rejected.join("\n"));
-    assert!(seen > 60 && mentioned > 10, "{seen} {mentioned}");
+    assert!(checked_count > 100, "only {checked_count} commands");
+}
+
+/// A message may also mention a command in backquotes, without its arguments.
+#[test]
+fn every_mentioned_command_in_the_sources_exists() {
+    let acceptable = [
+        ErrorKind::DisplayHelp,
+        ErrorKind::MissingRequiredArgument,
+        ErrorKind::ValueValidation,
+    ];
+
+    let mut checked_count = 0;
+    for (path, code) in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src")) {
+        for command in code.lines().flat_map(commands) {
+            if command.contains(" ..") {
+                continue;
+            }
+
+            checked_count += 1;
+            if let Err(error) = Cli::try_parse_from(words(command)) {
+                let file = path.display();
+                assert!(
+                    acceptable.contains(&error.kind()),
+                    "{file}: {command}: {error}"
+                );
+            }
+        }
+    }
+
+    assert!(checked_count > 10, "only {checked_count} commands");
 }
 
 #[tokio::test]

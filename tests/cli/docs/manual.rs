@@ -144,12 +144,12 @@ struct Ids {
 impl Ids {
     async fn for_demo(demo: &Demo) -> Self {
         let ids: Vec<Uuid> = sqlx::query_scalar(
-            "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox UNION SELECT message_id
-               FROM wh_inbox
-             UNION SELECT unnest(ARRAY[dead_letter_id, source_id]) FROM wh_dead_letters UNION
-               SELECT checkout_id FROM checkouts
-             UNION SELECT event_id FROM wh_event_store UNION SELECT instance_id
-               FROM wh_service_instances
+            "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox
+             UNION SELECT message_id FROM wh_inbox
+             UNION SELECT unnest(ARRAY[dead_letter_id, source_id]) FROM wh_dead_letters
+             UNION SELECT checkout_id FROM checkouts
+             UNION SELECT event_id FROM wh_event_store
+             UNION SELECT instance_id FROM wh_service_instances
              UNION SELECT operation_id FROM whizbang_operator.operations",
         )
         .fetch_all(&mut demo.connect().await)
