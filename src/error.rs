@@ -7,11 +7,11 @@
 use std::error::Error as StdError;
 use std::fmt;
 
-/// Exit codes of whizbang. They are public: scripts depend on them.
+/// The exit codes. They are part of the public interface, because scripts depend on them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ExitStatus {
-    /// Everything asked for was done.
+    /// The command succeeded.
     Ok = 0,
     /// Failed for a reason that has no code of its own.
     Failed = 1,
@@ -31,7 +31,7 @@ pub enum ExitStatus {
     Unavailable = 8,
     /// A privilege is missing, or the server is read-only.
     Forbidden = 9,
-    /// A timeout ran out.
+    /// The command timed out.
     Timeout = 10,
     /// The audit record could not be written; its transaction was rolled back.
     Audit = 11,
@@ -48,11 +48,11 @@ pub enum ExitStatus {
 }
 
 impl ExitStatus {
-    /// WARNING of `check`, which uses only the exit codes of monitoring plugins.
+    /// The WARNING status of `check`, which uses only the exit codes of monitoring plugins.
     pub const CHECK_WARNING: Self = Self::Failed;
-    /// CRITICAL of `check`.
+    /// The CRITICAL status of `check`.
     pub const CHECK_CRITICAL: Self = Self::Usage;
-    /// UNKNOWN of `check`: any failure to get a result, including a usage error.
+    /// The UNKNOWN status of `check`: any failure to get a result, including a usage error.
     pub const CHECK_UNKNOWN: Self = Self::Partial;
 
     /// Every exit code with its meaning, for the manual. The texts have no full stop.
@@ -135,7 +135,7 @@ impl Error {
         Self::new(ExitStatus::Config, message)
     }
 
-    /// Exit code 6: the state of the rows does not allow it.
+    /// Exit code 6: the state of the rows does not allow the change.
     pub fn conflict(message: impl Into<String>) -> Self {
         Self::new(ExitStatus::Conflict, message)
     }
@@ -182,7 +182,7 @@ impl Error {
         self
     }
 
-    /// The message with the chain of causes.
+    /// Formats the message followed by its chain of causes.
     pub fn with_causes(&self) -> String {
         let mut text = self.message.clone();
         let mut cause = self.source();
@@ -225,8 +225,8 @@ impl StdError for Error {
     }
 }
 
-/// Takes the exit code and hints from an [`Error`] in the chain of causes. Without one, the exit
-/// code is 1.
+/// Takes the exit code and hints from an [`Error`] in the chain of causes. If the chain has no such
+/// error, the exit code is 1.
 impl From<anyhow::Error> for Error {
     fn from(error: anyhow::Error) -> Self {
         let (status, hints) = match error.downcast_ref::<Self>() {

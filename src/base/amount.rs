@@ -8,9 +8,9 @@ use std::str::FromStr;
 /// A decimal number with the digits that it was written with: `12.50` stays `12.50`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Amount {
-    /// The digits without the point.
+    /// The digits as an integer, without the decimal point.
     digits: i128,
-    /// How many of them follow the point.
+    /// The number of decimal places.
     scale: u32,
 }
 
@@ -43,7 +43,7 @@ impl Amount {
         self.normalized() == other.normalized()
     }
 
-    /// Compares by value. Returns `false` if the difference overflows.
+    /// Whether this amount is greater than `other`. Returns `false` if the difference overflows.
     pub fn exceeds(self, other: Self) -> bool {
         let negated = Self {
             digits: -other.digits,
@@ -78,8 +78,9 @@ impl FromStr for Amount {
         let text = text.trim();
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
         let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
-        let all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-        if !(all_digits(whole) && all_digits(fraction)) || whole.len() + fraction.len() == 0 {
+        let is_all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+        let is_empty = whole.is_empty() && fraction.is_empty();
+        if is_empty || !is_all_digits(whole) || !is_all_digits(fraction) {
             return Err(InvalidAmount::NotDecimal);
         }
 
@@ -154,8 +155,8 @@ mod tests {
     }
 
     #[test]
-    fn the_same_money_may_be_written_in_several_ways() {
-        for (left, right, same) in [
+    fn amounts_are_compared_by_value() {
+        for (left, right, are_equal) in [
             ("12.5", "12.50", true),
             ("0", "-0.00", true),
             ("100", "1", false),
@@ -163,7 +164,7 @@ mod tests {
         ] {
             assert_eq!(
                 amount(left).eq_by_value(amount(right)),
-                same,
+                are_equal,
                 "{left} {right}"
             );
         }
@@ -191,8 +192,8 @@ mod tests {
 
         #[test]
         fn display_and_parse_round_trip(digits: i64, scale in 0_u32..60) {
-            let written = Amount { digits: digits.into(), scale };
-            prop_assert_eq!(written.to_string().parse::<Amount>(), Ok(written));
+            let original = Amount { digits: digits.into(), scale };
+            prop_assert_eq!(original.to_string().parse::<Amount>(), Ok(original));
         }
     }
 }

@@ -6,7 +6,7 @@ use std::str::FromStr;
 /// A list's sort key, convertible to and from text parts.
 pub trait CursorKey: Ord + Clone {
     fn parts(&self) -> Vec<String>;
-    /// Returns `None` if the parts belong to another list.
+    /// Rebuilds the key from its parts. Returns `None` if the parts belong to another list.
     fn from_parts(parts: &[&str]) -> Option<Self>;
 }
 
@@ -19,7 +19,7 @@ pub struct PageCursor(String);
 pub struct ForeignCursor;
 
 impl PageCursor {
-    /// The cursor after a row of `service` with this key.
+    /// Creates a cursor that continues after the row of `service` that has this key.
     pub fn encode<K: CursorKey>(key: &K, service: &str) -> Self {
         let parts: Vec<String> = key.parts().iter().map(|part| escape(part)).collect();
         Self(format!("{}~{}", parts.join("~"), escape(service)))
@@ -40,8 +40,8 @@ impl PageCursor {
     }
 }
 
-/// Percent-encodes the bytes that a shell might interpret. Perspective and schema names can contain
-/// anything.
+/// Percent-encodes the bytes that a shell might interpret. Projection and schema names can contain
+/// any character.
 fn escape(part: &str) -> String {
     let mut escaped = String::with_capacity(part.len());
     for c in part.chars() {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Lengths in seconds, longest first. A year is 365.25 days, close enough for a glance.
+/// Each unit with its length in seconds, longest first. A year counts as 365.25 days.
 const UNITS: [(&str, u64); 5] = [
     ("y", 31_557_600),
     ("d", 86_400),
@@ -16,35 +16,36 @@ pub fn exact(duration: Duration) -> String {
     render(duration, u64::MAX)
 }
 
-/// As [`exact`], without the second unit where the first is 10 or more: `1h 5m`, `14h`.
+/// Like [`exact`], but omits the second unit if the first is 10 or more: `1h 5m`, `14h`.
 pub fn coarse(duration: Duration) -> String {
     render(duration, 10)
 }
 
-/// Formats in full and as one word, as a flag takes it: `1h5m30s`.
+/// Formats without rounding and without spaces, for use as a flag's value: `1h5m30s`.
 pub fn argument(duration: Duration) -> String {
     humantime::format_duration(duration)
         .to_string()
         .replace(' ', "")
 }
 
-/// Drops the second unit once the count of the first reaches `single_unit_from`.
+/// Formats with up to two units. The second is omitted once the count of the first reaches
+/// `single_unit_from`.
 fn render(duration: Duration, single_unit_from: u64) -> String {
     let seconds = duration.as_secs();
     for (index, (unit, length)) in UNITS.iter().enumerate() {
-        let first = seconds / length;
-        if first == 0 {
+        let major_count = seconds / length;
+        if major_count == 0 {
             continue;
         }
 
-        if let Some((next, next_length)) = UNITS.get(index + 1) {
-            let second = seconds % length / next_length;
-            if second > 0 && first < single_unit_from {
-                return format!("{first}{unit} {second}{next}");
+        if let Some((minor_unit, minor_length)) = UNITS.get(index + 1) {
+            let minor_count = seconds % length / minor_length;
+            if minor_count > 0 && major_count < single_unit_from {
+                return format!("{major_count}{unit} {minor_count}{minor_unit}");
             }
         }
 
-        return format!("{first}{unit}");
+        return format!("{major_count}{unit}");
     }
 
     match duration.subsec_millis() {

@@ -38,7 +38,7 @@ pub enum InvalidGlob {
 }
 
 impl Glob {
-    /// The same pattern for `LIKE` with its default escape character, the backslash.
+    /// Converts the pattern for SQL's `LIKE`, with its default escape character, the backslash.
     pub fn to_like(&self) -> String {
         let mut like = String::with_capacity(self.source.len() + 8);
         for token in &self.tokens {
@@ -90,7 +90,7 @@ impl Glob {
         self.tokens == [GlobToken::AnyText]
     }
 
-    /// Whether the whole `text` matches, as `LIKE` would say.
+    /// Whether the whole `text` matches. The result is the same as that of `LIKE`.
     pub fn matches(&self, text: &str) -> bool {
         // On a mismatch it is enough to let the last `*` take one more character, so no deeper
         // backtracking is needed.
@@ -200,13 +200,14 @@ mod tests {
     }
 
     #[test]
-    fn matching_takes_the_whole_text() {
+    fn a_pattern_must_match_the_whole_text() {
         assert!(glob("*Placed*").matches("Shop.OrderPlaced, Shop"));
         assert!(glob("a*b*c").matches("a-b-b-c"));
         assert!(!glob("a*b*c").matches("a-b-b-cd"));
         assert!(!glob("Placed").matches("OrderPlaced"));
         assert!(glob("?é").matches("üé"));
-        assert!(glob("\\*").matches("*") && !glob("\\*").matches("x"));
+        assert!(glob("\\*").matches("*"));
+        assert!(!glob("\\*").matches("x"));
         assert!(!glob("placed").matches("Placed"));
     }
 
@@ -229,11 +230,12 @@ mod tests {
         }
 
         assert!(finds("Orders.OrderPlaced", "Shop.Orders.OrderPlaced"));
-        assert!(!finds("Placed", "Shop.OrderPlaced") && !finds("Order?laced", "Shop.OrderPlaced"));
+        assert!(!finds("Placed", "Shop.OrderPlaced"));
+        assert!(!finds("Order?laced", "Shop.OrderPlaced"));
     }
 
     #[test]
-    fn unusable_patterns_say_why() {
+    fn invalid_patterns_are_rejected_with_a_reason() {
         assert_eq!("".parse::<Glob>(), Err(InvalidGlob::Empty));
         assert_eq!("a\0".parse::<Glob>(), Err(InvalidGlob::Nul));
         assert_eq!("\\\0".parse::<Glob>(), Err(InvalidGlob::Nul));

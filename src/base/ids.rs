@@ -1,8 +1,16 @@
-//! Parses UUIDs as people write them, and reads the time in a UUIDv7.
+//! Parses UUIDs in their common formats, and extracts the timestamp from a UUIDv7.
 
 use uuid::{Uuid, Variant};
 
 use super::text::{abbreviate, escape_terminal, truncate_width};
+
+/// The number of hexadecimal digits in a UUID.
+const UUID_DIGITS: usize = 32;
+/// The length of a UUID with its four dashes.
+const HYPHENATED_LENGTH: usize = 36;
+const URN_PREFIX: &str = "urn:uuid:";
+/// The maximum width of a malformed word in an error message.
+const MAX_QUOTED_WIDTH: usize = 80;
 
 /// A word that is not a UUID. The error shows the word, escaped and cut to a readable length.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -10,20 +18,23 @@ use super::text::{abbreviate, escape_terminal, truncate_width};
 pub struct MalformedId(String);
 
 impl MalformedId {
-    /// The word, safe to show.
+    /// The malformed word, escaped for a terminal.
     pub fn word(&self) -> &str {
         &self.0
     }
 }
 
-/// Reads a UUID in either case, with or without dashes, in braces, or with the prefix `urn:uuid:`.
+/// Parses a UUID in either case, with or without dashes, in braces, or with the prefix `urn:uuid:`.
 pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
-    let malformed =
-        || MalformedId(truncate_width(&escape_terminal(&abbreviate(word)), 80).into_owned());
+    let malformed = || {
+        MalformedId(
+            truncate_width(&escape_terminal(&abbreviate(word)), MAX_QUOTED_WIDTH).into_owned(),
+        )
+    };
 
     let mut text = word.trim();
-    if let Some((prefix, rest)) = text.split_at_checked(9)
-        && prefix.eq_ignore_ascii_case("urn:uuid:")
+    if let Some((prefix, rest)) = text.split_at_checked(URN_PREFIX.len())
+        && prefix.eq_ignore_ascii_case(URN_PREFIX)
     {
         text = rest;
     }
@@ -36,7 +47,7 @@ pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
     }
 
     // Accept only the two plain forms here, so that prefix and braces cannot nest.
-    if !matches!(text.len(), 32 | 36) {
+    if !matches!(text.len(), UUID_DIGITS | HYPHENATED_LENGTH) {
         return Err(malformed());
     }
 
@@ -46,26 +57,27 @@ pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
 /// The beginning or the end of a UUID: at least eight hexadecimal digits, with or without dashes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShortId {
-    /// In lower case.
+    /// The hexadecimal digits in lower case, without dashes.
     digits: String,
 }
 
 impl ShortId {
     const MIN_DIGITS: usize = 8;
 
-    /// Returns `None` for any other word, including a whole id.
+    /// Parses a short id. Returns `None` for any other word, including a complete UUID.
     pub fn parse(word: &str) -> Option<Self> {
         let digits = word.replace('-', "").to_ascii_lowercase();
         let is_hex = digits.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let is_short = (Self::MIN_DIGITS..32).contains(&digits.len());
+        let is_short = (Self::MIN_DIGITS..UUID_DIGITS).contains(&digits.len());
         (is_hex && is_short && !word.starts_with('-')).then_some(Self { digits })
     }
 
-    /// The `LIKE` patterns for a UUID in its usual spelling that begins, or ends, with these
-    /// digits.
+    /// Returns two `LIKE` patterns for a hyphenated UUID: one that begins with these digits, and
+    /// one that ends with them.
     pub fn patterns(&self) -> [String; 2] {
         let digits = &self.digits;
         [format!("{digits:_<32}"), format!("{digits:_>32}")].map(|mut pattern| {
+            // Insert the dashes from the right, so that the remaining indexes stay valid.
             for index in [20, 16, 12, 8] {
                 pattern.insert(index, '-');
             }
@@ -74,18 +86,20 @@ impl ShortId {
     }
 
     pub fn matches(&self, id: Uuid) -> bool {
-        let whole = id.simple().to_string();
-        whole.starts_with(&self.digits) || whole.ends_with(&self.digits)
+        let all_digits = id.simple().to_string();
+        all_digits.starts_with(&self.digits) || all_digits.ends_with(&self.digits)
     }
 }
 
-/// Milliseconds since 1970 inside a version 7 UUID; `None` for other versions.
+/// Extracts the timestamp of a version 7 UUID, in milliseconds since 1970. Returns `None` for other
+/// versions.
 ///
-/// It says when the id was made, not when the row was stored (facts §6.23).
+/// This is when the id was generated, not when the row was stored (facts §6.23).
 pub fn uuid_v7_millis(id: Uuid) -> Option<i64> {
     if id.get_version_num() != 7 || id.get_variant() != Variant::RFC4122 {
         return None;
     }
+    // The timestamp is the top 48 of the 128 bits.
     i64::try_from(id.as_u128() >> 80).ok()
 }
 
@@ -97,7 +111,7 @@ mod tests {
     const ID: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
 
     #[test]
-    fn every_usual_spelling_is_read() {
+    fn all_common_formats_are_parsed() {
         let id = Uuid::parse_str(ID).unwrap();
         for text in [
             "01980C7E-3F5A-7C11-8A2B-0123456789AB",

@@ -1,9 +1,9 @@
 //! A point in time as PostgreSQL stores it, including both infinities and years that no date
 //! library supports.
 //!
-//! `chrono` is the calendar. Its years end before PostgreSQL's do, so dates are shifted by whole
-//! cycles of 400 years, after which the calendar repeats. This module has no clock: callers pass
-//! the present moment in.
+//! Calendar arithmetic uses `chrono`, whose range ends before PostgreSQL's. Dates are therefore
+//! shifted by whole cycles of 400 years, after which the calendar repeats. This module never reads
+//! the clock: callers pass in the current time.
 
 use std::fmt;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const PG_EPOCH_YEAR: i64 = 2000;
 const CYCLE_YEARS: i64 = 400;
 const CYCLE_MICROS: i64 = 146_097 * 86_400 * 1_000_000;
 
-/// A finite time. Opaque, so that no one confuses the two epochs; make one with
+/// A finite time. It is opaque so that the two epochs can't be confused. Create one with
 /// [`Instant::from_pg_micros`] or [`Instant::from_unix_micros`].
 ///
 /// It counts from 2000-01-01 because PostgreSQL's last year, 294276, does not fit in microseconds
@@ -29,7 +29,8 @@ const CYCLE_MICROS: i64 = 146_097 * 86_400 * 1_000_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Micros(i64);
 
-/// A point in time, or one of the two ends of time. `infinity` in `scheduled_for` means parked.
+/// A point in time, or positive or negative infinity. A row whose `scheduled_for` is `infinity` is
+/// parked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Instant {
     NegInfinity,
@@ -38,8 +39,8 @@ pub enum Instant {
 }
 
 impl Instant {
-    /// Reads PostgreSQL's binary form: microseconds since 2000-01-01 UTC, the extremes being the
-    /// infinities.
+    /// Converts from PostgreSQL's binary form: microseconds since 2000-01-01 UTC, with `i64::MIN`
+    /// and `i64::MAX` for the infinities.
     pub const fn from_pg_micros(micros: i64) -> Self {
         match micros {
             i64::MIN => Self::NegInfinity,
@@ -62,8 +63,8 @@ impl Instant {
         Self::finite(micros.saturating_sub(PG_EPOCH_UNIX_MICROS))
     }
 
-    /// A time in UTC. The year 0 is 1 BC. Returns `None` for a date that does not exist or does not
-    /// fit.
+    /// Creates an instant from a UTC date and time. The year 0 is 1 BC. Returns `None` if the date
+    /// does not exist or is out of range.
     pub fn from_date(year: i64, month: u32, day: u32, time: NaiveTime) -> Option<Self> {
         let cycles = year.checked_sub(PG_EPOCH_YEAR)?.div_euclid(CYCLE_YEARS);
         let shifted_year = i32::try_from(year - cycles * CYCLE_YEARS).ok()?;
@@ -84,8 +85,8 @@ impl Instant {
         }
     }
 
-    /// `2026-11-30T19:18:06.000123Z`: UTC, always six digits, so that texts of four-digit years
-    /// sort as times.
+    /// Formats as RFC 3339 in UTC: `2026-11-30T19:18:06.000123Z`. The fraction always has six
+    /// digits, so times with four-digit years sort correctly as text.
     ///
     /// The infinities are `infinity` and `-infinity`. Years outside 0000..=9999 take the expanded
     /// form of ISO 8601, sign and six digits, where the year before 0001 is 0000:
@@ -94,7 +95,7 @@ impl Instant {
         self.to_string()
     }
 
-    /// RFC 3339 in UTC, without the fraction of a second.
+    /// Formats as RFC 3339 in UTC, without fractional seconds.
     pub fn rfc3339_seconds(self) -> String {
         match self.to_chrono() {
             Some(time) => time.to_rfc3339_opts(SecondsFormat::Secs, true),
@@ -102,8 +103,8 @@ impl Instant {
         }
     }
 
-    /// As [`Instant::rfc3339`], with the offset of the local time zone. Years outside 0001..=9999
-    /// stay in UTC.
+    /// Like [`Instant::rfc3339`], but with the offset of the local time zone. Years outside
+    /// 0001..=9999 stay in UTC.
     pub fn rfc3339_local(self) -> String {
         match self.to_chrono() {
             Some(time) => time
@@ -113,8 +114,8 @@ impl Instant {
         }
     }
 
-    /// `3m 20s ago`, `in 2h`, `now`, or `never` for infinity. Uses at most two units, and only one
-    /// if the first is 10 or more.
+    /// Formats relative to `now`: `3m 20s ago`, `in 2h`, `now`, or `never` for infinity. Uses at
+    /// most two units, and only one if the first is 10 or more.
     pub fn relative_to(self, now: Self) -> String {
         match (self, now) {
             (Self::Infinity, _) => "never".to_owned(),
@@ -146,20 +147,24 @@ impl Instant {
         }
     }
 
-    /// Later by `duration`. An infinity stays; a finite time stays finite.
+    /// Adds `duration`. An infinite time is unchanged, and a finite time stays finite.
     #[must_use]
     pub fn saturating_add(self, duration: Duration) -> Self {
         match self {
-            Self::At(Micros(micros)) => Self::finite(micros.saturating_add(whole_micros(duration))),
+            Self::At(Micros(micros)) => {
+                Self::finite(micros.saturating_add(saturating_micros(duration)))
+            }
             infinite => infinite,
         }
     }
 
-    /// Earlier by `duration`. An infinity stays; a finite time stays finite.
+    /// Subtracts `duration`. An infinite time is unchanged, and a finite time stays finite.
     #[must_use]
     pub fn saturating_sub(self, duration: Duration) -> Self {
         match self {
-            Self::At(Micros(micros)) => Self::finite(micros.saturating_sub(whole_micros(duration))),
+            Self::At(Micros(micros)) => {
+                Self::finite(micros.saturating_sub(saturating_micros(duration)))
+            }
             infinite => infinite,
         }
     }
@@ -189,7 +194,7 @@ impl Instant {
     }
 }
 
-fn whole_micros(duration: Duration) -> i64 {
+fn saturating_micros(duration: Duration) -> i64 {
     i64::try_from(duration.as_micros()).unwrap_or(i64::MAX)
 }
 
@@ -246,7 +251,8 @@ mod tests {
         assert_eq!(Instant::from_pg_micros(i64::MIN), Instant::NegInfinity);
         assert_eq!(Instant::Infinity.rfc3339(), "infinity");
         assert_eq!(Instant::NegInfinity.rfc3339(), "-infinity");
-        assert!(Instant::NegInfinity < NOON && NOON < Instant::Infinity);
+        assert!(Instant::NegInfinity < NOON);
+        assert!(NOON < Instant::Infinity);
     }
 
     #[test]
@@ -300,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn relative_texts_read_as_a_person_says_them() {
+    fn relative_times_are_human_readable() {
         let ago = |seconds| NOON.saturating_sub(secs(seconds)).relative_to(NOON);
         assert_eq!(ago(0), "now");
         assert_eq!(ago(45), "45s ago");
@@ -365,7 +371,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_binary_value_survives_and_renders(a: i64, b: i64, seconds: u64) {
+        fn every_binary_value_round_trips_and_renders(a: i64, b: i64, seconds: u64) {
             let this = Instant::from_pg_micros(a);
             let other = Instant::from_pg_micros(b);
             prop_assert_eq!(this.to_pg_micros(), a);

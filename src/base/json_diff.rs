@@ -33,7 +33,7 @@ pub enum DifferenceKind {
 }
 
 impl DifferenceKind {
-    /// Its name in JSON.
+    /// The name that JSON output uses.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -57,10 +57,10 @@ pub struct JsonDifference {
 pub fn differences(
     left: DiffSide<'_>,
     right: DiffSide<'_>,
-    numbers: NumberComparison,
+    number_comparison: NumberComparison,
 ) -> Vec<JsonDifference> {
     let mut differ = Differ {
-        numbers,
+        number_comparison,
         ..Differ::default()
     };
     differ.compare(left, right);
@@ -69,7 +69,7 @@ pub fn differences(
 
 #[derive(Default)]
 struct Differ {
-    numbers: NumberComparison,
+    number_comparison: NumberComparison,
     path: Vec<String>,
     differences: Vec<JsonDifference>,
 }
@@ -91,12 +91,21 @@ impl Differ {
 
     fn compare_objects(&mut self, left: ObjectSide<'_>, right: ObjectSide<'_>) {
         for (key, value) in left.value {
-            let shown = left.shown.get(key).unwrap_or(&Value::Null);
-            let left_member = DiffSide { value, shown };
+            let redacted = left.shown.get(key).unwrap_or(&Value::Null);
+            let left_member = DiffSide {
+                value,
+                shown: redacted,
+            };
 
             self.path.push(key.clone());
-            if let (Some(value), Some(shown)) = (right.value.get(key), right.shown.get(key)) {
-                self.compare(left_member, DiffSide { value, shown });
+            if let (Some(value), Some(redacted)) = (right.value.get(key), right.shown.get(key)) {
+                self.compare(
+                    left_member,
+                    DiffSide {
+                        value,
+                        shown: redacted,
+                    },
+                );
             } else {
                 self.add_difference(DifferenceKind::Removed, Some(left_member), None);
             }
@@ -108,9 +117,16 @@ impl Differ {
                 continue;
             }
 
-            let shown = right.shown.get(key).unwrap_or(&Value::Null);
+            let redacted = right.shown.get(key).unwrap_or(&Value::Null);
             self.path.push(key.clone());
-            self.add_difference(DifferenceKind::Added, None, Some(DiffSide { value, shown }));
+            self.add_difference(
+                DifferenceKind::Added,
+                None,
+                Some(DiffSide {
+                    value,
+                    shown: redacted,
+                }),
+            );
             self.path.pop();
         }
     }
@@ -141,21 +157,21 @@ impl Differ {
     }
 
     fn are_equal(&self, left: &Value, right: &Value) -> bool {
-        match self.numbers {
-            NumberComparison::ByValue => equal_by_value(left, right),
+        match self.number_comparison {
+            NumberComparison::ByValue => are_equal_by_value(left, right),
             NumberComparison::AsWritten => left == right,
         }
     }
 
     fn add_difference(
         &mut self,
-        change: DifferenceKind,
+        kind: DifferenceKind,
         left: Option<DiffSide<'_>>,
         right: Option<DiffSide<'_>>,
     ) {
         self.differences.push(JsonDifference {
             path: self.path.clone(),
-            change,
+            change: kind,
             left: left.map(|side| side.shown.clone()),
             right: right.map(|side| side.shown.clone()),
         });
@@ -185,7 +201,8 @@ impl<'v> ArraySide<'v> {
     }
 }
 
-/// Returns `None` if the value is not an object, or is redacted as a whole.
+/// Views both copies as objects. Returns `None` if the value is not an object, or is redacted as a
+/// whole.
 fn as_object(side: DiffSide<'_>) -> Option<ObjectSide<'_>> {
     Some(ObjectSide {
         value: side.value.as_object()?,
@@ -195,27 +212,30 @@ fn as_object(side: DiffSide<'_>) -> Option<ObjectSide<'_>> {
 
 fn as_array(side: DiffSide<'_>) -> Option<ArraySide<'_>> {
     let value = side.value.as_array()?;
-    let shown = side.shown.as_array()?;
-    (value.len() == shown.len()).then_some(ArraySide { value, shown })
+    let redacted = side.shown.as_array()?;
+    (value.len() == redacted.len()).then_some(ArraySide {
+        value,
+        shown: redacted,
+    })
 }
 
-/// Whether the values are equal as JSON, as jsonb compares them.
-fn equal_by_value(left: &Value, right: &Value) -> bool {
+/// Compares like PostgreSQL's `jsonb`, which ignores key order and how numbers are written.
+fn are_equal_by_value(left: &Value, right: &Value) -> bool {
     match (left, right) {
-        (Value::Number(left), Value::Number(right)) => left == right || same_number(left, right),
+        (Value::Number(left), Value::Number(right)) => left == right || is_same_number(left, right),
         (Value::Array(left), Value::Array(right)) => {
             left.len() == right.len()
                 && left
                     .iter()
                     .zip(right)
-                    .all(|(left, right)| equal_by_value(left, right))
+                    .all(|(left, right)| are_equal_by_value(left, right))
         }
         (Value::Object(left), Value::Object(right)) => {
             left.len() == right.len()
                 && left.iter().all(|(key, value)| {
                     right
                         .get(key)
-                        .is_some_and(|other| equal_by_value(value, other))
+                        .is_some_and(|other| are_equal_by_value(value, other))
                 })
         }
         _ => left == right,
@@ -224,7 +244,7 @@ fn equal_by_value(left: &Value, right: &Value) -> bool {
 
 /// Numbers are kept as they were written, so `1.0`, `1` and `10e-1` have to be compared by their
 /// value.
-fn same_number(left: &Number, right: &Number) -> bool {
+fn is_same_number(left: &Number, right: &Number) -> bool {
     let left = Decimal::parse(&left.to_string());
     left.is_some() && left == Decimal::parse(&right.to_string())
 }
@@ -344,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn each_place_is_added_removed_or_changed() {
+    fn a_difference_is_an_addition_a_removal_or_a_change() {
         assert_eq!(
             diff(
                 r#"{"a":{"b":1,"gone":null},"same":true}"#,
@@ -389,25 +409,27 @@ mod tests {
     fn changes_to_redacted_values_are_reported() {
         let left = json!({"token": {"a": 1}, "n": [1, 2]});
         let right = json!({"token": {"a": 2}, "n": [1, 3]});
-        let shown = json!({"token": "[redacted]", "n": "[redacted]"});
-        let found = differences(
+        let redacted = json!({"token": "[redacted]", "n": "[redacted]"});
+        let reported = differences(
             DiffSide {
                 value: &left,
-                shown: &shown,
+                shown: &redacted,
             },
             DiffSide {
                 value: &right,
-                shown: &shown,
+                shown: &redacted,
             },
             NumberComparison::ByValue,
         );
-        let paths: Vec<_> = found.iter().map(|found| found.path.join(".")).collect();
+        let paths: Vec<_> = reported
+            .iter()
+            .map(|difference| difference.path.join("."))
+            .collect();
         assert_eq!(paths, ["token", "n"]);
-        assert!(
-            found
-                .iter()
-                .all(|found| found.left == Some(json!("[redacted]")) && found.left == found.right)
-        );
+        for difference in &reported {
+            assert_eq!(difference.left, Some(json!("[redacted]")));
+            assert_eq!(difference.right, difference.left);
+        }
     }
 
     proptest! {
@@ -418,14 +440,14 @@ mod tests {
         ) {
             let a = json!({"items": left});
             let b = json!({"items": right});
-            let found = differences(
+            let reported = differences(
                 DiffSide { value: &a, shown: &a },
                 DiffSide { value: &b, shown: &b },
                 NumberComparison::ByValue,
             );
-            prop_assert_eq!(found.is_empty(), left == right);
+            prop_assert_eq!(reported.is_empty(), left == right);
 
-            let count = |change| found.iter().filter(|found| found.change == change).count();
+            let count = |kind| reported.iter().filter(|item| item.change == kind).count();
             prop_assert_eq!(
                 left.len() + count(DifferenceKind::Added),
                 right.len() + count(DifferenceKind::Removed)

@@ -7,12 +7,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// One condition. Keys and array positions are both texts, as `#>>` takes them.
+/// One `--where` condition. Keys and array indexes are both strings, as `#>>` expects.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct WhereClause {
-    /// The keys from the outermost, never empty.
+    /// The keys, outermost first. There is at least one.
     pub path: Vec<String>,
-    /// The text to find there, possibly empty.
+    /// The expected value at the path, which may be empty.
     pub value: String,
 }
 
@@ -53,11 +53,11 @@ impl WhereClause {
         let path: Vec<&str> = self.path.iter().map(String::as_str).collect();
         match path[..] {
             ["scope", key] => {
-                let short = SCOPE_KEYS
+                let stored_key = SCOPE_KEYS
                     .iter()
                     .find(|(name, _)| *name == key)
-                    .map_or(key, |(_, short)| short);
-                vec!["scope", short]
+                    .map_or(key, |(_, stored_key)| stored_key);
+                vec!["scope", stored_key]
             }
             _ => path,
         }
@@ -78,8 +78,9 @@ impl WhereClause {
 impl FromStr for WhereClause {
     type Err = InvalidWhere;
 
-    /// Keys are separated by dots; `[0]` takes an element (`[-1]` the last); `"a.b"` is a key with
-    /// any characters, in which, as in a plain key, a backslash takes the next character literally.
+    /// Parses `PATH=VALUE`. Dots separate keys, `[0]` selects an array element (`[-1]` the last),
+    /// and a quoted key such as `"a.b"` may contain any character. In any key, a backslash escapes
+    /// the next character.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.contains('\0') {
             return Err(InvalidWhere::Nul);
@@ -91,9 +92,9 @@ impl FromStr for WhereClause {
             let starts_with_index = path.is_empty() && rest.starts_with('[');
             if !starts_with_index {
                 let (key, after) = if let Some(quoted) = rest.strip_prefix('"') {
-                    quoted_key(quoted)?
+                    parse_quoted_key(quoted)?
                 } else {
-                    plain_key(rest)?
+                    parse_plain_key(rest)?
                 };
                 path.push(key);
                 rest = after;
@@ -123,7 +124,7 @@ impl FromStr for WhereClause {
 }
 
 /// Parses a key after its opening quote. Returns the key and the remaining text.
-fn quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
+fn parse_quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     let mut key = String::new();
     let mut chars = text.chars();
     loop {
@@ -136,7 +137,7 @@ fn quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
 }
 
 /// Parses a key up to a dot, bracket or equals sign. Returns the key and the remaining text.
-fn plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
+fn parse_plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     let mut key = String::new();
     let mut chars = text.chars();
     loop {
@@ -153,13 +154,13 @@ fn plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
 }
 
 impl fmt::Display for WhereClause {
-    /// A text that reads back as the same condition.
+    /// Formats the condition so that it can be parsed again.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}={}", path_text(&self.path), self.value)
     }
 }
 
-/// A path as `--where` reads it.
+/// Formats a path in the syntax of `--where`, quoting keys where necessary.
 pub fn path_text(path: &[String]) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '$');
     let keys: Vec<String> = path
@@ -207,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named() {
+    fn each_syntax_error_has_its_own_variant() {
         for (text, error) in [
             ("", InvalidWhere::NoValue),
             ("a.b", InvalidWhere::NoValue),

@@ -1,4 +1,4 @@
-//! General tools that know nothing about messages: time, text, ids, JSON and amounts.
+//! General-purpose utilities for time, text, ids, JSON and amounts.
 
 pub mod amount;
 pub mod cursor;

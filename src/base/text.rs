@@ -14,11 +14,11 @@ const CHARS_PER_COLUMN: usize = 8;
 ///
 /// Backslashes are not escaped, so the result is not reversible.
 pub fn escape_terminal(text: &str) -> Cow<'_, str> {
-    let Some(first) = text.find(is_unsafe) else {
+    let Some(first_unsafe) = text.find(is_unsafe) else {
         return Cow::Borrowed(text);
     };
 
-    let (clean, rest) = text.split_at(first);
+    let (clean, rest) = text.split_at(first_unsafe);
     let mut escaped = String::with_capacity(text.len() + 16);
     escaped.push_str(clean);
     for c in rest.chars() {
@@ -41,13 +41,13 @@ pub fn escape_lines(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
-        let harmless = match c {
+        let is_harmless = match c {
             '\n' | '\t' => true,
             '\r' => characters.peek() == Some(&'\n'),
             c => !is_unsafe(c),
         };
 
-        if harmless {
+        if is_harmless {
             escaped.push(c);
         } else {
             for unit in c.encode_utf16(&mut [0; 2]) {
@@ -68,23 +68,24 @@ pub fn contains_control(text: &str) -> bool {
         .any(|c| is_unsafe(c) && !matches!(c, '\u{200c}' | '\u{200d}'))
 }
 
-/// Cuts `text` to `max_width` columns. If anything was cut, the last column is an ellipsis.
+/// Truncates `text` to `max_width` columns. If anything was removed, the last column is an
+/// ellipsis.
 ///
-/// Escape the text first. Only the beginning is scanned, so megabytes of text cost nothing.
+/// The caller must escape the text first. Only the beginning is scanned, so long text is cheap.
 pub fn truncate_width(text: &str, max_width: usize) -> Cow<'_, str> {
-    let budget = max_width.saturating_mul(CHARS_PER_COLUMN);
+    let max_chars = max_width.saturating_mul(CHARS_PER_COLUMN);
     let mut width = 0_usize;
-    let mut overflow = None;
+    let mut overflow_index = None;
     for (count, (start, c)) in text.char_indices().enumerate() {
         width += c.width().unwrap_or(1);
-        if width > max_width || count >= budget {
-            overflow = Some(start);
+        if width > max_width || count >= max_chars {
+            overflow_index = Some(start);
             break;
         }
     }
 
     // Sequences can be wider than their characters (an emoji with its variation selector).
-    let end = match overflow {
+    let end = match overflow_index {
         None if text.width() <= max_width => return Cow::Borrowed(text),
         None => text.len(),
         Some(start) => start,
@@ -94,13 +95,13 @@ pub fn truncate_width(text: &str, max_width: usize) -> Cow<'_, str> {
         return Cow::Borrowed("");
     }
 
-    let mut kept = text[..end].to_owned();
-    while kept.width() > max_width - 1 {
-        kept.pop();
+    let mut truncated = text[..end].to_owned();
+    while truncated.width() > max_width - 1 {
+        truncated.pop();
     }
 
-    kept.push(ELLIPSIS);
-    Cow::Owned(kept)
+    truncated.push(ELLIPSIS);
+    Cow::Owned(truncated)
 }
 
 /// Replaces the middle of a long message with an ellipsis, for messages that quote input of any
@@ -116,7 +117,7 @@ pub fn abbreviate(message: &str) -> Cow<'_, str> {
     Cow::Owned(format!("{head}{ELLIPSIS}{tail}"))
 }
 
-/// The first line that is not blank, without the space around it.
+/// Returns the first non-blank line, trimmed.
 pub fn first_line(text: &str) -> &str {
     text.split(['\n', '\r', '\u{85}', '\u{2028}', '\u{2029}'])
         .map(str::trim)
@@ -152,7 +153,7 @@ fn is_unsafe(c: char) -> bool {
         | '\u{e0000}'..='\u{e0fff}')
 }
 
-/// A count with its noun: `1 row`, `2 rows`.
+/// Formats a count with its noun: `1 row`, `2 rows`.
 pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(
     count: N,
     singular: &str,

@@ -6,41 +6,44 @@ use std::cell::OnceCell;
 use super::instant::Instant;
 use super::time_input::{LocalDay, TypedTime, parse_duration};
 
+/// One end of a time range, such as the value of `--since`.
 #[derive(Clone, Debug)]
 pub struct TimeBound {
+    /// The original text, for messages.
     text: String,
-    typed: TypedTime,
+    input: TypedTime,
     resolved: OnceCell<Instant>,
 }
 
 impl TimeBound {
-    /// Parses a TIME, or a duration before now. The error says what to write instead.
+    /// Parses a time, or a duration before now. The error suggests a correction.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let typed = match parse_duration(text) {
+        let input = match parse_duration(text) {
             Ok(age) => TypedTime::Ago(age),
             Err(_) => text.parse::<TypedTime>()?.with_default_day(LocalDay::Last),
         };
 
         // Any value for "now" is enough to check that this is a valid time.
-        typed.resolve(Instant::from_unix_micros(0))?;
+        input.resolve(Instant::from_unix_micros(0))?;
         Ok(Self {
             text: text.trim().to_owned(),
-            typed,
+            input,
             resolved: OnceCell::new(),
         })
     }
 
     /// Fails if the bound is a local time such as `today 02:30` that a clock change skips.
     pub fn unless_skipped(self, now: Instant) -> Result<Self, String> {
-        self.typed.refuse_skipped(now)?;
+        self.input.refuse_skipped(now)?;
         Ok(self)
     }
 
-    /// A bound that is resolved already.
+    /// Creates a bound that is already resolved to `time`.
     pub fn from_instant(time: Instant) -> Self {
         Self {
             text: time.to_string(),
-            typed: TypedTime::Ago(std::time::Duration::ZERO),
+            // Only a placeholder, because `resolved` is set.
+            input: TypedTime::Ago(std::time::Duration::ZERO),
             resolved: time.into(),
         }
     }
@@ -50,16 +53,17 @@ impl TimeBound {
     pub fn resolve(&self, now: Instant) -> Instant {
         *self
             .resolved
-            .get_or_init(|| self.typed.resolve_clamped(now))
+            .get_or_init(|| self.input.resolve_clamped(now))
     }
 
-    /// Says how a local time was interpreted. Returns `None` if the text means the same in every
-    /// time zone.
+    /// Describes how a local time was interpreted. Returns `None` if the bound is not resolved yet
+    /// or means the same in every time zone.
     pub fn local_time_note(&self) -> Option<String> {
-        if !matches!(self.typed, TypedTime::Local(..)) {
+        if !matches!(self.input, TypedTime::Local(..)) {
             return None;
         }
 
+        // Omit the fractional seconds if they are zero.
         let time = self.resolved.get()?.rfc3339_local().replace(".000000", "");
         Some(format!("`{}` is local time: {time}", self.text))
     }
@@ -76,11 +80,15 @@ mod tests {
     fn a_duration_is_resolved_only_once() {
         for text in ["1h", "1h ago"] {
             let bound = TimeBound::parse(text).unwrap();
-            let fixed = bound.resolve(NOW);
-            assert_eq!(NOW.since(fixed), Some(Duration::from_secs(3_600)), "{text}");
+            let resolved = bound.resolve(NOW);
+            assert_eq!(
+                NOW.since(resolved),
+                Some(Duration::from_secs(3_600)),
+                "{text}"
+            );
             assert_eq!(
                 bound.resolve(NOW.saturating_add(Duration::from_secs(60))),
-                fixed,
+                resolved,
                 "{text}"
             );
         }
@@ -97,10 +105,8 @@ mod tests {
     fn the_error_for_an_infinite_bound_does_not_suggest_a_change() {
         for text in ["infinity", "-infinity", " Never "] {
             let error = TimeBound::parse(text).unwrap_err();
-            assert!(
-                error.contains("omit it") && !error.contains("park"),
-                "{text}: {error}"
-            );
+            assert!(error.contains("omit it"), "{text}: {error}");
+            assert!(!error.contains("park"), "{text}: {error}");
         }
     }
 }

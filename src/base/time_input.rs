@@ -19,14 +19,16 @@ use super::text::contains_control;
 const EARLIEST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
 const LATEST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
+const MINUTES_PER_DAY: i64 = 24 * 60;
+
 /// The hint for text that is not a time.
-const FORMS_HINT: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), \
+const FORMATS_HINT: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), \
                      `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
 
 const SKIPPED_BY_CLOCK_CHANGE: &str =
     "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
-/// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or
+/// Parses a past or future time: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or
 /// a local time such as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
 ///
 /// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
@@ -48,7 +50,7 @@ fn parse_finite(text: &str) -> Result<TypedTime, String> {
     text.parse()
 }
 
-/// A TIME as it was typed, before it is compared with a clock.
+/// A parsed time that may still depend on the current time or the local time zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TypedTime {
     At(Instant),
@@ -67,7 +69,7 @@ pub enum LocalDay {
     Tomorrow,
     /// The day of the time's most recent occurrence.
     Last,
-    /// The day of its next occurrence.
+    /// The day of the time's next occurrence.
     Next,
     /// No day was given.
     Unspecified,
@@ -83,7 +85,7 @@ impl TypedTime {
         }
 
         // A saturated time must not reach the database.
-        let time = self.saturated(now);
+        let time = self.resolve_saturating(now);
         if matches!(self, Self::At(_)) || (EARLIEST..=LATEST).contains(&time) {
             Ok(time)
         } else {
@@ -96,7 +98,7 @@ impl TypedTime {
         let Self::Local(day, time) = self else {
             return Ok(());
         };
-        match on_day(day, time, now).map(|local| Local.from_local_datetime(&local)) {
+        match to_local_datetime(day, time, now).map(|local| Local.from_local_datetime(&local)) {
             Some(MappedLocalTime::None) => Err(SKIPPED_BY_CLOCK_CHANGE.to_owned()),
             _ => Ok(()),
         }
@@ -104,7 +106,7 @@ impl TypedTime {
 
     /// Like [`resolve`](Self::resolve), but clamps to the supported range.
     pub fn resolve_clamped(self, now: Instant) -> Instant {
-        self.saturated(now).clamp(EARLIEST, LATEST)
+        self.resolve_saturating(now).clamp(EARLIEST, LATEST)
     }
 
     /// Supplies the day for a local time that has none.
@@ -116,7 +118,8 @@ impl TypedTime {
         }
     }
 
-    fn saturated(self, now: Instant) -> Instant {
+    /// Resolves the time without failing: overflow saturates, and clock changes are tolerated.
+    fn resolve_saturating(self, now: Instant) -> Instant {
         match self {
             Self::At(time) => time,
             Self::Ahead(duration) => now.saturating_add(duration),
@@ -125,8 +128,8 @@ impl TypedTime {
             // here only if the server and this machine disagree about the date. It then means the
             // first minute after the gap.
             Self::Local(day, time) => {
-                let local = on_day(day, time, now).unwrap_or_default();
-                (0..=24 * 60)
+                let local = to_local_datetime(day, time, now).unwrap_or_default();
+                (0..=MINUTES_PER_DAY)
                     .filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)))
                     .find_map(|local| Local.from_local_datetime(&local).earliest())
                     .map_or(now, |time| {
@@ -139,7 +142,7 @@ impl TypedTime {
 
 /// Fails unless the local time denotes exactly one instant.
 fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant, String> {
-    let Some(local) = on_day(day, time, now) else {
+    let Some(local) = to_local_datetime(day, time, now) else {
         let time = time.format("%H:%M");
         return Err(format!(
             "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
@@ -158,7 +161,7 @@ fn resolve_local(day: LocalDay, time: NaiveTime, now: Instant) -> Result<Instant
 }
 
 /// Combines day and time, or returns `None` if no day was given.
-fn on_day(day: LocalDay, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
+fn to_local_datetime(day: LocalDay, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
     let now = DateTime::from_timestamp_micros(now.unix_micros()?)?
         .with_timezone(&Local)
         .naive_local();
@@ -185,8 +188,8 @@ impl FromStr for TypedTime {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let text = trim_and_validate(text)?;
-        let lower = text.to_ascii_lowercase();
-        if lower == "now" {
+        let lowercase = text.to_ascii_lowercase();
+        if lowercase == "now" {
             return Ok(Self::Ahead(Duration::ZERO));
         }
         if is_infinite(text) {
@@ -196,36 +199,36 @@ impl FromStr for TypedTime {
         if let Some(duration) = text.strip_prefix('+') {
             return parse_duration(duration).map(Self::Ahead);
         }
-        if lower.starts_with("in ") {
+        if lowercase.starts_with("in ") {
             return parse_duration(&text["in ".len()..]).map(Self::Ahead);
         }
-        if lower.ends_with(" ago") {
+        if lowercase.ends_with(" ago") {
             return parse_duration(&text[..text.len() - " ago".len()]).map(Self::Ago);
         }
 
         match DateTime::parse_from_rfc3339(text) {
             Ok(time) => Ok(Self::At(Instant::from_unix_micros(time.timestamp_micros()))),
-            Err(_) => parse_local(&lower)?.ok_or_else(|| correction_hint(text)),
+            Err(_) => parse_local(&lowercase)?.ok_or_else(|| correction_hint(text)),
         }
     }
 }
 
 /// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start.
 /// Fails if ambiguous.
-fn parse_local(lower: &str) -> Result<Option<TypedTime>, String> {
-    if let Some(time) = parse_time_of_day(lower) {
+fn parse_local(lowercase: &str) -> Result<Option<TypedTime>, String> {
+    if let Some(time) = parse_time_of_day(lowercase) {
         return Ok(Some(TypedTime::Local(LocalDay::Unspecified, time)));
     }
 
-    let names = [
+    let day_names = [
         ("yesterday", LocalDay::Yesterday),
         ("today", LocalDay::Today),
         ("tomorrow", LocalDay::Tomorrow),
     ];
-    let named_day = names
+    let named_day = day_names
         .iter()
-        .find_map(|(name, day)| Some((*day, lower.strip_prefix(name)?)));
-    let date = parse_leading_date(lower)?.map(|(date, rest)| (LocalDay::Date(date), rest));
+        .find_map(|(name, day)| Some((*day, lowercase.strip_prefix(name)?)));
+    let date = parse_leading_date(lowercase)?.map(|(date, rest)| (LocalDay::Date(date), rest));
     let Some((day, rest)) = named_day.or(date) else {
         return Ok(None);
     };
@@ -252,9 +255,9 @@ fn parse_time_of_day(text: &str) -> Option<NaiveTime> {
 /// be swapped.
 fn parse_leading_date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
     let parse_as = |format: &str| {
-        let found = NaiveDate::parse_and_remainder(text, format).ok();
+        let parsed = NaiveDate::parse_and_remainder(text, format).ok();
         // Reject two-digit years.
-        found.filter(|(date, _)| date.year() >= 1_000)
+        parsed.filter(|(date, _)| date.year() >= 1_000)
     };
 
     let unambiguous_formats = [
@@ -266,8 +269,8 @@ fn parse_leading_date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
         "%B %d, %Y",
         "%B %d %Y",
     ];
-    if let Some(found) = unambiguous_formats.into_iter().find_map(parse_as) {
-        return Ok(Some(found));
+    if let Some(parsed) = unambiguous_formats.into_iter().find_map(parse_as) {
+        return Ok(Some(parsed));
     }
 
     for [day_first, month_first] in [
@@ -300,7 +303,7 @@ fn correction_hint(text: &str) -> String {
     if parse_duration(duration).is_ok() {
         return format!("expected a time, not a duration; use `+{duration}` or `{duration} ago`");
     }
-    format!("not a time; {FORMS_HINT}")
+    format!("not a time; {FORMATS_HINT}")
 }
 
 /// Parses a humantime duration: `90s`, `1h 30m`, `2days`. `M` is a month, `m` a minute.
@@ -327,12 +330,12 @@ mod tests {
 
     const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
-    fn shown(text: &str) -> Result<String, String> {
+    fn parse_to_rfc3339(text: &str) -> Result<String, String> {
         parse_time(text, NOW).map(Instant::rfc3339)
     }
 
     #[test]
-    fn all_forms_are_read() {
+    fn all_formats_are_parsed() {
         for (text, expected) in [
             ("2026-11-30T12:00:00Z", "2026-11-30T12:00:00.000000Z"),
             ("2026-11-30T14:00:00.5+02:00", "2026-11-30T12:00:00.500000Z"),
@@ -347,12 +350,12 @@ mod tests {
             ("+1M", "2026-12-30T22:33:36.000000Z"),
             ("+1m", "2026-11-30T12:01:00.000000Z"),
         ] {
-            assert_eq!(shown(text).as_deref(), Ok(expected), "{text}");
+            assert_eq!(parse_to_rfc3339(text).as_deref(), Ok(expected), "{text}");
         }
     }
 
     #[test]
-    fn each_mistake_says_what_to_write() {
+    fn each_error_suggests_a_correction() {
         for (text, part) in [
             ("infinity", "can't be infinite"),
             ("-infinity", "can't be infinite"),
@@ -379,7 +382,7 @@ mod tests {
             ("+900000000y", "out of range"),
             ("900000y ago", "out of range"),
         ] {
-            let error = shown(text).unwrap_err();
+            let error = parse_to_rfc3339(text).unwrap_err();
             assert!(error.contains(part), "{text}: {error}");
         }
     }
@@ -387,17 +390,17 @@ mod tests {
     #[test]
     fn a_time_without_an_offset_is_local() {
         // NOW in the local time zone.
-        let here = DateTime::from_timestamp_micros(1_796_040_000_000_000)
+        let local_now = DateTime::from_timestamp_micros(1_796_040_000_000_000)
             .unwrap()
             .with_timezone(&Local);
-        let shown = |time: Instant| {
+        let format_local = |time: Instant| {
             let time = DateTime::from_timestamp_micros(time.unix_micros().unwrap()).unwrap();
             time.with_timezone(&Local)
                 .format("%Y-%m-%d %H:%M:%S")
                 .to_string()
         };
 
-        let day = |days: i64| (here.date_naive() + chrono::TimeDelta::days(days)).to_string();
+        let day = |days: i64| (local_now.date_naive() + chrono::TimeDelta::days(days)).to_string();
         for (text, expected) in [
             ("2026-12-22", "2026-12-22 00:00:00".to_owned()),
             ("2026-12-22 22:00", "2026-12-22 22:00:00".to_owned()),
@@ -413,15 +416,19 @@ mod tests {
             ("today 22:00", format!("{} 22:00:00", day(0))),
             ("tomorrow", format!("{} 00:00:00", day(1))),
         ] {
-            assert_eq!(parse_time(text, NOW).map(shown), Ok(expected), "{text}");
+            assert_eq!(
+                parse_time(text, NOW).map(format_local),
+                Ok(expected),
+                "{text}"
+            );
         }
 
         let minute = chrono::TimeDelta::minutes(1);
         let [before, after] =
-            [here - minute, here + minute].map(|time| time.format("%H:%M").to_string());
+            [local_now - minute, local_now + minute].map(|time| time.format("%H:%M").to_string());
         let last_occurrence = |text: &str| {
-            let typed: TypedTime = text.parse().unwrap();
-            typed.with_default_day(LocalDay::Last).resolve(NOW).unwrap()
+            let input: TypedTime = text.parse().unwrap();
+            input.with_default_day(LocalDay::Last).resolve(NOW).unwrap()
         };
         let next_occurrence = |text: &str| parse_future_time(text, NOW).unwrap();
 

@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use super::instant::Instant;
 
-/// The maximum number of whole periods. More bars could not be told apart on a phone.
+/// The maximum number of whole periods. A chart with more bars would be illegible on a phone.
 const MAX_PERIODS: u64 = 48;
+/// The period lengths to choose from, in minutes. Longer periods are whole days.
 const ROUND_MINUTES: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440];
+const MINUTES_PER_DAY: u64 = 24 * 60;
+const UTC_OFFSET_SECONDS: i32 = 0;
 
 #[derive(Clone, Debug)]
 pub struct TimeWindow {
@@ -19,7 +22,7 @@ pub struct TimeWindow {
     pub edges: Vec<Instant>,
 }
 
-/// Counts by the periods of a window.
+/// A count for each period of a window, and for the times before and after the window.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeriodCounts {
     pub before: i64,
@@ -34,24 +37,25 @@ impl PeriodCounts {
 }
 
 impl TimeWindow {
-    /// `None` unless both times are finite and `since` is the earlier one.
+    /// Divides the range into periods. Returns `None` unless both times are finite and `since` is
+    /// before `until`.
     pub fn new(since: Instant, until: Instant) -> Option<Self> {
         if until.since(since)?.is_zero() {
             return None;
         }
 
-        let whole = Self {
+        let undivided = Self {
             since,
             until,
             step: Duration::ZERO,
             edges: Vec::new(),
         };
-        let (step, inner) = whole.round_times(MAX_PERIODS, 0);
+        let (step, inner_edges) = undivided.round_times(MAX_PERIODS, UTC_OFFSET_SECONDS);
 
         Some(Self {
             step,
-            edges: [vec![since], inner, vec![until]].concat(),
-            ..whole
+            edges: [vec![since], inner_edges, vec![until]].concat(),
+            ..undivided
         })
     }
 
@@ -60,20 +64,20 @@ impl TimeWindow {
     }
 
     /// Picks a round step, and returns it with up to `max_count` times inside the window. The times
-    /// are round in the time zone that is `offset` seconds ahead of UTC.
-    pub fn round_times(&self, max_count: u64, offset: i32) -> (Duration, Vec<Instant>) {
+    /// are round in the time zone that is `offset_seconds` seconds ahead of UTC.
+    pub fn round_times(&self, max_count: u64, offset_seconds: i32) -> (Duration, Vec<Instant>) {
         let min_minutes = self.length().as_secs().div_ceil(60 * max_count);
         let minutes = ROUND_MINUTES
             .into_iter()
             .find(|round| *round >= min_minutes)
-            .unwrap_or(min_minutes.next_multiple_of(1440));
+            .unwrap_or(min_minutes.next_multiple_of(MINUTES_PER_DAY));
         let step = Duration::from_secs(60 * minutes);
 
         let local_micros = self
             .since
             .unix_micros()
             .unwrap_or(0)
-            .saturating_add(i64::from(offset) * 1_000_000);
+            .saturating_add(i64::from(offset_seconds) * 1_000_000);
         let step_micros = i64::try_from(step.as_micros()).unwrap_or(i64::MAX);
         let into_step = Duration::from_micros(local_micros.rem_euclid(step_micros).unsigned_abs());
         let first = self.since.saturating_add(step - into_step);
@@ -84,14 +88,14 @@ impl TimeWindow {
         (step, times)
     }
 
-    /// The number of the period of `time`, from 1. Earlier times have 0.
+    /// The 1-based number of the period that contains `time`, or 0 if it is before the window.
     pub fn period_of(&self, time: Instant) -> usize {
         self.edges.partition_point(|edge| *edge <= time)
     }
 
-    /// Adds up counts, each with the number of its period.
+    /// Sums `(period number, count)` pairs by period. See [`Self::period_of`] for the numbering.
     pub fn series(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> PeriodCounts {
-        let mut series = PeriodCounts {
+        let mut totals = PeriodCounts {
             before: 0,
             periods: vec![0; self.edges.len() - 1],
             after: 0,
@@ -99,12 +103,12 @@ impl TimeWindow {
 
         for (period, count) in counts {
             match period {
-                0 => series.before += count,
-                _ if period > series.periods.len() => series.after += count,
-                _ => series.periods[period - 1] += count,
+                0 => totals.before += count,
+                _ if period > totals.periods.len() => totals.after += count,
+                _ => totals.periods[period - 1] += count,
             }
         }
-        series
+        totals
     }
 }
 

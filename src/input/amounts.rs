@@ -1,6 +1,7 @@
 //! Parses amounts with a decimal point or comma and optional thousands separators.
 //!
-//! `1.228` is ambiguous. Either the rest of the column or the user has to settle it.
+//! `1.228` is ambiguous, so other amounts in the column or the user must determine the decimal
+//! mark.
 
 use clap::ValueEnum;
 
@@ -38,6 +39,7 @@ impl DecimalMark {
     }
 }
 
+/// Parses an amount whose decimal separator is `mark`.
 pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
     let text = text.trim();
     let (sign, unsigned) = match text.strip_prefix(['-', '\u{2212}']) {
@@ -45,7 +47,8 @@ pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
         None => ("", text.strip_prefix('+').unwrap_or(text)),
     };
     let (whole, fraction) = unsigned.split_once(mark.symbol()).unwrap_or((unsigned, ""));
-    let whole = without_groups(whole, mark.other().symbol()).ok_or(InvalidAmount::NotDecimal)?;
+    let whole =
+        strip_group_separators(whole, mark.other().symbol()).ok_or(InvalidAmount::NotDecimal)?;
 
     // Allow only digits in the fraction, so that a second sign cannot slip in.
     if !is_all_digits(fraction) {
@@ -61,7 +64,7 @@ fn is_all_digits(text: &str) -> bool {
 
 /// Removes group separators. Groups have three digits; in Indian notation, all but the last have
 /// two.
-fn without_groups(whole: &str, group_mark: char) -> Option<String> {
+fn strip_group_separators(whole: &str, group_mark: char) -> Option<String> {
     const APOSTROPHES_AND_SPACES: [char; 6] =
         ['\'', '\u{2019}', ' ', '\u{a0}', '\u{202f}', '\u{2009}'];
 
@@ -93,15 +96,16 @@ pub struct AmountColumn {
     first_ambiguous: Option<(u64, String)>,
 }
 
+/// The decimal mark of a column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DetectedMark {
     pub mark: DecimalMark,
-    /// An ambiguous amount, and the line that settled how to read it.
+    /// An ambiguous amount, and the number of the line that determined how to read it.
     pub resolved_ambiguity: Option<(String, u64)>,
 }
 
 impl AmountColumn {
-    /// Notes which decimal marks fit this amount.
+    /// Records which decimal marks this amount can be parsed with.
     pub fn observe(&mut self, line: u64, text: &str) -> Result<(), InvalidAmount> {
         let with_point = parse(text, DecimalMark::Point);
         let with_comma = parse(text, DecimalMark::Comma);
@@ -123,18 +127,18 @@ impl AmountColumn {
         Ok(())
     }
 
-    /// Decides the column's decimal mark. `chosen` is the user's choice. An error names the
-    /// offending line.
+    /// Determines the column's decimal mark. `chosen` is the user's choice, if any. An error has
+    /// the number of the offending line and a message.
     pub fn detect_mark(&self, chosen: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
-        let mut decided = None;
-        let mark = match (chosen, self.evidence()?) {
+        let mut resolved_ambiguity = None;
+        let mark = match (chosen, self.find_deciding_line()?) {
             (Some(chosen), Some((line, mark))) if chosen != mark => {
                 return Err((line, format!("this amount uses a {}", mark.name())));
             }
             (Some(chosen), _) => chosen,
             (None, Some((line, mark))) => {
                 if let Some((_, text)) = &self.first_ambiguous {
-                    decided = Some((text.clone(), line));
+                    resolved_ambiguity = Some((text.clone(), line));
                 }
                 mark
             }
@@ -147,13 +151,13 @@ impl AmountColumn {
         };
         Ok(DetectedMark {
             mark,
-            resolved_ambiguity: decided,
+            resolved_ambiguity,
         })
     }
 
     /// The first line that shows which mark the column uses. Fails if the column uses both.
-    fn evidence(&self) -> Result<Option<(u64, DecimalMark)>, (u64, String)> {
-        let conflict = |first_line: u64, first_mark: DecimalMark| {
+    fn find_deciding_line(&self) -> Result<Option<(u64, DecimalMark)>, (u64, String)> {
+        let describe_conflict = |first_line: u64, first_mark: DecimalMark| {
             format!(
                 "this amount uses a {}, but line {first_line} uses a {}",
                 first_mark.other().name(),
@@ -163,9 +167,11 @@ impl AmountColumn {
 
         match (self.first_point_line, self.first_comma_line) {
             (Some(point), Some(comma)) if point < comma => {
-                Err((comma, conflict(point, DecimalMark::Point)))
+                Err((comma, describe_conflict(point, DecimalMark::Point)))
             }
-            (Some(point), Some(comma)) => Err((point, conflict(comma, DecimalMark::Comma))),
+            (Some(point), Some(comma)) => {
+                Err((point, describe_conflict(comma, DecimalMark::Comma)))
+            }
             (Some(line), None) => Ok(Some((line, DecimalMark::Point))),
             (None, Some(line)) => Ok(Some((line, DecimalMark::Comma))),
             (None, None) => Ok(None),
@@ -192,17 +198,17 @@ mod tests {
 
     use super::*;
 
-    fn column(texts: &[&str], chosen: Option<DecimalMark>) -> Result<Vec<String>, String> {
+    fn parse_column(texts: &[&str], chosen: Option<DecimalMark>) -> Result<Vec<String>, String> {
         let mut column = AmountColumn::default();
         for (line, text) in (1..).zip(texts) {
             column
                 .observe(line, text)
-                .map_err(|why| format!("{line}: {why}"))?;
+                .map_err(|reason| format!("{line}: {reason}"))?;
         }
 
         let mark = column
             .detect_mark(chosen)
-            .map_err(|(line, why)| format!("{line}: {why}"))?
+            .map_err(|(line, reason)| format!("{line}: {reason}"))?
             .mark;
 
         Ok(texts
@@ -231,7 +237,7 @@ mod tests {
             ("7.", "7"),
         ] {
             assert_eq!(
-                column(&[text], None),
+                parse_column(&[text], None),
                 Ok(vec![expected.to_owned()]),
                 "{text}"
             );
@@ -245,24 +251,24 @@ mod tests {
             "٣",
         ] {
             assert_eq!(
-                column(&[text], None),
+                parse_column(&[text], None),
                 Err("1: not a decimal number".to_owned()),
                 "{text}"
             );
         }
 
         assert_eq!(
-            column(&["5", "1.228"], None),
+            parse_column(&["5", "1.228"], None),
             Err(
                 "2: '1.228' is 1.228 with a decimal point and 1228 with a decimal comma".to_owned()
             )
         );
         assert_eq!(
-            column(&["68,61", "5", "1.5"], None),
+            parse_column(&["68,61", "5", "1.5"], None),
             Err("3: this amount uses a decimal point, but line 1 uses a decimal comma".to_owned())
         );
         assert_eq!(
-            column(&["68,61"], Some(DecimalMark::Point)),
+            parse_column(&["68,61"], Some(DecimalMark::Point)),
             Err("1: this amount uses a decimal comma".to_owned())
         );
     }
@@ -271,19 +277,19 @@ mod tests {
     fn the_column_or_the_user_settles_an_ambiguous_amount() {
         let amounts = |texts: [&str; 2]| Ok(texts.map(str::to_owned).to_vec());
         assert_eq!(
-            column(&["1.228", "68,61"], None),
+            parse_column(&["1.228", "68,61"], None),
             amounts(["1228", "68.61"])
         );
         assert_eq!(
-            column(&["1.228", "68.61"], None),
+            parse_column(&["1.228", "68.61"], None),
             amounts(["1.228", "68.61"])
         );
         assert_eq!(
-            column(&["1,228", "5"], Some(DecimalMark::Point)),
+            parse_column(&["1,228", "5"], Some(DecimalMark::Point)),
             amounts(["1228", "5"])
         );
         assert_eq!(
-            column(&["1,228", "5"], Some(DecimalMark::Comma)),
+            parse_column(&["1,228", "5"], Some(DecimalMark::Comma)),
             amounts(["1.228", "5"])
         );
     }
@@ -291,10 +297,10 @@ mod tests {
     /// Writes cents with two decimal places.
     fn format_cents(cents: i32, mark: DecimalMark, grouped: bool) -> String {
         let mut whole = (cents.unsigned_abs() / 100).to_string();
-        let mut at = whole.len();
-        while grouped && at > 3 {
-            at -= 3;
-            whole.insert(at, mark.other().symbol());
+        let mut index = whole.len();
+        while grouped && index > 3 {
+            index -= 3;
+            whole.insert(index, mark.other().symbol());
         }
 
         let sign = if cents < 0 { "-" } else { "" };
@@ -314,7 +320,7 @@ mod tests {
                 cents.iter().map(|cents| format_cents(*cents, mark, grouped)).collect();
             let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
 
-            for (parsed, cents) in column(&texts, None).unwrap().iter().zip(&cents) {
+            for (parsed, cents) in parse_column(&texts, None).unwrap().iter().zip(&cents) {
                 let cents = cents.unsigned_abs();
                 let exact: Amount = format!("{}.{:02}", cents / 100, cents % 100).parse().unwrap();
                 let unsigned: Amount = parsed.trim_start_matches('-').parse().unwrap();
@@ -324,9 +330,9 @@ mod tests {
 
         #[test]
         fn parsing_an_amount_never_panics(text in any::<String>(), digits in "[-+0-9., ']{0,12}") {
-            let _ = column(&[&text], None);
-            let _ = column(&[&digits, &text], None);
-            let _ = column(&[&digits], None);
+            let _ = parse_column(&[&text], None);
+            let _ = parse_column(&[&digits, &text], None);
+            let _ = parse_column(&[&digits], None);
         }
     }
 }

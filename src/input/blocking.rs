@@ -8,22 +8,22 @@ use std::ffi::c_int;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
 
-static READING: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+static IS_READING: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Gives `signal` its default action during [`interruptible`]. Call this after installing a handler
 /// for it.
 pub fn stop_reading_on(signal: c_int) {
     // If this fails, the handler still sees the signal after the read.
-    let _ = signal_hook::flag::register_conditional_default(signal, Arc::clone(&READING));
+    let _ = signal_hook::flag::register_conditional_default(signal, Arc::clone(&IS_READING));
 }
 
-/// Runs a read that may block. A signal ends the process without cleanup, so no change may be in
-/// progress.
+/// Runs a read that may block. A signal during the read ends the process without cleanup, so don't
+/// call this while a change is in progress.
 pub fn interruptible<T>(read: impl FnOnce() -> T) -> T {
-    let nested = READING.swap(true, Ordering::SeqCst);
+    let was_reading = IS_READING.swap(true, Ordering::SeqCst);
     let result = read();
-    if !nested {
-        READING.store(false, Ordering::SeqCst);
+    if !was_reading {
+        IS_READING.store(false, Ordering::SeqCst);
     }
     result
 }

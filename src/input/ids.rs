@@ -18,7 +18,7 @@ use super::unicode::utf8_reader;
 use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
-/// The id fields of our reports. If a row has several, the first wins, as in `-o ids`.
+/// The id fields of whizbang's reports. If a row has several, the first wins, as in `-o ids`.
 pub const REPORT_ID_FIELDS: &[&str] = &[
     "id",
     "finding_id",
@@ -36,20 +36,21 @@ pub enum IdEntry<'e> {
     NoId,
 }
 
-/// Calls `on_entry` with each entry and its line. `fields` names the id fields in JSON and tables.
+/// Calls `on_entry` with each entry and its line number. `name` identifies the source in errors,
+/// and `id_fields` names the fields that hold the id in JSON and tables.
 pub fn for_each_entry(
     name: &str,
     source: impl Read,
-    fields: &[&str],
+    id_fields: &[&str],
     mut on_entry: impl FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
-    interruptible(|| read_any_format(name, source, fields, &mut on_entry))
+    interruptible(|| read_any_format(name, source, id_fields, &mut on_entry))
 }
 
 fn read_any_format(
     name: &str,
     source: impl Read,
-    fields: &[&str],
+    id_fields: &[&str],
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     let source = utf8_reader(source).map_err(|error| unreadable(name, error))?;
@@ -58,11 +59,14 @@ fn read_any_format(
         return Ok(());
     }
 
-    let first_line = records.text().map_err(|why| records.error(None, &why))?;
+    let first_line = records
+        .text()
+        .map_err(|reason| records.error(None, &reason))?;
     if is_json(first_line) {
-        read_json(records, fields, on_entry)
-    } else if let Some((heading, id_column)) = TableHeader::parse_with_any_of(first_line, fields) {
-        read_table(records, &heading, id_column, on_entry)
+        read_json(records, id_fields, on_entry)
+    } else if let Some((header, id_column)) = TableHeader::parse_with_any_of(first_line, id_fields)
+    {
+        read_table(records, &header, id_column, on_entry)
     } else {
         read_lines(records, on_entry)
     }
@@ -77,18 +81,18 @@ fn is_json(line: &str) -> bool {
     )
 }
 
-/// Reads the rows after the heading.
+/// Reads the rows after the header.
 fn read_table<R: BufRead>(
     mut records: RecordReader<R>,
-    heading: &TableHeader,
+    header: &TableHeader,
     id_column: usize,
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     while records.next_record()? {
         let row = records
             .text()
-            .and_then(|text| heading.fields(text))
-            .map_err(|why| records.error(None, &why))?;
+            .and_then(|text| header.fields(text))
+            .map_err(|reason| records.error(None, &reason))?;
         if let Some(row) = row {
             let entry = row[id_column]
                 .as_deref()
@@ -105,7 +109,9 @@ fn read_lines<R: BufRead>(
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     loop {
-        let text = records.text().map_err(|why| records.error(None, &why))?;
+        let text = records
+            .text()
+            .map_err(|reason| records.error(None, &reason))?;
         on_entry(records.line(), IdEntry::Text(text));
         if !records.next_line()? {
             return Ok(());
@@ -116,7 +122,7 @@ fn read_lines<R: BufRead>(
 /// Reads a sequence of JSON values that starts on the current line.
 fn read_json<R: BufRead>(
     records: RecordReader<R>,
-    fields: &[&str],
+    id_fields: &[&str],
     on_entry: &mut dyn FnMut(u64, IdEntry<'_>),
 ) -> Result<()> {
     let name = records.name().to_owned();
@@ -130,7 +136,7 @@ fn read_json<R: BufRead>(
     let mut values = serde_json::Deserializer::from_reader(source);
 
     loop {
-        // White space may follow any value.
+        // `end` skips white space, and fails with a syntax error if another value follows.
         match values.end() {
             Ok(()) => return Ok(()),
             Err(error) if error.is_io() => return Err(json_error(&name, first_line, &error)),
@@ -138,7 +144,7 @@ fn read_json<R: BufRead>(
         }
 
         let visitor = IdVisitor {
-            fields,
+            id_fields,
             line: &line,
             on_entry: &mut *on_entry,
         };
@@ -172,24 +178,27 @@ struct LineCounter<R> {
 
 impl<R: Read> Read for LineCounter<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let read = self.source.read(out)?;
-        let newlines = out[..read].iter().filter(|byte| **byte == b'\n').count();
-        self.line.set(self.line.get() + newlines as u64);
+        let bytes_read = self.source.read(out)?;
+        let newline_count = out[..bytes_read]
+            .iter()
+            .filter(|byte| **byte == b'\n')
+            .count();
+        self.line.set(self.line.get() + newline_count as u64);
 
-        if newlines > 0 {
+        if newline_count > 0 {
             self.bytes_left = MESSAGE_BYTES;
-        } else if read <= self.bytes_left {
-            self.bytes_left -= read;
+        } else if bytes_read <= self.bytes_left {
+            self.bytes_left -= bytes_read;
         } else {
             return Err(io::Error::other(exceeded("the line", MESSAGE_BYTES)));
         }
-        Ok(read)
+        Ok(bytes_read)
     }
 }
 
 /// Streams a JSON value that is an id, an object with an id, or a list of those.
 struct IdVisitor<'v> {
-    fields: &'v [&'v str],
+    id_fields: &'v [&'v str],
     line: &'v Cell<u64>,
     on_entry: &'v mut dyn FnMut(u64, IdEntry<'_>),
 }
@@ -197,7 +206,7 @@ struct IdVisitor<'v> {
 impl IdVisitor<'_> {
     fn reborrow(&mut self) -> IdVisitor<'_> {
         IdVisitor {
-            fields: self.fields,
+            id_fields: self.id_fields,
             line: self.line,
             on_entry: &mut *self.on_entry,
         }
@@ -255,7 +264,7 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> std::result::Result<(), A::Error> {
         let line = self.line.get();
-        // The best id so far, and the index of its field in `self.fields`.
+        // The best id so far, and the index of its field in `self.id_fields`.
         let mut best: Option<(usize, String)> = None;
         let mut is_first_key = true;
         let mut is_report = false;
@@ -272,7 +281,10 @@ impl<'de> Visitor<'de> for IdVisitor<'_> {
             }
             is_first_key = false;
 
-            if let Some(rank) = self.fields.iter().position(|field| same_name(field, &key))
+            if let Some(rank) = self
+                .id_fields
+                .iter()
+                .position(|field| same_name(field, &key))
                 && best.as_ref().is_none_or(|(best_rank, _)| rank < *best_rank)
             {
                 if let serde_json::Value::String(id) = object.next_value()? {
@@ -301,20 +313,21 @@ fn is_list_number(word: &str) -> bool {
 #[derive(Clone, Debug, Default)]
 pub struct IdList {
     ids: Vec<Uuid>,
-    /// In input order.
+    /// The entries that are not ids, in input order.
     pub malformed: Vec<MalformedEntry>,
 }
 
 /// Text found where an id was expected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MalformedEntry {
-    /// `None` for a command-line argument.
+    /// The line number, or `None` for a command-line argument.
     pub line: Option<u64>,
-    /// The word, safe to show. Empty if the entry has none.
+    /// The offending word, escaped for a terminal. Empty if the entry has no text.
     pub word: String,
 }
 
 impl IdList {
+    /// Adds the ids in `source`. `name` identifies the source in errors.
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         for_each_entry(name, source, REPORT_ID_FIELDS, |line, entry| {
             self.add_entry(line, entry);
@@ -373,8 +386,8 @@ impl IdList {
                 .collect();
             match ids {
                 Ok(ids) => self.ids.extend(ids),
-                // This may be a table row without its heading, so we cannot tell which of its ids
-                // are meant.
+                // This may be a table row without its header. It is unclear which of its ids are
+                // meant, so none is used.
                 Err(error) => self.malformed.push(MalformedEntry {
                     line,
                     word: error.word().to_owned(),
@@ -383,17 +396,18 @@ impl IdList {
         }
     }
 
-    /// Each id once, in the order of its first occurrence, and how many were given more than once.
+    /// Returns each id once, in order of first occurrence, and the number of ids that were
+    /// repeated.
     pub fn distinct(self) -> (Vec<Uuid>, usize) {
         let mut ids = self.ids;
         let mut indexes: Vec<usize> = (0..ids.len()).collect();
         indexes.sort_unstable_by_key(|&index| (ids[index], index));
 
         let mut is_repeat = vec![false; ids.len()];
-        let mut duplicates = 0;
+        let mut repeated_count = 0;
         for occurrences in indexes.chunk_by(|&a, &b| ids[a] == ids[b]) {
             if occurrences.len() > 1 {
-                duplicates += 1;
+                repeated_count += 1;
             }
             for &index in &occurrences[1..] {
                 is_repeat[index] = true;
@@ -402,7 +416,7 @@ impl IdList {
 
         let mut is_repeat = is_repeat.into_iter();
         ids.retain(|_| is_repeat.next() == Some(false));
-        (ids, duplicates)
+        (ids, repeated_count)
     }
 }
 
@@ -415,7 +429,7 @@ mod tests {
     const A: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
     const B: &str = "01980c7e-3f5a-7c11-8a2b-000000000000";
 
-    /// The ids of a text, and the lines that hold something else.
+    /// Returns the ids in `text`, and the numbers of the malformed lines.
     fn read(text: &[u8]) -> Result<(Vec<Uuid>, Vec<u64>)> {
         let mut list = IdList::default();
         list.read("ids.txt", text)?;
@@ -445,7 +459,8 @@ mod tests {
             };
             io::copy(&mut source, &mut io::sink())
         };
-        assert!(read(b"abc").is_ok() && read(b"abcd").is_err());
+        assert!(read(b"abc").is_ok());
+        assert!(read(b"abcd").is_err());
     }
 
     #[test]
@@ -514,7 +529,7 @@ mod tests {
             );
         }
 
-        for (text, why) in [
+        for (text, reason) in [
             (
                 format!("\n[\n\"{A}\",\n}}\n").into_bytes(),
                 "ids.txt, line 4: invalid JSON: ",
@@ -522,7 +537,7 @@ mod tests {
             (b"a\nM\xfcller".to_vec(), "ids.txt, line 2: the byte 0xFC"),
         ] {
             let message = read(&text).unwrap_err().to_string();
-            assert!(message.starts_with(why), "{message}");
+            assert!(message.starts_with(reason), "{message}");
         }
     }
 

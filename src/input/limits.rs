@@ -1,5 +1,5 @@
-//! Size limits of input. They are far above real use, so a wrong file is refused before it fills
-//! the memory.
+//! Size limits for input. They are far above realistic sizes, and exist to reject a wrong file
+//! before it exhausts memory.
 //!
 //! `docs/configuration.md` lists them.
 
@@ -11,34 +11,34 @@ use super::blocking::interruptible;
 
 const MIB: usize = 1024 * 1024;
 
-/// A line that may hold a whole dead letter or list of ids, and a message body. Brokers allow up to
-/// 100 MB.
+/// The limit for a message body, and for a line that may hold a whole dead letter or list of ids.
+/// Brokers allow up to 100 MB.
 pub const MESSAGE_BYTES: usize = 128 * MIB;
-/// All of standard input, where it has to be kept for several databases.
+/// The limit for standard input when it is buffered for use with several databases.
 pub const SHARED_INPUT_BYTES: usize = 1024 * MIB;
-/// A row of a payment provider's report.
+/// The limit for a row of a payment provider's report.
 pub const LEDGER_ROW_BYTES: usize = MIB;
-/// The heading of a table.
+/// The limit for the header line of a table.
 pub const HEADING_BYTES: usize = 64 * 1024;
-/// The columns of a table. A spreadsheet has no more.
+/// The maximum number of columns in a table, which is also the maximum in a spreadsheet.
 pub const COLUMNS: usize = 16_384;
-/// The entries of an id list that are not ids.
+/// The maximum number of entries in an id list that are not ids.
 pub const MALFORMED_IDS: usize = 100_000;
-/// The configuration, a runbook, a password file or a connection service file.
+/// The limit for the configuration, a runbook, a password file or a connection service file.
 pub const SETTINGS_BYTES: usize = MIB;
-/// A file of certificates, or a private key.
+/// The limit for a file of certificates or a private key.
 pub const CERTIFICATE_BYTES: usize = 16 * MIB;
-/// How many mistakes in one TOML file are reported.
+/// The maximum number of errors that are reported for one TOML file.
 pub const REPORTED_MISTAKES: usize = 100;
 
-/// Says that `what` exceeds a limit in bytes.
-pub fn exceeded(what: &str, limit: usize) -> String {
+/// Formats the message that `subject` exceeds `limit` bytes.
+pub fn exceeded(subject: &str, limit: usize) -> String {
     let size = if limit >= MIB {
         format!("{} MiB", limit / MIB)
     } else {
         format!("{} KiB", limit / 1024)
     };
-    format!("{what} exceeds the limit of {size}")
+    format!("{subject} exceeds the limit of {size}")
 }
 
 /// Reads all of `source`, or fails as soon as it exceeds `limit` bytes.

@@ -7,7 +7,8 @@ use super::unicode::{BYTE_ORDER_MARK, SAVE_AS_UTF8_HINT};
 use crate::base::text::abbreviate;
 use crate::error::{Error, Result};
 
-/// A reader that skips empty lines.
+/// Reads text one record at a time and skips blank lines. A record is a line, or a table row whose
+/// quoted fields may span lines.
 pub struct RecordReader<R> {
     name: String,
     source: R,
@@ -16,7 +17,7 @@ pub struct RecordReader<R> {
     /// The line terminator: LF, or CR if the first CR is not followed by LF.
     terminator: u8,
     /// The record, with its line end.
-    bytes: Vec<u8>,
+    buffer: Vec<u8>,
     /// The byte offset of the record.
     start: u64,
     /// The record's first line, counted from 1.
@@ -43,7 +44,7 @@ impl<R: BufRead> RecordReader<R> {
             source,
             limit,
             terminator,
-            bytes: Vec::new(),
+            buffer: Vec::new(),
             start: start as u64,
             line: 1,
             line_count: 0,
@@ -52,6 +53,7 @@ impl<R: BufRead> RecordReader<R> {
 
     /// Advances to the next line. Returns `false` at the end.
     pub fn next_line(&mut self) -> Result<bool> {
+        // Quotes are not counted, so they never continue a line.
         self.advance(|_| 0)
     }
 
@@ -62,16 +64,16 @@ impl<R: BufRead> RecordReader<R> {
 
     fn advance(&mut self, count_quotes: impl Fn(&[u8]) -> usize) -> Result<bool> {
         loop {
-            self.start += self.bytes.len() as u64;
+            self.start += self.buffer.len() as u64;
             self.line += self.line_count;
             self.line_count = 0;
-            self.bytes.clear();
+            self.buffer.clear();
 
             self.read_record(&count_quotes)?;
-            if self.bytes.is_empty() {
+            if self.buffer.is_empty() {
                 return Ok(false);
             }
-            if !self.bytes.trim_ascii().is_empty() {
+            if !self.buffer.trim_ascii().is_empty() {
                 return Ok(true);
             }
         }
@@ -79,21 +81,21 @@ impl<R: BufRead> RecordReader<R> {
 
     /// Reads lines until all quotes are closed or the input ends.
     fn read_record(&mut self, count_quotes: impl Fn(&[u8]) -> usize) -> Result<()> {
-        let mut quotes = 0;
+        let mut quote_count = 0;
         loop {
-            let line_start = self.bytes.len();
+            let line_start = self.buffer.len();
             let max_bytes = (self.limit + 1 - line_start) as u64;
-            let read = self
+            let bytes_read = self
                 .source
                 .by_ref()
                 .take(max_bytes)
-                .read_until(self.terminator, &mut self.bytes)
+                .read_until(self.terminator, &mut self.buffer)
                 .map_err(|error| unreadable(&self.name, error))?;
-            if read == 0 {
+            if bytes_read == 0 {
                 return Ok(());
             }
 
-            if self.bytes.len() > self.limit {
+            if self.buffer.len() > self.limit {
                 let subject = if line_start == 0 {
                     "the line"
                 } else {
@@ -103,11 +105,11 @@ impl<R: BufRead> RecordReader<R> {
             }
 
             self.line_count += 1;
-            quotes += count_quotes(&self.bytes[line_start..]);
+            quote_count += count_quotes(&self.buffer[line_start..]);
 
             // An odd count means that a quoted field continues on the next line. Escaped quotes
             // come in pairs.
-            if quotes % 2 == 0 {
+            if quote_count % 2 == 0 {
                 return Ok(());
             }
         }
@@ -120,54 +122,54 @@ impl<R: BufRead> RecordReader<R> {
                 .source
                 .fill_buf()
                 .map_err(|error| unreadable(&self.name, error))?;
-            let blank = head
+            let whitespace_length = head
                 .iter()
                 .take_while(|byte| byte.is_ascii_whitespace())
                 .count();
-            if blank < head.len() || head.is_empty() {
-                return Ok(head.get(blank).copied());
+            if whitespace_length < head.len() || head.is_empty() {
+                return Ok(head.get(whitespace_length).copied());
             }
 
             // The whole buffer was white space.
-            let blank_lines = head.iter().filter(|byte| **byte == self.terminator).count();
-            self.line_count += blank_lines as u64;
-            self.start += blank as u64;
-            self.source.consume(blank);
+            let blank_line_count = head.iter().filter(|byte| **byte == self.terminator).count();
+            self.line_count += blank_line_count as u64;
+            self.start += whitespace_length as u64;
+            self.source.consume(whitespace_length);
         }
     }
 
     /// The record with its line end.
     pub fn record(&self) -> &[u8] {
-        &self.bytes
+        &self.buffer
     }
 
     /// The record without its line ending.
     pub fn text(&self) -> Result<&str, String> {
-        text(&self.bytes)
+        text(&self.buffer)
     }
 
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The first line of the record, from 1.
+    /// The 1-based number of the record's first line.
     pub fn line(&self) -> u64 {
         self.line
     }
 
     /// The record's offset and length in bytes.
     pub fn bytes(&self) -> (u64, usize) {
-        (self.start, self.bytes.len())
+        (self.start, self.buffer.len())
     }
 
     /// The remaining input, starting with the current record.
     pub fn into_remaining(self) -> impl BufRead {
-        io::Cursor::new(self.bytes).chain(self.source)
+        io::Cursor::new(self.buffer).chain(self.source)
     }
 
     /// Builds an error that points at the current record.
-    pub fn error(&self, column: Option<&str>, why: &str) -> Error {
-        error_at(&self.name, self.line, column, why)
+    pub fn error(&self, column: Option<&str>, reason: &str) -> Error {
+        error_at(&self.name, self.line, column, reason)
     }
 }
 
@@ -199,11 +201,14 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
 }
 
 /// Builds an error that points at a line and, optionally, a column.
-pub fn error_at(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
+pub fn error_at(name: &str, line: u64, column: Option<&str>, reason: &str) -> Error {
     let column = column
         .map(|column| format!(", column {column}"))
         .unwrap_or_default();
-    Error::usage(format!("{name}, line {line}{column}: {}", abbreviate(why)))
+    Error::usage(format!(
+        "{name}, line {line}{column}: {}",
+        abbreviate(reason)
+    ))
 }
 
 pub fn unreadable(name: &str, error: io::Error) -> Error {
@@ -235,7 +240,7 @@ mod tests {
         for end in ["\n", "\r\n", "\r"] {
             let text = format!("\u{feff}a{end}{end} {end}\"b{end}c\"{end}d");
             let mut records = RecordReader::new("x", text.as_bytes(), 100).unwrap();
-            let mut read = Vec::new();
+            let mut actual = Vec::new();
             while records.next_record().unwrap() {
                 let (start, length) = records.bytes();
                 let start = usize::try_from(start).unwrap();
@@ -244,7 +249,7 @@ mod tests {
                     records.text()
                 );
 
-                read.push((records.line(), records.text().unwrap().to_owned()));
+                actual.push((records.line(), records.text().unwrap().to_owned()));
             }
 
             let expected = [
@@ -252,22 +257,23 @@ mod tests {
                 (4, format!("\"b{end}c\"")),
                 (6, "d".to_owned()),
             ];
-            assert_eq!(read, expected, "{end:?}");
+            assert_eq!(actual, expected, "{end:?}");
         }
     }
 
     #[test]
     fn invalid_utf8_is_reported_with_its_line() {
         let mut records = RecordReader::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
-        assert!(records.next_line().unwrap() && records.next_line().unwrap());
+        assert!(records.next_line().unwrap());
+        assert!(records.next_line().unwrap());
 
         let message = records
             .error(None, &records.text().unwrap_err())
             .to_string();
         assert!(
-            message.starts_with("letters.csv, line 2: the byte 0xFC")
-                && message.contains("Windows-1252"),
+            message.starts_with("letters.csv, line 2: the byte 0xFC"),
             "{message}"
         );
+        assert!(message.contains("Windows-1252"), "{message}");
     }
 }

@@ -1,4 +1,4 @@
-//! Parses tables separated by commas, semicolons, tabs or bars. A title may precede the heading.
+//! Parses tables separated by commas, semicolons, tabs or bars. A title may precede the header.
 //!
 //! We cannot use the `csv` crate, because it does not distinguish an empty field (NULL) from a
 //! quoted empty string.
@@ -42,31 +42,34 @@ impl Separator {
         }
     }
 
-    /// A padded separator matches only if every occurrence in the heading is padded.
-    fn fits(self, heading: &str) -> bool {
+    /// Whether `header` can use this separator. A padded separator requires a space after every
+    /// occurrence.
+    fn can_split(self, header: &str) -> bool {
         !self.padded
-            || heading
+            || header
                 .split(self.symbol)
                 .skip(1)
                 .all(|name| name.starts_with(' '))
     }
 }
 
-/// The maximum number of lines before the heading.
+/// The maximum number of lines before the header.
 const MAX_TITLE_LINES: usize = 20;
 
+/// The header line of a table: its column names, and the format that the rows use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableHeader {
     separator: Separator,
     names: Vec<String>,
     /// Whether every name is quoted, which suggests that the writer quotes all fields.
-    quoted: bool,
+    is_quoted: bool,
 }
 
 impl TableHeader {
-    /// Skips to the line that names all `wanted` columns. If there is none, the error lists the
+    /// Skips to the line that names all `required` columns. If there is none, the error lists the
     /// names that were found.
-    pub fn find<R: BufRead>(records: &mut RecordReader<R>, wanted: &[&str]) -> Result<Self> {
+    pub fn find<R: BufRead>(records: &mut RecordReader<R>, required: &[&str]) -> Result<Self> {
+        // The line that is most like a header, with its number, for the error message.
         let mut closest: Option<(u64, Self)> = None;
         for _ in 0..=MAX_TITLE_LINES {
             if !records.next_line()? {
@@ -76,37 +79,39 @@ impl TableHeader {
                 return Err(records.error(None, &exceeded("the header", HEADING_BYTES)));
             }
 
-            let line = records.text().map_err(|why| records.error(None, &why))?;
-            let Some(heading) = Self::parse_best(line, wanted) else {
+            let line = records
+                .text()
+                .map_err(|reason| records.error(None, &reason))?;
+            let Some(header) = Self::parse_best(line, required) else {
                 continue;
             };
 
-            let present = heading.count_present(wanted);
-            if present == wanted.len() {
-                if let Some(name) = wanted.iter().find(|name| heading.is_ambiguous(name)) {
+            let present_count = header.count_present(required);
+            if present_count == required.len() {
+                if let Some(name) = required.iter().find(|name| header.is_ambiguous(name)) {
                     return Err(records.error(Some(name), "the column appears twice in the header"));
                 }
-                return Ok(heading);
+                return Ok(header);
             }
 
             let is_closer = closest.as_ref().is_none_or(|(_, closest)| {
-                closest.count_present(wanted) < present || closest.names.len() < 2
+                closest.count_present(required) < present_count || closest.names.len() < 2
             });
             if is_closer {
-                closest = Some((records.line(), heading));
+                closest = Some((records.line(), header));
             }
         }
 
         match closest {
-            Some((line, heading)) => {
-                Err(heading.missing_columns_error(records.name(), line, wanted))
+            Some((line, header)) => {
+                Err(header.missing_columns_error(records.name(), line, required))
             }
             None => Err(records.error(None, "the input is empty and has no header")),
         }
     }
 
-    fn missing_columns_error(&self, source: &str, line: u64, wanted: &[&str]) -> Error {
-        let missing: Vec<&str> = wanted
+    fn missing_columns_error(&self, source: &str, line: u64, required: &[&str]) -> Error {
+        let missing: Vec<&str> = required
             .iter()
             .filter(|name| self.index_of(name).is_none())
             .copied()
@@ -119,28 +124,28 @@ impl TableHeader {
         error_at(source, line, None, &message).hint(hint)
     }
 
-    /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
+    /// Parses a header, and returns it with the index of the first of `columns` that it contains.
     pub fn parse_with_any_of(line: &str, columns: &[&str]) -> Option<(Self, usize)> {
         if line.len() > HEADING_BYTES {
             return None;
         }
 
-        let heading = Self::parse_best(line, columns)?;
-        let index = columns.iter().find_map(|name| heading.index_of(name))?;
-        Some((heading, index))
+        let header = Self::parse_best(line, columns)?;
+        let index = columns.iter().find_map(|name| header.index_of(name))?;
+        Some((header, index))
     }
 
-    /// Splits a line with the separator that yields the most `wanted` columns.
-    fn parse_best(line: &str, wanted: &[&str]) -> Option<Self> {
+    /// Splits a line with the separator that yields the most `required` columns.
+    fn parse_best(line: &str, required: &[&str]) -> Option<Self> {
         Separator::ALL
             .into_iter()
-            .filter(|separator| separator.fits(line))
+            .filter(|separator| separator.can_split(line))
             .filter_map(|separator| Self::parse(line, separator))
-            .max_by_key(|heading| (heading.count_present(wanted), heading.names.len()))
+            .max_by_key(|header| (header.count_present(required), header.names.len()))
     }
 
     fn parse(line: &str, separator: Separator) -> Option<Self> {
-        let mut names: Vec<String> = split(line, separator)
+        let mut names: Vec<String> = split_fields(line, separator)
             .ok()?
             .into_iter()
             .map(|name| name.unwrap_or_default().trim().to_owned())
@@ -151,16 +156,16 @@ impl TableHeader {
             names.pop();
         }
 
-        let quoted = line.matches('"').count() >= 2 * names.len();
+        let is_quoted = line.matches('"').count() >= 2 * names.len();
         Some(Self {
             separator,
             names,
-            quoted,
+            is_quoted,
         })
     }
 
-    fn count_present(&self, wanted: &[&str]) -> usize {
-        wanted
+    fn count_present(&self, required: &[&str]) -> usize {
+        required
             .iter()
             .filter(|name| self.index_of(name).is_some())
             .count()
@@ -189,13 +194,13 @@ impl TableHeader {
 
     /// Whether everything is quoted, in which case `""` may mean NULL.
     pub fn is_quoted(&self) -> bool {
-        self.quoted
+        self.is_quoted
     }
 
     /// Splits a record into one field per column, or returns `None` if all are empty. An unquoted
     /// empty field is NULL.
     pub fn fields(&self, record: &str) -> Result<Option<Vec<Option<String>>>, String> {
-        let mut fields = split(record, self.separator)?;
+        let mut fields = split_fields(record, self.separator)?;
         if fields.iter().flatten().all(|field| field.trim().is_empty()) {
             return Ok(None);
         }
@@ -205,9 +210,9 @@ impl TableHeader {
         }
 
         if fields.len() != self.names.len() {
-            let found = counted(fields.len(), "field", "fields");
+            let field_count = counted(fields.len(), "field", "fields");
             return Err(format!(
-                "the row has {found}, but the header has {}",
+                "the row has {field_count}, but the header has {}",
                 self.names.len()
             ));
         }
@@ -218,18 +223,18 @@ impl TableHeader {
 
 /// Compares names, ignoring case and word separators.
 pub fn same_name(left: &str, right: &str) -> bool {
-    let folded = |name: &str| -> String {
+    let normalize = |name: &str| -> String {
         name.chars()
             .filter(|c| c.is_alphanumeric())
             .flat_map(char::to_lowercase)
             .collect()
     };
-    let name = folded(left);
+    let name = normalize(left);
 
-    !name.is_empty() && name == folded(right)
+    !name.is_empty() && name == normalize(right)
 }
 
-fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String> {
+fn split_fields(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String> {
     let mut fields = Vec::new();
     let mut rest = text;
     loop {
@@ -288,23 +293,23 @@ mod tests {
 
     type Row = Vec<Option<String>>;
 
-    fn read(text: &str, wanted: &[&str]) -> Result<(TableHeader, Vec<Row>), String> {
+    fn read(text: &str, required: &[&str]) -> Result<(TableHeader, Vec<Row>), String> {
         let to_message = |error: Error| error.to_string();
         let mut records =
             RecordReader::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
-        let heading = TableHeader::find(&mut records, wanted).map_err(to_message)?;
+        let header = TableHeader::find(&mut records, required).map_err(to_message)?;
         let mut rows = Vec::new();
         while records.next_record().map_err(to_message)? {
-            rows.extend(heading.fields(records.text()?)?);
+            rows.extend(header.fields(records.text()?)?);
         }
-        Ok((heading, rows))
+        Ok((header, rows))
     }
 
     #[test]
-    fn headings_and_columns_are_limited() {
-        let heading = |bytes: usize| format!("id,{}\n", "a".repeat(bytes - 4));
-        assert!(read(&heading(HEADING_BYTES), &["id"]).is_ok());
-        assert!(read(&heading(HEADING_BYTES + 1), &["id"]).is_err());
+    fn header_size_and_column_count_are_limited() {
+        let header = |bytes: usize| format!("id,{}\n", "a".repeat(bytes - 4));
+        assert!(read(&header(HEADING_BYTES), &["id"]).is_ok());
+        assert!(read(&header(HEADING_BYTES + 1), &["id"]).is_err());
 
         let row = |fields: usize| format!("id,a\n7{}\n", ",".repeat(fields - 1));
         assert!(read(&row(COLUMNS), &["id"]).is_ok());
@@ -325,9 +330,9 @@ mod tests {
             "sep=;\nSAGA-ID;NOTE\n7;a b\n",
             "Report of 5\" pipes,,,\n,,,\nsaga_id,note,,\n7,a b,,\n,,,\n",
         ] {
-            let (heading, rows) = read(text, &["saga_id", "note"]).unwrap();
+            let (header, rows) = read(text, &["saga_id", "note"]).unwrap();
             assert_eq!(
-                (heading.index_of("saga_id"), rows),
+                (header.index_of("saga_id"), rows),
                 (Some(0), expected.clone()),
                 "{text}"
             );
@@ -336,7 +341,7 @@ mod tests {
 
     #[test]
     fn table_errors_name_their_position() {
-        for (text, why) in [
+        for (text, reason) in [
             ("", "x.csv, line 1: the input is empty"),
             (
                 "Report\nid,note\n7,a\n",
@@ -356,7 +361,7 @@ mod tests {
             ("saga_id,note\n7,\"a\"b\n", "after a quoted field"),
         ] {
             let message = read(text, &["saga_id"]).unwrap_err();
-            assert!(message.contains(why), "{text}: {message}");
+            assert!(message.contains(reason), "{text}: {message}");
         }
     }
 

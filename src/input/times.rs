@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 
 /// The accepted formats, for error messages.
-const FORMS: &str = "`2026-12-22T21:00:00+00:00` or `2026-12-22 21:00:00Z`";
+const ACCEPTED_FORMATS: &str = "`2026-12-22T21:00:00+00:00` or `2026-12-22 21:00:00Z`";
 
-static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
+static TIMESTAMP_WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let day = r"\d{4,6}-\d\d-\d\d";
     let time = r"\d\d:\d\d(:\d\d(\.\d+)?)?";
     let offset = r"(Z|[+-]\d\d(:?\d\d)?(:?\d\d)?)";
@@ -16,13 +16,15 @@ static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
 
 /// Accepts `infinity`, or a timestamp in year-month-day order with an offset.
 pub fn check(text: &str) -> Result<(), String> {
-    let has_offset = WITH_OFFSET
+    let has_offset = TIMESTAMP_WITH_OFFSET
         .as_ref()
         .is_some_and(|regex| regex.is_match(text));
     if has_offset || matches!(text, "infinity" | "-infinity") {
         return Ok(());
     }
-    Err(format!("'{text}' is an ambiguous time; use {FORMS}"))
+    Err(format!(
+        "'{text}' is an ambiguous time; use {ACCEPTED_FORMATS}"
+    ))
 }
 
 #[cfg(test)]

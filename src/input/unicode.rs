@@ -7,11 +7,11 @@ use encoding_rs::{Decoder, DecoderResult, UTF_16BE, UTF_16LE};
 /// The UTF-8 byte-order mark.
 pub const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-/// What to do about a text in another encoding.
+/// The hint for input in an unsupported encoding.
 pub const SAVE_AS_UTF8_HINT: &str = "save it as UTF-8 (`CSV UTF-8` in a spreadsheet)";
 
-/// Magic bytes of binary formats that people mistake for text.
-const NOT_PLAIN_TEXT: [(&[u8], &str); 6] = [
+/// The magic bytes and descriptions of formats that are often mistaken for plain text.
+const UNSUPPORTED_FORMATS: [(&[u8], &str); 6] = [
     (b"PK\x03\x04", "a workbook or another zip archive"),
     (b"\xd0\xcf\x11\xe0", "an old workbook"),
     (b"\x1f\x8b", "compressed with gzip"),
@@ -22,7 +22,7 @@ const NOT_PLAIN_TEXT: [(&[u8], &str); 6] = [
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoding {
-    /// With a byte-order mark or without.
+    /// UTF-8, with or without a byte-order mark.
     Utf8,
     Utf16Le,
     Utf16Be,
@@ -32,11 +32,13 @@ impl Encoding {
     /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error
     /// says what the file is instead.
     pub fn detect(head: &[u8]) -> Result<Self, String> {
-        if let Some((_, what)) = NOT_PLAIN_TEXT
+        if let Some((_, description)) = UNSUPPORTED_FORMATS
             .iter()
             .find(|(magic, _)| head.starts_with(magic))
         {
-            return Err(format!("it is {what}, not plain text; {SAVE_AS_UTF8_HINT}"));
+            return Err(format!(
+                "it is {description}, not plain text; {SAVE_AS_UTF8_HINT}"
+            ));
         }
 
         // Text never contains NUL, so alternating NULs indicate UTF-16.
@@ -63,7 +65,7 @@ pub fn utf8_reader<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + '
         Ok(Encoding::Utf8) => return Ok(Box::new(source)),
         Ok(Encoding::Utf16Le) => UTF_16LE,
         Ok(Encoding::Utf16Be) => UTF_16BE,
-        Err(what) => return Err(io::Error::new(io::ErrorKind::InvalidData, what)),
+        Err(description) => return Err(io::Error::new(io::ErrorKind::InvalidData, description)),
     };
 
     Ok(Box::new(BufReader::new(Utf16Reader {
@@ -73,9 +75,10 @@ pub fn utf8_reader<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + '
     })))
 }
 
+/// Converts UTF-16 input to UTF-8.
 struct Utf16Reader<R> {
     source: BufReader<R>,
-    /// `None` after the end.
+    /// The decoder, or `None` once the input has ended.
     decoder: Option<Decoder>,
     /// Buffers decoded text, because the caller may have room for less than one character.
     text: Cursor<String>,
@@ -94,14 +97,14 @@ impl<R: Read> Read for Utf16Reader<R> {
             text.clear();
             text.reserve(8 * 1024);
 
-            let (result, read) =
+            let (result, bytes_read) =
                 decoder.decode_to_string_without_replacement(bytes, &mut text, is_last);
-            self.source.consume(read);
+            self.source.consume(bytes_read);
 
             match result {
                 DecoderResult::Malformed(..) => {
-                    let why = format!("it is invalid UTF-16; {SAVE_AS_UTF8_HINT}");
-                    return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+                    let message = format!("it is invalid UTF-16; {SAVE_AS_UTF8_HINT}");
+                    return Err(io::Error::new(io::ErrorKind::InvalidData, message));
                 }
                 DecoderResult::InputEmpty if is_last => self.decoder = None,
                 DecoderResult::InputEmpty | DecoderResult::OutputFull => {}
@@ -153,7 +156,7 @@ mod tests {
 
     #[test]
     fn binary_formats_are_identified() {
-        for (bytes, what) in [
+        for (bytes, description) in [
             (&b"PK\x03\x04rest"[..], "workbook"),
             (b"\x1f\x8b\x08\0", "gzip"),
             (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
@@ -161,7 +164,7 @@ mod tests {
         ] {
             let message = read(bytes).unwrap_err().to_string();
             assert!(
-                message.contains(what) && message.contains("UTF-8"),
+                message.contains(description) && message.contains("UTF-8"),
                 "{message}"
             );
         }

@@ -1,13 +1,15 @@
-//! What each command is: its topic in the help, its effect, and what it does with `--fleet`.
+//! Lists every command with its help topic, its effect, and its behaviour with `--fleet`.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandEffect {
+    /// Only reads.
     Reads,
-    /// Reads, and answers with its exit code, which is unknown if the command is cut short.
+    /// Reads, and reports its result as the exit code. The result is unknown if the command is
+    /// interrupted.
     Answers,
-    /// Needs a reason. With `--fleet`, it prints one command for each service.
+    /// Changes data and needs a reason. With `--fleet`, it prints one command for each service.
     Changes,
-    /// Changes a stored operation, and defaults to its reason.
+    /// Acts on a stored operation, and uses that operation's reason by default.
     Continues,
     /// Needs no profile, and changes no database.
     Local,
@@ -15,12 +17,12 @@ pub enum CommandEffect {
 
 #[derive(Clone, Copy, Debug)]
 pub struct CommandSpec {
-    /// Such as `dlq list`. An alias has its own declaration.
+    /// The subcommand path, such as `dlq list`. An alias has its own entry.
     pub path: &'static str,
     pub effect: CommandEffect,
     /// The kind of report to merge, if the command runs unchanged on each database of a fleet.
     pub fleet_report: Option<&'static str>,
-    /// Whether a runner executes it for a role that can't write.
+    /// Whether a role that can't write may ask a runner to execute the command.
     pub can_be_requested: bool,
 }
 
@@ -41,8 +43,8 @@ impl CommandSpec {
         }
     }
 
-    /// Mark a command like this only if it opens no file other than an id list, and starts no
-    /// program but a saga's.
+    /// Allows a runner to execute the command. Use this only if the command opens no file other
+    /// than an id list, and starts no program other than those configured for a saga.
     const fn requestable(self) -> Self {
         Self {
             can_be_requested: true,
@@ -171,7 +173,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
     (
         "Monitoring, automation, set-up",
         &[
-            // Only with `--ack`.
+            // Requestable only with `--ack`.
             answers("check").requestable(),
             reads("metrics"),
             answers("runbook"),
@@ -197,7 +199,7 @@ pub const TOPICS: &[(&str, &[CommandSpec])] = &[
     ),
 ];
 
-/// The command that a line begins with. The line excludes whizbang's name.
+/// Finds the command that `line` begins with. The line excludes the program name.
 pub fn find(line: &str) -> Option<&'static CommandSpec> {
     TOPICS
         .iter()

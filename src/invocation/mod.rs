@@ -1,4 +1,4 @@
-//! Command lines as values: what each command is, and how to print one so that it can be pasted.
+//! Describes whizbang's commands, and builds command lines that can be pasted into a shell.
 
 pub mod catalog;
 pub mod shell;

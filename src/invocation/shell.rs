@@ -17,8 +17,8 @@ pub fn quote(value: &str) -> String {
     } else if escape_terminal(value) == value {
         format!("'{}'", value.replace('\'', r"'\''"))
     } else {
-        // These characters are never printed as they are, and only `$'..'` turns escapes back into
-        // them.
+        // Control characters are never printed literally, and only `$'..'` makes the shell decode
+        // their escapes.
         format!("$'{}'", value.bytes().map(escape_byte).collect::<String>())
     }
 }
@@ -59,10 +59,12 @@ pub struct CommandLine {
 }
 
 impl CommandLine {
-    /// Adds the words of `text`, whose values come from [`quote`]. An operand must not directly
-    /// follow a switch.
+    /// Appends the words of `text`, whose values must be quoted with [`quote`].
+    ///
+    /// A value that begins with `-` is attached to the preceding flag with `=`, or moved after
+    /// `--`. Such an operand must therefore not directly follow a flag that takes no value.
     pub fn push(&mut self, text: &str) {
-        let mut words = split(text).into_iter();
+        let mut words = split_words(text).into_iter();
         while let Some(word) = words.next() {
             let begins_with_dash = word.starts_with("'-") || word.starts_with("$'-");
             if word == "--" {
@@ -86,7 +88,7 @@ impl CommandLine {
         self.position(flag).is_some()
     }
 
-    /// Moves `flag` and the words after it to the end of the flags, behind `text`.
+    /// Inserts `text` before `flag`, or after the last word if `flag` is absent.
     pub fn insert_before(&mut self, flag: &str, text: &str) {
         let index = self.position(flag).unwrap_or(self.words.len());
         let rest = self.words.split_off(index);
@@ -113,17 +115,17 @@ impl CommandLine {
     }
 }
 
-/// Splits at spaces outside quotes, and keeps the quotes. [`quote`] never puts a `'` between two
-/// others.
-fn split(text: &str) -> Vec<&str> {
-    let mut quoted = false;
-    let mut escaped = false;
+/// Splits at spaces outside quotes, and keeps the quotes. This relies on [`quote`] never putting a
+/// `'` inside a quoted string.
+fn split_words(text: &str) -> Vec<&str> {
+    let mut in_quotes = false;
+    let mut is_escaped = false;
     let is_separator = |c: char| {
-        if c == '\'' && !escaped {
-            quoted = !quoted;
+        if c == '\'' && !is_escaped {
+            in_quotes = !in_quotes;
         }
-        escaped = c == '\\' && !quoted;
-        c == ' ' && !quoted
+        is_escaped = c == '\\' && !in_quotes;
+        c == ' ' && !in_quotes
     };
 
     text.split(is_separator)
@@ -135,7 +137,7 @@ fn split(text: &str) -> Vec<&str> {
 mod tests {
     use super::*;
 
-    fn arranged(text: &str) -> String {
+    fn rearrange(text: &str) -> String {
         let mut line = CommandLine::default();
         line.push(text);
         line.insert_before("--reason", "--schema s");
@@ -146,32 +148,32 @@ mod tests {
     fn a_value_is_never_read_as_a_flag() {
         let dash = quote("-1");
         assert_eq!(
-            arranged(&format!("list --tenant {dash}")),
+            rearrange(&format!("list --tenant {dash}")),
             "list --tenant='-1' --schema s"
         );
         assert_eq!(
-            arranged(&format!("find {dash} --in work")),
+            rearrange(&format!("find {dash} --in work")),
             "find --in work --schema s -- '-1'"
         );
         assert_eq!(
-            arranged("find --in work -- -1"),
+            rearrange("find --in work -- -1"),
             "find --in work --schema s -- -1"
         );
 
         let text = quote("it's  --reason -- '-x");
         assert_eq!(
-            arranged(&format!("find {text} --reason r")),
+            rearrange(&format!("find {text} --reason r")),
             format!("find {text} --schema s --reason r")
         );
     }
 
     #[test]
     fn typed_flags_stay_flags() {
-        let typed = ["hold", "--yes", "--tenant=-1", "--type=a b"]
+        let arguments = ["hold", "--yes", "--tenant=-1", "--type=a b"]
             .map(quote_argument)
             .join(" ");
         assert_eq!(
-            arranged(&typed),
+            rearrange(&arguments),
             "hold --yes --tenant='-1' --type='a b' --schema s"
         );
     }

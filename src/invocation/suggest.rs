@@ -13,10 +13,11 @@ use super::catalog::{self, CommandEffect};
 use super::shell::CommandLine;
 pub use super::shell::quote;
 
-/// The program is installed under both names, because the service's own tool also uses the first.
+/// The names under which the program is installed. The second exists because the service's own tool
+/// is also called `whizbang`.
 pub const PROGRAM_NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
 
-/// The name by which this run was started.
+/// The name that this process was started with.
 static PROGRAM: OnceLock<&'static str> = OnceLock::new();
 
 /// Sets the program name in printed commands from `argv[0]`. An unknown name becomes `whizbang`.
@@ -39,39 +40,39 @@ pub fn program() -> &'static str {
     PROGRAM.get().copied().unwrap_or(PROGRAM_NAMES[0])
 }
 
-/// Whether a missing reason will be asked for, so that printed commands need no `--reason`.
+/// Whether commands prompt for a missing reason, in which case printed commands need no `--reason`.
 static PROMPTS_FOR_REASON: AtomicBool = AtomicBool::new(false);
 
-/// Declares that the user is at a terminal, where they will paste the printed commands.
+/// Records whether the user is at a terminal, where a pasted command can prompt for its reason.
 pub fn set_interactive(interactive: bool) {
     PROMPTS_FOR_REASON.store(interactive, Ordering::Relaxed);
 }
 
-/// Substitutes the program name in a help page. This is safe because `whizbang` means nothing else
-/// there.
+/// Substitutes the program name in a help page. A plain replacement is safe, because help pages use
+/// `whizbang` only as the program name.
 pub fn with_program_name(page: &str) -> String {
     page.replace("whizbang ", &format!("{} ", program()))
 }
 
 thread_local! {
     /// The connection that printed commands use. It is per thread, because each database of a fleet
-    /// runs in its own.
+    /// runs in its own thread.
     static CONNECTION: RefCell<Connection> = RefCell::default();
 }
 
-/// Which database and services a run is about, as its flags say.
+/// The flags that select the database and services, which suggested commands repeat.
 #[derive(Clone, Debug, Default, serde::Deserialize, serde::Serialize)]
 #[serde(default)]
 pub struct Connection {
     pub profile: Option<String>,
-    /// Printed only if there is no profile.
+    /// The value of `--fleet`. It is printed only if there is no profile.
     pub fleet: Option<String>,
     /// The value of `--database-url`, unless it contains a secret.
     pub url: Option<String>,
     /// Whether `--database-url` was given. If `url` is `None` because of a password, a placeholder
     /// is printed instead.
     pub secret_url: bool,
-    /// `--schema`.
+    /// The values of `--schema`.
     pub schemas: Vec<String>,
     pub all_schemas: bool,
     pub partial_view: bool,
@@ -83,9 +84,9 @@ impl Connection {
         CONNECTION.set(self);
     }
 
-    /// The connection's flags, each with a leading space. `service` narrows a read of several
-    /// services to one.
-    fn flags(&self, service: Option<&str>) -> String {
+    /// Formats the connection's flags, each with a leading space. If the connection selects several
+    /// services, `service` narrows it to one.
+    fn format_flags(&self, service: Option<&str>) -> String {
         let mut flags = Vec::new();
         if let Some(url) = &self.url {
             flags.push(format!(" --database-url {}", quote(url)));
@@ -115,23 +116,24 @@ impl Connection {
     }
 }
 
-/// A command with its arguments, displayed in backquotes. See `command!`.
+/// A command with its arguments, displayed in backticks. See `command!`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SuggestedCommand {
     words: String,
     service: Option<String>,
     profile: Option<String>,
-    whole_fleet: bool,
+    targets_whole_fleet: bool,
 }
 
 impl SuggestedCommand {
-    /// `words` excludes the program name, the connection flags and the reason placeholder.
+    /// Creates a command from `words`, which excludes the program name, the connection flags and
+    /// the reason placeholder.
     pub fn new(words: impl Into<String>) -> Self {
         Self {
             words: words.into(),
             service: None,
             profile: None,
-            whole_fleet: false,
+            targets_whole_fleet: false,
         }
     }
 
@@ -149,7 +151,7 @@ impl SuggestedCommand {
     #[must_use]
     pub fn in_whole_fleet(self) -> Self {
         Self {
-            whole_fleet: true,
+            targets_whole_fleet: true,
             ..self
         }
     }
@@ -163,7 +165,7 @@ impl SuggestedCommand {
         }
     }
 
-    /// The words as they were given.
+    /// The command as it was passed to [`Self::new`].
     pub fn words(&self) -> &str {
         &self.words
     }
@@ -184,7 +186,10 @@ impl SuggestedCommand {
         // The reason goes last, where it is easy to edit.
         let mut line = CommandLine::default();
         line.push(&self.words);
-        line.insert_before("--reason", &connection.flags(self.service.as_deref()));
+        line.insert_before(
+            "--reason",
+            &connection.format_flags(self.service.as_deref()),
+        );
 
         let needs_reason =
             (effect == CommandEffect::Changes || line.has("--ack")) && !line.has("--dry-run");
@@ -205,7 +210,7 @@ impl SuggestedCommand {
 
         if self.profile.is_some() {
             connection.profile.clone_from(&self.profile);
-        } else if self.whole_fleet && connection.fleet.is_some() {
+        } else if self.targets_whole_fleet && connection.fleet.is_some() {
             connection.profile = None;
         }
         connection
@@ -262,7 +267,10 @@ mod tests {
             schemas: vec!["svc".to_owned()],
             ..Connection::default()
         };
-        assert_eq!(one_schema.flags(None), " --profile 'a b' --schema svc");
+        assert_eq!(
+            one_schema.format_flags(None),
+            " --profile 'a b' --schema svc"
+        );
 
         let all_schemas = Connection {
             secret_url: true,
@@ -270,11 +278,11 @@ mod tests {
             ..Connection::default()
         };
         assert_eq!(
-            all_schemas.flags(Some("billing")),
+            all_schemas.format_flags(Some("billing")),
             " --database-url '..' --schema billing"
         );
-        assert_eq!(all_schemas.flags(None), " --database-url '..'");
-        assert_eq!(all_schemas.flags(Some("")), " --database-url '..'");
-        assert_eq!(Connection::default().flags(Some("billing")), "");
+        assert_eq!(all_schemas.format_flags(None), " --database-url '..'");
+        assert_eq!(all_schemas.format_flags(Some("")), " --database-url '..'");
+        assert_eq!(Connection::default().format_flags(Some("billing")), "");
     }
 }

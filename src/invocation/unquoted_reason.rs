@@ -8,20 +8,20 @@ use crate::error::Error;
 /// Builds the error for `--reason customer called`, where `called` was taken for an id or a
 /// command.
 ///
-/// `is_invalid` says whether a word is invalid in its position.
+/// `is_invalid` tells whether a word would be rejected as an id or command.
 pub fn detect(argv: &[String], is_invalid: impl Fn(&str) -> bool) -> Option<Error> {
-    let at = argv
+    let flag_index = argv
         .iter()
         .position(|word| word == "--reason" || word.starts_with("--reason="))?;
-    let (reason, following) = match argv[at].strip_prefix("--reason=") {
-        Some(reason) => (reason, &argv[at + 1..]),
-        None => (argv.get(at + 1)?.as_str(), &argv[at + 2..]),
+    let (reason, following) = match argv[flag_index].strip_prefix("--reason=") {
+        Some(reason) => (reason, &argv[flag_index + 1..]),
+        None => (argv.get(flag_index + 1)?.as_str(), &argv[flag_index + 2..]),
     };
     if reason.contains(char::is_whitespace) {
         return None;
     }
 
-    // Ids may be given as a list or as a file.
+    // The stray words end at the next flag, `@file` or id.
     let stray_words: Vec<&str> = following
         .iter()
         .map(String::as_str)

@@ -1,4 +1,4 @@
-//! What a command prints. `format` turns reports into text, and `terminal` writes it.
+//! Command output. `format` turns reports into text, and `terminal` writes it.
 
 pub mod format;
 pub mod terminal;

@@ -22,11 +22,11 @@ pub(super) fn refuse(lookup: &ParameterLookup<'_>) -> Result<()> {
         error = error.hint("run `unset PGCHANNELBINDING`");
     }
 
-    let has_roots = lookup.value("sslrootcert").is_some();
+    let has_root_certificates = lookup.value("sslrootcert").is_some();
     let verifies_fully = lookup
         .value("sslmode")
         .is_some_and(|mode| mode.value == "verify-full");
-    if !has_roots {
+    if !has_root_certificates {
         error = error.hint(replacement_hint(
             lookup,
             &["sslmode=verify-full", "sslrootcert=system"],
@@ -41,7 +41,7 @@ pub(super) fn refuse(lookup: &ParameterLookup<'_>) -> Result<()> {
 
 /// Suggests `replacements`, as parameters of the connection string or else as variables.
 fn replacement_hint(lookup: &ParameterLookup<'_>, replacements: &[&str]) -> String {
-    let Some(string) = lookup
+    let Some(connection_string) = lookup
         .string_with("channel_binding")
         .or_else(|| lookup.string_with("sslmode"))
     else {
@@ -52,13 +52,13 @@ fn replacement_hint(lookup: &ParameterLookup<'_>, replacements: &[&str]) -> Stri
         return format!("run `export {variables}` to verify the server instead");
     };
 
-    let current: Vec<String> = ["sslmode", "channel_binding"]
+    let current_parameters: Vec<String> = ["sslmode", "channel_binding"]
         .iter()
-        .filter_map(|name| Some(format!("`{name}={}`", string.get(name)?)))
+        .filter_map(|name| Some(format!("`{name}={}`", connection_string.get(name)?)))
         .collect();
     format!(
         "use `{}` in place of {} to verify the server instead",
-        string.join_parameters(replacements),
-        current.join(" and ")
+        connection_string.join_parameters(replacements),
+        current_parameters.join(" and ")
     )
 }

@@ -21,7 +21,7 @@ use crate::input::limits::{SETTINGS_BYTES, read_file};
 pub enum ConfigSeverity {
     /// For information only.
     Info,
-    /// Works, but should be looked at.
+    /// Commands work, but the setting should be reviewed.
     Warning,
     /// Commands fail with exit code 78 (or 2, for flags).
     Error,
@@ -30,9 +30,9 @@ pub enum ConfigSeverity {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigFinding {
     pub severity: ConfigSeverity,
-    /// What was found, with causes; never a password.
+    /// The problem with its causes. It never contains a password.
     pub message: String,
-    /// What to do, each a sentence that starts with an imperative.
+    /// Suggested fixes, each an imperative sentence.
     pub remedies: Vec<String>,
 }
 
@@ -144,17 +144,17 @@ fn describe_target(settings: &Settings) -> String {
 
 fn check_file(env: &Env) -> Option<ConfigFinding> {
     let path = config_path(env)?;
-    let shown = env.display(&path);
+    let display_path = env.display(&path);
     if !path.exists() {
         return Some(ConfigFinding::info(format!(
-            "no configuration file at {shown}"
+            "no configuration file at {display_path}"
         )));
     }
 
-    if is_exposed(&path) {
-        let message = format!("{shown} contains a password and is readable by other users");
+    if exposes_password(&path) {
+        let message = format!("{display_path} contains a password and is readable by other users");
         return Some(
-            ConfigFinding::warning(message).with_remedy(format!("run `chmod 600 {shown}`")),
+            ConfigFinding::warning(message).with_remedy(format!("run `chmod 600 {display_path}`")),
         );
     }
 
@@ -162,7 +162,8 @@ fn check_file(env: &Env) -> Option<ConfigFinding> {
     None
 }
 
-fn is_exposed(path: &Path) -> bool {
+/// Whether the file contains a password and other users can read it.
+fn exposes_password(path: &Path) -> bool {
     if !std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata)) {
         return false;
     }
@@ -185,19 +186,19 @@ fn check_configuration(
     env: &Env,
     configuration: &Configuration,
 ) -> Vec<ConfigFinding> {
-    let Some(shown) = &configuration.display_path else {
+    let Some(display_path) = &configuration.display_path else {
         return Vec::new();
     };
 
-    let mut findings = describe_contents(configuration, shown);
-    findings.extend(check_profile_references(flags, configuration, shown));
-    findings.extend(check_profiles(env, configuration, shown));
-    findings.extend(check_invariants(configuration, shown));
+    let mut findings = describe_contents(configuration, display_path);
+    findings.extend(check_profile_references(flags, configuration, display_path));
+    findings.extend(check_profiles(env, configuration, display_path));
+    findings.extend(check_invariants(configuration, display_path));
     findings
 }
 
 /// Lists the profiles and the sagas.
-fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<ConfigFinding> {
+fn describe_contents(configuration: &Configuration, display_path: &str) -> Vec<ConfigFinding> {
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
     let profiles = if names.is_empty() {
         "no profile".to_owned()
@@ -205,7 +206,7 @@ fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<ConfigFi
         names.join(", ")
     };
     let mut findings = vec![ConfigFinding::info(format!(
-        "{shown} is readable and has {profiles}"
+        "{display_path} is readable and has {profiles}"
     ))];
 
     let sagas: Vec<String> = configuration
@@ -217,7 +218,7 @@ fn describe_contents(configuration: &Configuration, shown: &str) -> Vec<ConfigFi
         })
         .collect();
     if !sagas.is_empty() {
-        let message = format!("{shown} defines these sagas: {}", sagas.join(", "));
+        let message = format!("{display_path} defines these sagas: {}", sagas.join(", "));
         findings.push(ConfigFinding::info(message));
     }
     findings
@@ -231,7 +232,7 @@ fn profile_exists(configuration: &Configuration, name: &str) -> bool {
 fn check_profile_references(
     flags: &ConnectionArgs,
     configuration: &Configuration,
-    shown: &str,
+    display_path: &str,
 ) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     if let Some(name) = &configuration.default_profile
@@ -239,7 +240,7 @@ fn check_profile_references(
         && (flags.profile.is_some() || flags.database_url.is_some())
     {
         let message = format!(
-            "default_profile in {shown} refers to `{}`, which does not exist",
+            "default_profile in {display_path} refers to `{}`, which does not exist",
             name.value
         );
         findings.push(ConfigFinding::new(ConfigSeverity::Error, message));
@@ -248,24 +249,28 @@ fn check_profile_references(
     for (section, name) in configuration.classification.profile_references() {
         if !profile_exists(configuration, name) {
             findings.push(ConfigFinding::warning(format!(
-                "{section} in {shown} refers to the profile `{name}`, which does not exist"
+                "{section} in {display_path} refers to the profile `{name}`, which does not exist"
             )));
         }
     }
     findings
 }
 
-/// Checks every profile. It runs no `url_command`; resolving the settings does that for the active
-/// profile.
-fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<ConfigFinding> {
+/// Checks every profile without running its `url_command`. Only the active profile's command is
+/// run, when the settings are resolved.
+fn check_profiles(
+    env: &Env,
+    configuration: &Configuration,
+    display_path: &str,
+) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     for (name, profile) in &configuration.profiles {
         let origin = Origin::Profile {
             name: name.clone(),
-            file: shown.to_owned(),
+            file: display_path.to_owned(),
         };
 
-        for problem in profile_problems(profile, origin, env).into_all() {
+        for problem in collect_profile_problems(profile, origin, env).into_all() {
             // A bad variable affects every profile.
             let finding = ConfigFinding::from_error(&problem);
             if !findings.contains(&finding) {
@@ -277,7 +282,7 @@ fn check_profiles(env: &Env, configuration: &Configuration, shown: &str) -> Vec<
 }
 
 /// Lists the invariants and reports references to unknown profiles.
-fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<ConfigFinding> {
+fn check_invariants(configuration: &Configuration, display_path: &str) -> Vec<ConfigFinding> {
     let mut findings = Vec::new();
     let names: Vec<_> = configuration
         .invariants
@@ -285,7 +290,10 @@ fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<ConfigFin
         .filter_map(|invariant| invariant.name.as_deref())
         .collect();
     if !names.is_empty() {
-        let message = format!("{shown} defines these invariants: {}", names.join(", "));
+        let message = format!(
+            "{display_path} defines these invariants: {}",
+            names.join(", ")
+        );
         findings.push(ConfigFinding::info(message));
     }
 
@@ -294,8 +302,8 @@ fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<ConfigFin
         for profile in invariant.profiles.iter().flatten() {
             if !profile_exists(configuration, profile) {
                 findings.push(ConfigFinding::warning(format!(
-                    "invariant {name} in {shown} refers to the profile {profile}, which does not \
-                     exist"
+                    "invariant {name} in {display_path} refers to the profile {profile}, which \
+                     does not exist"
                 )));
             }
         }
@@ -303,8 +311,8 @@ fn check_invariants(configuration: &Configuration, shown: &str) -> Vec<ConfigFin
     findings
 }
 
-/// The errors that a command would report if it used this profile.
-fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> ConfigProblems {
+/// Collects the errors that a command would report if it used this profile.
+fn collect_profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> ConfigProblems {
     let mut problems = ConfigProblems::default();
     if let Some(schema) = &profile.schema {
         problems.ok_or_record(input::refuse_bad_name("schema", schema, &origin));

@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{ConfigFault, key_problem, key_problems, parsed};
+use super::file::{ConfigFault, deserialize_from_str, key_problem, key_problems};
 use super::profile::applies_to;
 use crate::base::glob::Glob;
 use crate::domain::failure_reason::FailureReason;
@@ -20,26 +20,26 @@ use crate::domain::judgement::{
 };
 use crate::domain::signature::ErrorSignature;
 
-/// A rule as written; each condition is one value or a list of them.
+/// A `[[classify]]` section. Each condition is one value or a list of values.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ClassifyFile {
     name: Option<String>,
-    #[serde(default, deserialize_with = "parsed")]
+    #[serde(default, deserialize_with = "deserialize_from_str")]
     verdict: Option<Verdict>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     message_type: Vec<Glob>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     reason: Vec<FailureReason>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     status: Vec<StatusCondition>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     exception: Vec<ExceptionName>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     error_contains: Vec<String>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     error_matches: Vec<ErrorPattern>,
-    #[serde(default, deserialize_with = "one_or_many")]
+    #[serde(default, deserialize_with = "deserialize_one_or_many")]
     signature: Vec<ErrorSignature>,
     profiles: Option<Vec<String>>,
 }
@@ -60,30 +60,31 @@ impl ClassifyFile {
     }
 }
 
+/// The `[judgement]` section.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct JudgementFile {
-    #[serde(default, deserialize_with = "positive")]
+    #[serde(default, deserialize_with = "deserialize_positive")]
     attempts: Option<i32>,
-    #[serde(default, deserialize_with = "positive")]
+    #[serde(default, deserialize_with = "deserialize_positive")]
     same_error: Option<i32>,
-    #[serde(default, deserialize_with = "final_verdict")]
+    #[serde(default, deserialize_with = "deserialize_final_verdict")]
     after_retries: Option<Verdict>,
     #[serde(default)]
     by_type: Vec<ByTypeFile>,
 }
 
-/// Threshold overrides for some message types.
+/// A `[[judgement.by_type]]` section, which overrides the thresholds for some message types.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ByTypeFile {
-    #[serde(default, deserialize_with = "parsed")]
+    #[serde(default, deserialize_with = "deserialize_from_str")]
     message_type: Option<Glob>,
-    #[serde(default, deserialize_with = "positive")]
+    #[serde(default, deserialize_with = "deserialize_positive")]
     attempts: Option<i32>,
-    #[serde(default, deserialize_with = "positive")]
+    #[serde(default, deserialize_with = "deserialize_positive")]
     same_error: Option<i32>,
-    #[serde(default, deserialize_with = "final_verdict")]
+    #[serde(default, deserialize_with = "deserialize_final_verdict")]
     after_retries: Option<Verdict>,
     profiles: Option<Vec<String>>,
 }
@@ -116,11 +117,11 @@ impl ClassificationConfig {
             .collect();
 
         let judgement = self.judgement;
-        let default = JudgementLimits::default();
+        let defaults = JudgementLimits::default();
         let limits = JudgementLimits {
-            attempts: judgement.attempts.unwrap_or(default.attempts),
-            same_error: judgement.same_error.unwrap_or(default.same_error),
-            after_retries: judgement.after_retries.unwrap_or(default.after_retries),
+            attempts: judgement.attempts.unwrap_or(defaults.attempts),
+            same_error: judgement.same_error.unwrap_or(defaults.same_error),
+            after_retries: judgement.after_retries.unwrap_or(defaults.after_retries),
         };
 
         let overrides = judgement
@@ -137,7 +138,7 @@ impl ClassificationConfig {
         }
     }
 
-    /// Lists every reference to a profile, with the section that makes it.
+    /// Lists every reference to a profile as `(description of the section, profile name)`.
     pub fn profile_references(&self) -> Vec<(String, &str)> {
         let mut references = Vec::new();
         for rule in &self.rules {
@@ -159,23 +160,26 @@ impl ClassificationConfig {
 /// Validates `[[classify]]`.
 pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<ConfigFault>) {
     let mut names = Vec::new();
-    for_each_table(rules, "classify", faults, |at, path, keys, faults| {
-        rule_problems(at, path, keys, faults);
+    for_each_table(rules, "classify", faults, |offset, path, keys, faults| {
+        validate_rule(offset, path, keys, faults);
 
         if let Some(name) = keys.get("name").and_then(|name| name.get_ref().as_str()) {
             if let Some(message) = rule_name_problem(path, name, &names) {
-                faults.push(ConfigFault::new(at, message));
+                faults.push(ConfigFault::new(offset, message));
             }
             names.push(name.to_owned());
         }
     });
 }
 
-fn rule_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+fn validate_rule(offset: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     key_problems::<ClassifyFile>(keys, path, faults);
     for required in ["name", "verdict"] {
         if !keys.contains_key(required) {
-            faults.push(ConfigFault::new(at, format!("{path} has no {required}")));
+            faults.push(ConfigFault::new(
+                offset,
+                format!("{path} has no {required}"),
+            ));
         }
     }
 
@@ -184,7 +188,7 @@ fn rule_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<Con
         .any(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
     if !has_condition {
         let message = format!("{path} has no condition, so it would match everything");
-        faults.push(ConfigFault::new(at, message));
+        faults.push(ConfigFault::new(offset, message));
     }
 }
 
@@ -206,17 +210,20 @@ fn rule_name_problem(path: &str, name: &str, earlier_names: &[String]) -> Option
 pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (key, value) in keys.iter() {
         if key.get_ref() == "by_type" {
-            for_each_table(value, "judgement.by_type", faults, by_type_problems);
+            for_each_table(value, "judgement.by_type", faults, validate_by_type);
         } else {
             key_problem::<JudgementFile>(key, value, "judgement", faults);
         }
     }
 }
 
-fn by_type_problems(at: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+fn validate_by_type(offset: usize, path: &str, keys: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     key_problems::<ByTypeFile>(keys, path, faults);
     if !keys.contains_key("message_type") {
-        faults.push(ConfigFault::new(at, format!("{path} has no message_type")));
+        faults.push(ConfigFault::new(
+            offset,
+            format!("{path} has no message_type"),
+        ));
     }
 }
 
@@ -228,37 +235,43 @@ fn for_each_table(
     faults: &mut Vec<ConfigFault>,
     mut validate: impl FnMut(usize, &str, &DeTable<'_>, &mut Vec<ConfigFault>),
 ) {
-    let not_tables = format!("{name} is not an array of tables; write [[{name}]]");
+    let wrong_type_message = format!("{name} is not an array of tables; write [[{name}]]");
     let DeValue::Array(items) = value.get_ref() else {
-        faults.push(ConfigFault::new(value.span().start, not_tables));
+        faults.push(ConfigFault::new(value.span().start, wrong_type_message));
         return;
     };
 
     for (index, item) in items.iter().enumerate() {
-        let at = item.span().start;
+        let offset = item.span().start;
         match item.get_ref() {
-            DeValue::Table(keys) => validate(at, &format!("{name}[{}]", index + 1), keys, faults),
-            _ => faults.push(ConfigFault::new(at, &not_tables)),
+            DeValue::Table(keys) => {
+                validate(offset, &format!("{name}[{}]", index + 1), keys, faults)
+            }
+            _ => faults.push(ConfigFault::new(offset, &wrong_type_message)),
         }
     }
 }
 
-fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i32>, D::Error> {
+fn deserialize_positive<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<i32>, D::Error> {
     match i32::deserialize(deserializer)? {
         number if number > 0 => Ok(Some(number)),
         _ => Err(serde::de::Error::custom("must be a number greater than 0")),
     }
 }
 
-/// A verdict that ends the retries.
-fn final_verdict<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Verdict>, D::Error> {
-    match parsed(deserializer)? {
+/// Accepts only verdicts that end the retries.
+fn deserialize_final_verdict<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Verdict>, D::Error> {
+    match deserialize_from_str(deserializer)? {
         Some(verdict @ (Verdict::Quarantine | Verdict::Compensate)) => Ok(Some(verdict)),
         _ => Err(serde::de::Error::custom("must be quarantine or compensate")),
     }
 }
 
-fn one_or_many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+fn deserialize_one_or_many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> Result<Vec<T>, D::Error> {
     deserializer.deserialize_any(OneOrManyVisitor(PhantomData))
@@ -298,7 +311,7 @@ struct ListElement<T>(T);
 
 impl<'de, T: FromStr<Err: Display>> Deserialize<'de> for ListElement<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match <[T; 1]>::try_from(one_or_many::<D, T>(deserializer)?) {
+        match <[T; 1]>::try_from(deserialize_one_or_many::<D, T>(deserializer)?) {
             Ok([value]) => Ok(Self(value)),
             Err(_) => Err(serde::de::Error::custom("nested lists are not allowed")),
         }

@@ -18,15 +18,19 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Long enough to log in with a browser.
 const TIMEOUT_ON_TERMINAL: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// How long to wait for standard error to close after the command has exited.
+const STDERR_GRACE_PERIOD: Duration = Duration::from_secs(1);
+/// The maximum number of characters of standard error that an error message quotes.
+const MAX_STDERR_CHARS: usize = 2000;
 /// Enough for any URL, token or error message.
 const MAX_OUTPUT_BYTES: u64 = 64 * 1024;
 
-/// Keeps the commands of a fleet from prompting at the same time.
-static TERMINAL: Mutex<()> = Mutex::new(());
+/// Prevents the commands of a fleet's profiles from prompting at the same time.
+static TERMINAL_LOCK: Mutex<()> = Mutex::new(());
 
 #[derive(Clone)]
 pub struct SecretCommand {
-    /// The configuration key.
+    /// The configuration key that defines the command, such as `url_command`.
     pub(super) key: &'static str,
     pub(super) command: String,
     pub(super) origin: Origin,
@@ -43,7 +47,7 @@ impl std::fmt::Debug for SecretCommand {
 impl SecretCommand {
     /// Runs `sh -c command` and returns its trimmed standard output.
     pub(super) fn output(&self) -> Result<Secret> {
-        // The command might prompt, and the user has only pressed Tab.
+        // Never run during shell completion, where a prompt would be unexpected.
         if self.env.var(COMPLETION_VARIABLE).is_some() {
             return Err(Error::config(format!(
                 "{} is not run during shell completion",
@@ -52,11 +56,11 @@ impl SecretCommand {
         }
 
         if !self.env.has_terminal() {
-            return self.output_within(TIMEOUT);
+            return self.run_with_timeout(TIMEOUT);
         }
 
-        let _guard = TERMINAL.lock().unwrap_or_else(PoisonError::into_inner);
-        self.output_within(TIMEOUT_ON_TERMINAL)
+        let _guard = TERMINAL_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+        self.run_with_timeout(TIMEOUT_ON_TERMINAL)
     }
 
     fn spawn(&self) -> std::io::Result<Child> {
@@ -79,7 +83,7 @@ impl SecretCommand {
         process.stdin(Stdio::null()).stderr(Stdio::piped()).spawn()
     }
 
-    fn output_within(&self, timeout: Duration) -> Result<Secret> {
+    fn run_with_timeout(&self, timeout: Duration) -> Result<Secret> {
         let mut child = self
             .spawn()
             .map_err(|cause| self.error("could not be started").because(cause))?;
@@ -104,7 +108,7 @@ impl SecretCommand {
                 .clamp(POLL_INTERVAL, TIMEOUT)
         };
         let stderr = stderr
-            .recv_timeout(time_left().min(Duration::from_secs(1)))
+            .recv_timeout(time_left().min(STDERR_GRACE_PERIOD))
             .unwrap_or_default();
         if !status.success() {
             let error = self
@@ -139,7 +143,7 @@ impl SecretCommand {
     }
 }
 
-/// Returns `None` if the child is still running at the deadline.
+/// Waits for the child to exit. Returns `None` if it is still running at the deadline.
 fn wait_until(child: &mut Child, deadline: Instant) -> std::io::Result<Option<ExitStatus>> {
     loop {
         let status = child.try_wait()?;
@@ -152,7 +156,7 @@ fn wait_until(child: &mut Child, deadline: Instant) -> std::io::Result<Option<Ex
 
 /// Adds the command's standard error as the cause, with passwords masked.
 fn with_stderr(error: Error, stderr: &[u8]) -> Error {
-    let stderr = printable(&String::from_utf8_lossy(stderr), 2000);
+    let stderr = printable(&String::from_utf8_lossy(stderr), MAX_STDERR_CHARS);
     if stderr.is_empty() {
         error
     } else {
@@ -160,6 +164,8 @@ fn with_stderr(error: Error, stderr: &[u8]) -> Error {
     }
 }
 
+/// Reads a pipe in the background. Output beyond [`MAX_OUTPUT_BYTES`] is read and discarded, so
+/// that the child never blocks.
 fn read_in_thread(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Vec<u8>> {
     let (sender, receiver) = mpsc::channel();
     std::thread::spawn(move || {
@@ -221,7 +227,7 @@ mod tests {
         };
 
         Ok(command
-            .output_within(Duration::from_millis(500))?
+            .run_with_timeout(Duration::from_millis(500))?
             .reveal()
             .to_owned())
     }

@@ -1,5 +1,5 @@
-//! The demo's configuration. It is stored apart from the user's, and ignores variables that point
-//! to other databases.
+//! Locates the demo's configuration, which is separate from the user's. The demo ignores variables
+//! that point to other databases.
 
 use std::path::PathBuf;
 
@@ -13,18 +13,18 @@ pub(super) fn is_demo(profile: &str) -> bool {
     DEMO_PROFILES.contains(&profile)
 }
 
-/// `$WHIZBANG_DEMO_DIR/config.toml`, or else `$XDG_STATE_HOME/whizbang/demo/config.toml` (by
-/// default under `~/.local/state`). Returns `None` if there is no home folder either.
+/// Returns `$WHIZBANG_DEMO_DIR/config.toml`, or else `$XDG_STATE_HOME/whizbang/demo/config.toml`
+/// (by default under `~/.local/state`). Returns `None` if there is no home directory either.
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
-    let folder = match env.var("WHIZBANG_DEMO_DIR") {
-        Some(folder) => env.absolute(folder),
+    let dir = match env.var("WHIZBANG_DEMO_DIR") {
+        Some(dir) => env.absolute(dir),
         None => env
             .xdg("XDG_STATE_HOME", ".local/state")?
             .join("whizbang")
             .join("demo"),
     };
 
-    Some(folder.join("config.toml"))
+    Some(dir.join("config.toml"))
 }
 
 /// Whether a flag or variable selects a demo profile.

@@ -1,4 +1,4 @@
-//! The settings as rows, for `config show`. Never shows a password.
+//! Lists the settings as rows for `config show`. Passwords are always masked.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ pub struct SettingRow {
     /// The setting's name in snake_case.
     pub key: &'static str,
     pub value: Option<String>,
-    /// Where it came from, see [`super::Origin`]; `None` if there is no value.
+    /// The formatted [`super::Origin`] of the value, or `None` if there is no value.
     pub origin: Option<String>,
 }
 
@@ -38,7 +38,7 @@ impl SettingRow {
 }
 
 impl Settings {
-    /// Every setting, in a fixed order.
+    /// Lists every setting, in a fixed order.
     pub fn describe(&self) -> Vec<SettingRow> {
         let mut rows = vec![
             row("profile", self.profile.as_ref()),
@@ -97,13 +97,17 @@ fn server_rows(target: &ConnectTarget) -> Vec<SettingRow> {
     };
 
     // A list has the origin of its first element.
-    let first = &target.server;
+    let first_server = &target.server;
     vec![
-        row_with("host", Some(&first.host), |_| join_deduplicated(hosts)),
-        row_with("hostaddr", first.address.as_ref(), |_| {
+        row_with("host", Some(&first_server.host), |_| {
+            join_deduplicated(hosts)
+        }),
+        row_with("hostaddr", first_server.address.as_ref(), |_| {
             join_deduplicated(addresses)
         }),
-        row_with("port", Some(&first.port), |_| join_deduplicated(ports)),
+        row_with("port", Some(&first_server.port), |_| {
+            join_deduplicated(ports)
+        }),
         row("target_session_attrs", Some(&target.wanted)),
         row_with("load_balance_hosts", Some(&target.shuffled), |_| {
             load_balancing.to_owned()

@@ -13,7 +13,7 @@ use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 /// Deep enough for `src/services/Orders` in a solution.
 const MAX_SEARCH_DEPTH: usize = 3;
-const BUILD_FOLDERS: [&str; 3] = ["bin", "obj", "node_modules"];
+const BUILD_DIRS: [&str; 3] = ["bin", "obj", "node_modules"];
 const PROJECT_EXTENSIONS: [&str; 4] = ["csproj", "fsproj", "sln", "slnx"];
 const DEVELOPMENT: &str = "Development";
 /// The prefixes of variables that hold connection strings: .NET's own, then those of App Service.
@@ -34,27 +34,27 @@ enum ConfigLayer {
     LaunchSettings,
 }
 
-/// A PostgreSQL connection string. Its password is not kept.
+/// A PostgreSQL connection string that was found in a project. Its password is not stored.
 #[derive(Clone, Debug)]
 pub struct DiscoveredConnection {
     pub name: String,
     /// The file or variable, for display.
     pub location: String,
-    /// The host and the database.
+    /// The server as `host/database`.
     pub server: String,
     /// Whether the service would use it in the current environment.
     pub is_effective: bool,
     pub(super) source: UrlSource,
     layer: ConfigLayer,
-    /// The environment that it applies to, unless it applies to all.
+    /// The .NET environment that the string applies to, or `None` for all.
     environment: Option<String>,
-    /// The project's folder. Variables apply to every project.
+    /// The project's directory, or `None` if the string applies to every project, as variables do.
     project: Option<PathBuf>,
 }
 
 impl DiscoveredConnection {
-    /// A name for its profile. The templates' `DefaultConnection` says nothing, so that takes the
-    /// project's name.
+    /// Suggests a profile name. For a generic name such as `DefaultConnection`, it uses the
+    /// project's name instead.
     pub fn profile_name(&self) -> String {
         let is_generic = self.name.to_lowercase().starts_with("default");
         let project = self
@@ -89,19 +89,19 @@ impl DiscoveredConnection {
     }
 
     fn overrides(&self, other: &Self) -> bool {
-        let same_project =
+        let is_same_project =
             self.project.is_none() || other.project.is_none() || self.project == other.project;
-        self.layer > other.layer && same_project && self.name.eq_ignore_ascii_case(&other.name)
+        self.layer > other.layer && is_same_project && self.name.eq_ignore_ascii_case(&other.name)
     }
 
-    /// Whether the service would use this string in `environment`, given all that were found.
-    fn is_used_in(&self, environment: &str, all: &[Self]) -> bool {
+    /// Whether the service would use this string in `environment`, given all `candidates`.
+    fn is_used_in(&self, environment: &str, candidates: &[Self]) -> bool {
         // The library's `NAME-init` string only bypasses the pooler for its migrations.
         let is_for_migrations = self
             .name
             .strip_suffix("-init")
-            .is_some_and(|name| all.iter().any(|other| other.name == name));
-        let is_overridden = all
+            .is_some_and(|name| candidates.iter().any(|other| other.name == name));
+        let is_overridden = candidates
             .iter()
             .any(|other| other.applies_in(environment) && other.overrides(self));
 
@@ -111,13 +111,13 @@ impl DiscoveredConnection {
 
 #[derive(Default)]
 pub struct DotnetDiscovery {
-    /// The effective ones come first.
+    /// The connection strings that were found, with the effective ones first.
     pub candidates: Vec<DiscoveredConnection>,
-    /// Why files and strings were skipped.
+    /// An error for each file or string that was skipped.
     pub skipped: Vec<Error>,
 }
 
-/// Searches a folder, the projects below it and the environment, or reads a single JSON file.
+/// Searches a directory, the projects below it and the environment, or reads a single JSON file.
 ///
 /// `environment` decides which strings are effective, and defaults to the one that .NET would use.
 pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<DotnetDiscovery> {
@@ -141,10 +141,15 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dot
         discovery: DotnetDiscovery::default(),
     };
     if path.is_dir() {
-        scanner.scan_folder(&path, MAX_SEARCH_DEPTH);
+        scanner.scan_dir(&path, MAX_SEARCH_DEPTH);
         scanner.scan_variables();
     } else {
-        scanner.scan_file(&path, None, ConfigLayer::Base, environment_of(&path));
+        scanner.scan_file(
+            &path,
+            None,
+            ConfigLayer::Base,
+            environment_from_file_name(&path),
+        );
     }
     let mut discovery = scanner.discovery;
 
@@ -152,9 +157,9 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dot
         .or(env.var("DOTNET_ENVIRONMENT"))
         .or(env.var("ASPNETCORE_ENVIRONMENT"))
         .unwrap_or("Production");
-    let all = discovery.candidates.clone();
+    let all_candidates = discovery.candidates.clone();
     for candidate in &mut discovery.candidates {
-        candidate.is_effective = candidate.is_used_in(environment, &all);
+        candidate.is_effective = candidate.is_used_in(environment, &all_candidates);
     }
 
     discovery.candidates.sort_by_key(|candidate| {
@@ -168,8 +173,8 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dot
     Ok(discovery)
 }
 
-/// `Staging` for `appsettings.Staging.json`.
-fn environment_of(file: &Path) -> Option<String> {
+/// Extracts the environment from a file name: `Staging` for `appsettings.Staging.json`.
+fn environment_from_file_name(file: &Path) -> Option<String> {
     let name = file.file_name()?.to_str()?;
     name.strip_prefix("appsettings.")?
         .strip_suffix(".json")
@@ -191,26 +196,26 @@ struct ProjectScanner<'s> {
 }
 
 impl ProjectScanner<'_> {
-    fn scan_folder(&mut self, folder: &Path, depth: usize) {
-        let Ok(entries) = std::fs::read_dir(folder) else {
+    fn scan_dir(&mut self, dir: &Path, remaining_depth: usize) {
+        let Ok(entries) = std::fs::read_dir(dir) else {
             return;
         };
         let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         paths.sort();
 
-        let project = Some(folder);
+        let project = Some(dir);
         let development = || Some(DEVELOPMENT.to_owned());
         for path in paths {
             let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
             if name == "appsettings.json" {
                 self.scan_file(&path, project, ConfigLayer::Base, None);
-            } else if let Some(environment) = environment_of(&path) {
+            } else if let Some(environment) = environment_from_file_name(&path) {
                 self.scan_file(&path, project, ConfigLayer::Environment, Some(environment));
             } else if name == "launchSettings.json" {
-                // This file is in the project's `Properties` folder.
+                // This file is in the project's `Properties` directory.
                 self.scan_file(
                     &path,
-                    folder.parent(),
+                    dir.parent(),
                     ConfigLayer::LaunchSettings,
                     development(),
                 );
@@ -218,11 +223,11 @@ impl ProjectScanner<'_> {
                 if let Some(secrets) = self.user_secrets_file(&path) {
                     self.scan_file(&secrets, project, ConfigLayer::UserSecrets, development());
                 }
-            } else if !name.starts_with('.') && !BUILD_FOLDERS.contains(&name) && path.is_dir() {
+            } else if !name.starts_with('.') && !BUILD_DIRS.contains(&name) && path.is_dir() {
                 if name == "Properties" {
-                    self.scan_folder(&path, 0);
-                } else if depth > 0 {
-                    self.scan_folder(&path, depth - 1);
+                    self.scan_dir(&path, 0);
+                } else if remaining_depth > 0 {
+                    self.scan_dir(&path, remaining_depth - 1);
                 }
             }
         }
@@ -234,11 +239,11 @@ impl ProjectScanner<'_> {
         let (_, after_tag) = text.split_once("<UserSecretsId>")?;
         let (id, _) = after_tag.split_once('<')?;
 
-        let folder = match self.env.var("APPDATA") {
-            Some(data) => Path::new(data).join("Microsoft/UserSecrets"),
+        let dir = match self.env.var("APPDATA") {
+            Some(app_data) => Path::new(app_data).join("Microsoft/UserSecrets"),
             None => self.env.home()?.join(".microsoft/usersecrets"),
         };
-        let file = folder.join(id.trim()).join("secrets.json");
+        let file = dir.join(id.trim()).join("secrets.json");
         file.is_file().then_some(file)
     }
 
@@ -249,14 +254,14 @@ impl ProjectScanner<'_> {
         layer: ConfigLayer,
         environment: Option<String>,
     ) {
-        let place = match path.strip_prefix(self.root) {
+        let location = match path.strip_prefix(self.root) {
             Ok(relative) if path != self.root => relative.display().to_string(),
             _ => self.env.display(path),
         };
         let settings = match json_settings(path) {
             Ok(settings) => settings,
             Err(cause) => {
-                let error = Error::config(format!("cannot read {place}: {cause}"));
+                let error = Error::config(format!("cannot read {location}: {cause}"));
                 self.discovery.skipped.push(error);
                 return;
             }
@@ -273,7 +278,7 @@ impl ProjectScanner<'_> {
 
             let candidate = DiscoveredConnection {
                 name: name.to_owned(),
-                location: place.clone(),
+                location: location.clone(),
                 server: String::new(),
                 is_effective: false,
                 source: UrlSource::File {
@@ -289,7 +294,7 @@ impl ProjectScanner<'_> {
     }
 
     fn scan_variables(&mut self) {
-        let mut names = Vec::new();
+        let mut connection_names = Vec::new();
         let mut other_variables = Vec::new();
         for (variable, value) in self.env.variables() {
             let (Some(variable), Some(value)) = (variable.to_str(), value.to_str()) else {
@@ -298,7 +303,7 @@ impl ProjectScanner<'_> {
 
             if let Some(name) = connection_name(variable) {
                 self.add_variable(name.to_owned(), variable, value);
-                names.push(name.replace('-', "_"));
+                connection_names.push(name.replace('-', "_"));
             } else {
                 other_variables.push((variable, value));
             }
@@ -309,7 +314,9 @@ impl ProjectScanner<'_> {
         for (variable, value) in other_variables {
             if let Some(name) = variable.strip_suffix("_URI")
                 && value.starts_with("postgres")
-                && !names.iter().any(|other| other.eq_ignore_ascii_case(name))
+                && !connection_names
+                    .iter()
+                    .any(|other| other.eq_ignore_ascii_case(name))
             {
                 self.add_variable(name.to_lowercase().replace('_', "-"), variable, value);
             }

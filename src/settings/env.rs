@@ -11,8 +11,8 @@ pub struct Env {
     variables: BTreeMap<OsString, OsString>,
     home: Option<PathBuf>,
     os_user: Option<String>,
-    working_folder: PathBuf,
-    socket_folders: Vec<PathBuf>,
+    cwd: PathBuf,
+    socket_dirs: Vec<PathBuf>,
     has_terminal: bool,
 }
 
@@ -24,16 +24,16 @@ impl Env {
             .get(OsStr::new("HOME"))
             .filter(|home| !home.is_empty())
             .map(PathBuf::from)
-            .or_else(|| account.as_ref().map(|(_, home)| home.clone()))
+            .or_else(|| account.as_ref().map(|account| account.home.clone()))
             .or_else(std::env::home_dir);
 
         Self {
             variables,
             home,
-            os_user: account.map(|(name, _)| name),
-            working_folder: std::env::current_dir().unwrap_or_default(),
+            os_user: account.map(|account| account.name),
+            cwd: std::env::current_dir().unwrap_or_default(),
             // Where distributions (Debian, Fedora) and PostgreSQL itself put the socket.
-            socket_folders: vec![PathBuf::from("/var/run/postgresql"), PathBuf::from("/tmp")],
+            socket_dirs: vec![PathBuf::from("/var/run/postgresql"), PathBuf::from("/tmp")],
             has_terminal: false,
         }
     }
@@ -48,6 +48,7 @@ impl Env {
         self
     }
 
+    /// Removes the variables whose names match.
     #[must_use]
     pub(super) fn without(mut self, should_remove: impl Fn(&str) -> bool) -> Self {
         self.variables
@@ -68,12 +69,12 @@ impl Env {
     }
 
     #[must_use]
-    pub fn with_working_folder(mut self, folder: impl Into<PathBuf>) -> Self {
-        self.working_folder = folder.into();
+    pub fn with_working_folder(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.cwd = dir.into();
         self
     }
 
-    /// Says whether somebody is there to answer the prompts of a configured command.
+    /// Sets whether a user is at a terminal to answer the prompts of a configured command.
     #[must_use]
     pub fn with_terminal(self, has_terminal: bool) -> Self {
         Self {
@@ -86,15 +87,15 @@ impl Env {
         self.has_terminal
     }
 
-    /// Adds a folder to search for a socket when no host is given.
+    /// Adds a directory to search for a socket when no host is given.
     #[must_use]
-    pub fn with_socket_folder(mut self, folder: impl Into<PathBuf>) -> Self {
-        self.socket_folders.push(folder.into());
+    pub fn with_socket_folder(mut self, dir: impl Into<PathBuf>) -> Self {
+        self.socket_dirs.push(dir.into());
         self
     }
 
-    /// Returns `None` for an empty variable, as libpq does. Invalid UTF-8 is also `None`, but
-    /// [`super::resolve()`] rejects that earlier for all registered variables.
+    /// Returns a variable's value. As in libpq, an empty variable counts as unset. So does invalid
+    /// UTF-8, but [`super::resolve()`] rejects that earlier for all documented variables.
     pub fn var(&self, name: &str) -> Option<&str> {
         self.variables
             .get(OsStr::new(name))
@@ -129,18 +130,19 @@ impl Env {
     }
 
     pub fn working_folder(&self) -> &Path {
-        &self.working_folder
+        &self.cwd
     }
 
     pub(super) fn socket_folders(&self) -> &[PathBuf] {
-        &self.socket_folders
+        &self.socket_dirs
     }
 
+    /// Resolves a relative path against the working directory.
     pub fn absolute(&self, path: impl AsRef<Path>) -> PathBuf {
-        self.working_folder.join(path)
+        self.cwd.join(path)
     }
 
-    /// A path for display: the home folder becomes `~`.
+    /// Formats a path for display, with `~` for the home directory.
     pub fn display(&self, path: &Path) -> String {
         let home = self.home.as_deref();
         match home.and_then(|home| path.strip_prefix(home).ok()) {
@@ -149,8 +151,8 @@ impl Env {
         }
     }
 
-    /// An XDG base directory: the variable's value, or else `fallback` under the home folder. The
-    /// specification says to ignore relative paths.
+    /// Returns an XDG base directory: the variable's value, or else `fallback` under the home
+    /// directory. The specification says to ignore relative paths.
     pub(super) fn xdg(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
         self.var(variable)
             .map(PathBuf::from)
@@ -159,17 +161,28 @@ impl Env {
     }
 }
 
-/// The name and home folder of the effective user.
+/// The operating system account of the effective user.
+struct OsAccount {
+    name: String,
+    home: PathBuf,
+}
+
 #[cfg(unix)]
-fn os_account() -> Option<(String, PathBuf)> {
+fn os_account() -> Option<OsAccount> {
     let user = nix::unistd::User::from_uid(nix::unistd::geteuid())
         .ok()
         .flatten()?;
-    Some((user.name, user.dir))
+    Some(OsAccount {
+        name: user.name,
+        home: user.dir,
+    })
 }
 
 #[cfg(not(unix))]
-fn os_account() -> Option<(String, PathBuf)> {
+fn os_account() -> Option<OsAccount> {
     let name = std::env::var("USERNAME").ok()?;
-    Some((name, std::env::home_dir()?))
+    Some(OsAccount {
+        name,
+        home: std::env::home_dir()?,
+    })
 }

@@ -34,20 +34,25 @@ use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 
-/// Path of the configuration file: `WHIZBANG_CONFIG`, else `$XDG_CONFIG_HOME/whizbang/config.toml`
-/// (by default in `~/.config`). Returns `None` if there is no home folder either.
+/// The maximum number of characters in the message of a [`ConfigFault`].
+const MAX_MESSAGE_CHARS: usize = 400;
+
+/// Returns the path of the configuration file: `WHIZBANG_CONFIG`, or else
+/// `$XDG_CONFIG_HOME/whizbang/config.toml` (by default in `~/.config`). Returns `None` if there is
+/// no home directory either.
 pub fn config_path(env: &Env) -> Option<PathBuf> {
     if let Some(path) = env.var("WHIZBANG_CONFIG") {
         return Some(env.absolute(path));
     }
 
-    let folder = env.xdg("XDG_CONFIG_HOME", ".config")?;
-    Some(folder.join("whizbang").join("config.toml"))
+    let dir = env.xdg("XDG_CONFIG_HOME", ".config")?;
+    Some(dir.join("whizbang").join("config.toml"))
 }
 
+/// The validated contents of the configuration file.
 #[derive(Debug, Default)]
 pub(super) struct Configuration {
-    /// The file, for display; `None` if there is none.
+    /// The file's path for display, or `None` if there is no file.
     pub display_path: Option<String>,
     pub default_profile: Option<Sourced<String>>,
     pub profiles: BTreeMap<String, ProfileFile>,
@@ -60,6 +65,7 @@ pub(super) struct Configuration {
     pub classification: ClassificationConfig,
 }
 
+/// The top level of the file, as it is written.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ConfigurationFile {
@@ -82,6 +88,7 @@ struct ConfigurationFile {
     notify: BTreeMap<String, WebhookFile>,
 }
 
+/// A `[profile.NAME]` section.
 #[derive(Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ProfileFile {
@@ -90,12 +97,12 @@ pub(super) struct ProfileFile {
     pub schema: Option<String>,
     pub environment: Option<String>,
     pub partial_view: Option<bool>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     pub statement_timeout: Option<Duration>,
     pub url_from: Option<UrlSource>,
     pub user: Option<String>,
     pub password_command: Option<String>,
-    #[serde(default, deserialize_with = "trace_url")]
+    #[serde(default, deserialize_with = "deserialize_trace_url")]
     pub trace_url: Option<String>,
     pub library_sagas: Option<bool>,
 }
@@ -116,14 +123,14 @@ struct RedactFile {
 }
 
 /// Deserializes a string with [`FromStr`].
-pub(super) fn parsed<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+pub(super) fn deserialize_from_str<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
     deserializer: D,
 ) -> std::result::Result<Option<T>, D::Error> {
     let text = String::deserialize(deserializer)?;
     text.parse().map(Some).map_err(serde::de::Error::custom)
 }
 
-pub(super) fn duration<'de, D: Deserializer<'de>>(
+pub(super) fn deserialize_duration<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
@@ -141,7 +148,7 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
     Ok(Some(duration))
 }
 
-fn trace_url<'de, D: Deserializer<'de>>(
+fn deserialize_trace_url<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<String>, D::Error> {
     let template = String::deserialize(deserializer)?;
@@ -165,12 +172,14 @@ pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configura
         return Some(Configuration::default());
     };
 
-    let configuration = load_from(&path, env, user_problems, problems)?;
+    let configuration = load_from(&path, env, validate_user_file, problems)?;
     if configuration.is_none() && env.var("WHIZBANG_CONFIG").is_some() {
-        let shown = env.display(&path);
+        let display_path = env.display(&path);
         problems.push(
-            Error::config(format!("the configuration file {shown} does not exist"))
-                .hint("unset WHIZBANG_CONFIG, or point it to an existing file"),
+            Error::config(format!(
+                "the configuration file {display_path} does not exist"
+            ))
+            .hint("unset WHIZBANG_CONFIG, or point it to an existing file"),
         );
         return None;
     }
@@ -180,10 +189,12 @@ pub(super) fn load(env: &Env, problems: &mut ConfigProblems) -> Option<Configura
 
 /// The redactor for a command that does not connect, or `None` if the file is invalid.
 pub fn configured_redactor(env: &Env) -> Option<Redactor> {
-    let configured = load(env, &mut ConfigProblems::default())?
+    let configured_keys = load(env, &mut ConfigProblems::default())?
         .redact_keys
         .map(|keys| keys.value);
-    Some(Redactor::with_defaults(&configured.unwrap_or_default()))
+    Some(Redactor::with_defaults(
+        &configured_keys.unwrap_or_default(),
+    ))
 }
 
 /// Lists the profile names, including the demo's while it runs. An invalid file contributes none.
@@ -204,36 +215,38 @@ pub fn usable_profiles(env: &Env) -> Vec<String> {
 /// Like [`load`], for the demo. Returns `Some(None)` if the demo has no configuration.
 pub(super) fn load_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Option<Configuration>> {
     match demo_config_path(env) {
-        Some(path) => load_from(&path, env, configuration_problems, problems),
+        Some(path) => load_from(&path, env, validate_sections, problems),
         None => Some(None),
     }
 }
 
+/// Loads the file at `path`. Returns `Some(None)` if it doesn't exist, and `None` if problems were
+/// recorded.
 fn load_from(
     path: &Path,
     env: &Env,
     validator: Validator,
     problems: &mut ConfigProblems,
 ) -> Option<Option<Configuration>> {
-    let shown = env.display(path);
-    let Some(text) = problems.ok_or_record(read(path, &shown))? else {
+    let display_path = env.display(path);
+    let Some(text) = problems.ok_or_record(read(path, &display_path))? else {
         return Some(None);
     };
-    from_text(&text, shown, validator, problems).map(Some)
+    from_text(&text, display_path, validator, problems).map(Some)
 }
 
 fn from_text(
     text: &str,
-    shown: String,
+    display_path: String,
     validator: Validator,
     problems: &mut ConfigProblems,
 ) -> Option<Configuration> {
-    let file = parse(text, &shown, validator, problems)?;
-    let in_file = || Origin::File(shown.clone());
+    let file = parse(text, &display_path, validator, problems)?;
+    let file_origin = || Origin::File(display_path.clone());
     Some(Configuration {
         default_profile: file
             .default_profile
-            .map(|name| Sourced::new(name, in_file())),
+            .map(|name| Sourced::new(name, file_origin())),
         profiles: file.profile,
         fleets: file.fleet,
         webhooks: file.notify,
@@ -241,27 +254,28 @@ fn from_text(
         redact_keys: file
             .redact
             .and_then(|redact| redact.keys)
-            .map(|keys| Sourced::new(keys, in_file())),
+            .map(|keys| Sourced::new(keys, file_origin())),
         sagas: file.saga,
         retention_items: file
             .retention
             .and_then(|section| section.items)
-            .map(|items| Sourced::new(items, in_file())),
+            .map(|items| Sourced::new(items, file_origin())),
         classification: ClassificationConfig {
             rules: file.classify,
             judgement: file.judgement,
         },
-        display_path: Some(shown),
+        display_path: Some(display_path),
     })
 }
 
-pub(super) fn read(path: &Path, shown: &str) -> Result<Option<String>> {
+/// Reads the file's text, or returns `None` if the file doesn't exist.
+pub(super) fn read(path: &Path, display_path: &str) -> Result<Option<String>> {
     match read_file(path, SETTINGS_BYTES) {
         Ok(text) => Ok(Some(text)),
         Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             Ok(None)
         }
-        Err(cause) => Err(Error::config(format!("cannot read {shown}")).because(cause)),
+        Err(cause) => Err(Error::config(format!("cannot read {display_path}")).because(cause)),
     }
 }
 
@@ -270,7 +284,7 @@ type Validator = fn(&DeTable<'_>, &mut Vec<ConfigFault>);
 /// Parses the text, or records its problems with their lines.
 fn parse(
     text: &str,
-    shown: &str,
+    display_path: &str,
     validator: Validator,
     problems: &mut ConfigProblems,
 ) -> Option<ConfigurationFile> {
@@ -279,17 +293,19 @@ fn parse(
         Err(faults) => faults,
     };
 
-    for ConfigFault { at, message } in faults.into_iter().take(REPORTED_MISTAKES) {
+    for ConfigFault { offset, message } in faults.into_iter().take(REPORTED_MISTAKES) {
         let line = text
-            .get(..at)
+            .get(..offset)
             .map_or(1, |before| before.matches('\n').count() + 1);
-        problems.push(Error::config(format!("{shown}, line {line}: {message}")));
+        problems.push(Error::config(format!(
+            "{display_path}, line {line}: {message}"
+        )));
     }
     None
 }
 
-/// `validator` first checks the text key by key, so that every problem is reported rather than only
-/// the first.
+/// Validates the text key by key before deserializing it, so that every problem is reported rather
+/// than only the first.
 fn validate_and_deserialize(
     text: &str,
     validator: Validator,
@@ -305,18 +321,18 @@ fn validate_and_deserialize(
     toml::from_str(text).map_err(|error| vec![ConfigFault::from_toml(&error)])
 }
 
-/// A mistake at a position in the configuration file.
+/// An error at a position in the configuration file.
 pub(super) struct ConfigFault {
-    at: usize,
+    offset: usize,
     message: String,
 }
 
 impl ConfigFault {
-    /// `at` is the byte offset in the file.
-    pub(super) fn new(at: usize, message: impl AsRef<str>) -> Self {
+    /// Creates a fault at a byte `offset` in the file. Passwords in the message are masked.
+    pub(super) fn new(offset: usize, message: impl AsRef<str>) -> Self {
         Self {
-            at,
-            message: printable(&message.as_ref().replace('\n', ": "), 400),
+            offset,
+            message: printable(&message.as_ref().replace('\n', ": "), MAX_MESSAGE_CHARS),
         }
     }
 
@@ -326,7 +342,7 @@ impl ConfigFault {
 }
 
 /// Validates the user's file, in which the demo's profile names are reserved.
-fn user_problems(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+fn validate_user_file(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     if let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) {
         for reserved in DEMO_PROFILES {
             if let Some((name, _)) = profiles.get_key_value(reserved) {
@@ -336,13 +352,13 @@ fn user_problems(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
         }
     }
 
-    configuration_problems(table, faults);
+    validate_sections(table, faults);
 }
 
-fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+fn validate_sections(table: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (key, value) in table.iter() {
         match (key.get_ref().as_ref(), value.get_ref()) {
-            ("profile", DeValue::Table(profiles)) => profile_problems(profiles, faults),
+            ("profile", DeValue::Table(profiles)) => validate_profiles(profiles, faults),
             ("invariant", DeValue::Array(sections)) => invariant::problems(sections, faults),
             ("saga", DeValue::Table(sagas)) => saga::problems(sagas, &profile_names(table), faults),
             ("fleet", DeValue::Table(fleets)) => {
@@ -371,12 +387,12 @@ fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
         .collect()
 }
 
-fn profile_problems(profiles: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
+fn validate_profiles(profiles: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (name, profile) in profiles.iter() {
-        let at = name.span().start;
+        let offset = name.span().start;
         let path = format!("profile.{}", name.get_ref());
         let DeValue::Table(keys) = profile.get_ref() else {
-            faults.push(wrong_type(at, &path, profile.get_ref(), "a table"));
+            faults.push(wrong_type(offset, &path, profile.get_ref(), "a table"));
             continue;
         };
 
@@ -385,6 +401,7 @@ fn profile_problems(profiles: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     }
 }
 
+/// Records a fault unless the table has exactly one of the keys in `names`.
 pub(super) fn exactly_one_of(
     names: &[&str],
     table: &DeTable<'_>,
@@ -400,30 +417,35 @@ pub(super) fn exactly_one_of(
     match present[..] {
         [_] => {}
         [first, second, ..] => {
-            let at = first.span().start.max(second.span().start);
+            let offset = first.span().start.max(second.span().start);
             let message = format!(
                 "{path} has both {} and {}; only one is allowed",
                 first.get_ref(),
                 second.get_ref()
             );
-            faults.push(ConfigFault::new(at, message));
+            faults.push(ConfigFault::new(offset, message));
         }
         [] => {
-            let at = table
+            let offset = table
                 .iter()
                 .map(|(key, _)| key.span().start)
                 .min()
                 .unwrap_or(0);
             let message = format!("{path} has neither {}", names.join(" nor "));
-            faults.push(ConfigFault::new(at, message));
+            faults.push(ConfigFault::new(offset, message));
         }
     }
 }
 
-/// Checks a text that is about to become the user's configuration file.
-pub(super) fn validate(text: &str, shown: &str) -> Result<Configuration> {
+/// Validates text as the contents of the user's configuration file. Fails with the first problem.
+pub(super) fn validate(text: &str, display_path: &str) -> Result<Configuration> {
     let mut problems = ConfigProblems::default();
-    let configuration = from_text(text, shown.to_owned(), user_problems, &mut problems);
+    let configuration = from_text(
+        text,
+        display_path.to_owned(),
+        validate_user_file,
+        &mut problems,
+    );
     match problems.into_first() {
         Some(problem) => Err(problem),
         None => Ok(configuration.unwrap_or_default()),
@@ -441,16 +463,17 @@ pub(super) fn key_problems<T: for<'de> Deserialize<'de>>(
     }
 }
 
-/// Deserialises a table with only this key, so that any error must be about this key.
+/// Validates one key by deserializing a table with only that key, so that any error must be about
+/// it.
 pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     key: &Spanned<Cow<'_, str>>,
     value: &Spanned<DeValue<'_>>,
     path: &str,
     faults: &mut Vec<ConfigFault>,
 ) {
-    let mut single = DeTable::new();
-    single.insert(key.clone(), value.clone());
-    let table = Spanned::new(key.span(), single);
+    let mut single_key_table = DeTable::new();
+    single_key_table.insert(key.clone(), value.clone());
+    let table = Spanned::new(key.span(), single_key_table);
     let Err(cause) = T::deserialize(table.into_deserializer()) else {
         return;
     };
@@ -462,26 +485,27 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
         format!("{path}.{name}")
     };
 
-    let at = key.span().start;
+    let offset = key.span().start;
     let message = cause.message();
     let expected = message.rsplit(", expected ").next().unwrap_or_default();
     let fault = if message.starts_with("unknown field") {
         let allowed = expected.trim_start_matches("one of ");
         ConfigFault::new(
-            at,
+            offset,
             format!("unknown key `{path}`, expected one of {allowed}"),
         )
     } else if message.starts_with("invalid type") {
-        wrong_type(at, &path, value.get_ref(), expected)
+        wrong_type(offset, &path, value.get_ref(), expected)
     } else {
-        ConfigFault::new(at, format!("{path}: {message}"))
+        ConfigFault::new(offset, format!("{path}: {message}"))
     };
     faults.push(fault);
 }
 
-/// Omits the value, which may contain a password.
+/// Builds the fault for a value of the wrong type. It omits the value, which may contain a
+/// password.
 pub(super) fn wrong_type(
-    at: usize,
+    offset: usize,
     path: &str,
     value: &DeValue<'_>,
     expected: &str,
@@ -493,7 +517,7 @@ pub(super) fn wrong_type(
         "a"
     };
     ConfigFault::new(
-        at,
+        offset,
         format!("{path} is {article} {actual}, expected {expected}"),
     )
 }

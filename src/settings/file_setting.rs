@@ -12,21 +12,21 @@ use crate::invocation::suggest::command;
 pub struct FileSetting<T> {
     /// The configured value, or the default.
     value: T,
-    /// Why the file could not be read.
-    fault: Option<Arc<str>>,
+    /// The error that prevented the file from being read, if any.
+    file_error: Option<Arc<str>>,
 }
 
 impl<T> FileSetting<T> {
-    pub(super) fn new(value: T, fault: Option<Arc<str>>) -> Self {
-        Self { value, fault }
+    pub(super) fn new(value: T, file_error: Option<Arc<str>>) -> Self {
+        Self { value, file_error }
     }
 
     /// Returns the value, or fails if the file is unreadable. Use this for guards and anything else
     /// that must be correct.
     ///
-    /// `what` completes the sentence "cannot determine ..".
-    pub fn require(&self, what: &str) -> Result<&T> {
-        let Some(fault) = &self.fault else {
+    /// `subject` completes the sentence "cannot determine ..".
+    pub fn require(&self, subject: &str) -> Result<&T> {
+        let Some(file_error) = &self.file_error else {
             return Ok(&self.value);
         };
 
@@ -34,7 +34,7 @@ impl<T> FileSetting<T> {
             "fix the configuration file; run {} for details",
             command!("config check")
         );
-        Err(Error::config(format!("cannot determine {what}: {fault}")).hint(hint))
+        Err(Error::config(format!("cannot determine {subject}: {file_error}")).hint(hint))
     }
 
     /// Returns the value, or the default if the file is unreadable. Use this only for display.

@@ -1,4 +1,4 @@
-//! The settings that the command line gives. They override all other sources.
+//! The connection flags of the command line, which override all other sources of settings.
 
 use std::time::Duration;
 

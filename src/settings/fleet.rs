@@ -17,7 +17,7 @@ pub(super) struct FleetFile {
     profiles: Vec<String>,
 }
 
-/// The profiles of a fleet, in the order of the configuration.
+/// Loads the profile names of a fleet, in the configured order.
 pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
     let mut problems = ConfigProblems::default();
     let mut fleets = file::load(env, &mut problems).unwrap_or_default().fleets;
@@ -40,7 +40,7 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
     Err(Error::config(format!("unknown fleet `{name}`")).hint(hint))
 }
 
-/// The names of all fleets. There are none if the configuration has a mistake.
+/// Loads the names of all fleets. Returns none if the configuration is invalid.
 pub fn fleet_names(env: &Env) -> Vec<String> {
     file::load(env, &mut ConfigProblems::default())
         .unwrap_or_default()
@@ -49,16 +49,17 @@ pub fn fleet_names(env: &Env) -> Vec<String> {
         .collect()
 }
 
+/// Validates the `[fleet.NAME]` sections.
 pub(super) fn problems(
     fleets: &DeTable<'_>,
     profile_names: &[&str],
     faults: &mut Vec<ConfigFault>,
 ) {
     for (name, fleet) in fleets.iter() {
-        let at = name.span().start;
+        let offset = name.span().start;
         let path = format!("fleet.{}", name.get_ref());
         let DeValue::Table(keys) = fleet.get_ref() else {
-            faults.push(wrong_type(at, &path, fleet.get_ref(), "a table"));
+            faults.push(wrong_type(offset, &path, fleet.get_ref(), "a table"));
             continue;
         };
 
@@ -68,16 +69,16 @@ pub(super) fn problems(
             continue;
         };
         if profiles.is_empty() {
-            faults.push(ConfigFault::new(at, format!("{path} has no profiles")));
+            faults.push(ConfigFault::new(offset, format!("{path} has no profiles")));
         }
 
         for (index, profile) in profiles.iter().enumerate() {
             if profiles[..index].contains(profile) {
                 let message = format!("{path} lists the profile `{profile}` twice");
-                faults.push(ConfigFault::new(at, message));
+                faults.push(ConfigFault::new(offset, message));
             } else if !is_demo(profile) && !profile_names.contains(&profile.as_str()) {
                 let message = format!("{path} lists an unknown profile `{profile}`");
-                faults.push(ConfigFault::new(at, message));
+                faults.push(ConfigFault::new(offset, message));
             }
         }
     }

@@ -6,10 +6,10 @@ use super::origin::{Origin, Sourced};
 use crate::base::text::escape_terminal;
 use crate::error::{Error, Result};
 
-/// The server keeps limits as milliseconds in an `int4`.
+/// PostgreSQL stores timeouts as milliseconds in an `int4`.
 const MAX_SERVER_TIMEOUT: Duration = Duration::from_millis(i32::MAX as u64);
 
-/// Reads a duration as humantime does (`30s`, `1m 30s`, `500ms`).
+/// Parses the value of `variable` as a humantime duration (`30s`, `1m 30s`, `500ms`).
 pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
     humantime::parse_duration(text).map_err(|cause| {
         Error::config(format!("{variable} is not a duration"))
@@ -23,7 +23,7 @@ pub(super) fn refuse_zero(duration: &Sourced<Duration>) -> Result<()> {
     let Sourced { value, origin } = duration;
     if value.is_zero() {
         let message = format!("the duration from {origin} is zero");
-        return Err(invalid_value(origin, message)
+        return Err(invalid_value_error(origin, message)
             .hint("use a duration greater than zero; timeouts cannot be disabled"));
     }
     Ok(())
@@ -34,24 +34,25 @@ pub(super) fn refuse_beyond_server(timeout: &Sourced<Duration>) -> Result<()> {
     let Sourced { value, origin } = timeout;
     if value.as_millis() == 0 || *value > MAX_SERVER_TIMEOUT {
         let message = format!("the timeout from {origin} is out of range");
-        return Err(invalid_value(origin, message).hint("use a duration from 1ms to 24days"));
+        return Err(invalid_value_error(origin, message).hint("use a duration from 1ms to 24days"));
     }
     Ok(())
 }
 
-pub(super) fn refuse_bad_name(what: &str, name: &str, origin: &Origin) -> Result<()> {
+/// Rejects a name that is blank or contains control characters. `setting` labels it in the error.
+pub(super) fn refuse_bad_name(setting: &str, name: &str, origin: &Origin) -> Result<()> {
     if name.trim().is_empty() {
-        let message = format!("the {what} from {origin} is empty");
-        return Err(invalid_value(origin, message));
+        let message = format!("the {setting} from {origin} is empty");
+        return Err(invalid_value_error(origin, message));
     }
     if escape_terminal(name) != name {
-        let message = format!("the {what} from {origin} contains control characters");
-        return Err(invalid_value(origin, message));
+        let message = format!("the {setting} from {origin} contains control characters");
+        return Err(invalid_value_error(origin, message));
     }
     Ok(())
 }
 
-fn invalid_value(origin: &Origin, message: String) -> Error {
+fn invalid_value_error(origin: &Origin, message: String) -> Error {
     match origin {
         Origin::Flag(_) => Error::usage(message),
         _ => Error::config(message),

@@ -7,7 +7,9 @@ use serde::Deserialize;
 use toml::Spanned;
 use toml::de::DeValue;
 
-use super::file::{ConfigFault, duration, key_problems, parsed, wrong_type};
+use super::file::{
+    ConfigFault, deserialize_duration, deserialize_from_str, key_problems, wrong_type,
+};
 use super::profile::applies_to;
 use crate::domain::invariant::{
     Invariant, InvariantQuery, InvariantSeverity, RepairPolicy, name_error,
@@ -18,18 +20,19 @@ use crate::domain::invariant::{
 pub(super) struct InvariantFile {
     pub name: Option<String>,
     query: Option<String>,
-    #[serde(default, deserialize_with = "parsed")]
+    #[serde(default, deserialize_with = "deserialize_from_str")]
     severity: Option<InvariantSeverity>,
-    #[serde(default, deserialize_with = "parsed")]
+    #[serde(default, deserialize_with = "deserialize_from_str")]
     repair: Option<RepairPolicy>,
     saga: Option<String>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
     pub profiles: Option<Vec<String>>,
 }
 
 impl InvariantFile {
-    /// Returns `None` if the section is incomplete or does not apply to this profile.
+    /// Builds the invariant. Returns `None` if the section is incomplete or does not apply to
+    /// `profile`.
     pub fn into_invariant(self, profile: Option<&str>) -> Option<Invariant> {
         if !applies_to(self.profiles.as_deref(), profile) {
             return None;
@@ -49,9 +52,14 @@ impl InvariantFile {
 pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<ConfigFault>) {
     let mut names = BTreeSet::new();
     for section in sections {
-        let at = section.span().start;
+        let offset = section.span().start;
         let DeValue::Table(keys) = section.get_ref() else {
-            faults.push(wrong_type(at, "invariant", section.get_ref(), "a table"));
+            faults.push(wrong_type(
+                offset,
+                "invariant",
+                section.get_ref(),
+                "a table",
+            ));
             continue;
         };
 
@@ -59,12 +67,12 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Confi
         for required in ["name", "query"] {
             match keys.get(required).map(Spanned::get_ref) {
                 None => faults.push(ConfigFault::new(
-                    at,
+                    offset,
                     format!("an invariant has no {required}"),
                 )),
                 Some(DeValue::String(text)) if text.trim().is_empty() => {
                     let message = format!("an invariant's {required} is empty");
-                    faults.push(ConfigFault::new(at, message));
+                    faults.push(ConfigFault::new(offset, message));
                 }
                 Some(_) => {}
             }
@@ -76,11 +84,14 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Confi
         if !name.trim().is_empty()
             && let Some(problem) = name_error(name)
         {
-            faults.push(ConfigFault::new(at, format!("invariant.name is {problem}")));
+            faults.push(ConfigFault::new(
+                offset,
+                format!("invariant.name is {problem}"),
+            ));
         }
         if !names.insert(name.to_string()) {
             faults.push(ConfigFault::new(
-                at,
+                offset,
                 format!("duplicate invariant name {name}"),
             ));
         }

@@ -10,7 +10,8 @@ use super::service_file;
 use crate::error::{Error, Result};
 
 pub(super) struct ParameterLookup<'a> {
-    strings: Vec<Sourced<ConnectionString>>,
+    /// The connection string and then the service's section, each if there is one.
+    connection_strings: Vec<Sourced<ConnectionString>>,
     env: &'a Env,
 }
 
@@ -22,22 +23,23 @@ impl<'a> ParameterLookup<'a> {
         if let Some(service) = lookup.value("service") {
             let file = lookup.value("servicefile").map(|file| file.value);
             let section = service_file::read(&service, file.as_deref(), env)?;
-            lookup.strings.push(section);
+            lookup.connection_strings.push(section);
         }
         Ok(lookup)
     }
 
-    /// As [`ParameterLookup::open`], but reads no file.
+    /// Like [`ParameterLookup::open`], but doesn't read the service file.
     pub fn without_service(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Self {
         Self {
-            strings: string.cloned().into_iter().collect(),
+            connection_strings: string.cloned().into_iter().collect(),
             env,
         }
     }
 
-    /// An empty value counts as unset.
+    /// Returns a parameter's value from the first source that sets it. An empty value counts as
+    /// unset.
     pub fn value(&self, name: &str) -> Option<Sourced<String>> {
-        for string in &self.strings {
+        for string in &self.connection_strings {
             if let Some(value) = string.value.get(name) {
                 return Some(Sourced::new(value.to_owned(), string.origin.clone()));
             }
@@ -47,7 +49,7 @@ impl<'a> ParameterLookup<'a> {
 
     /// The connection string or service that sets a parameter, if any.
     pub fn string_with(&self, name: &str) -> Option<&ConnectionString> {
-        self.strings
+        self.connection_strings
             .iter()
             .map(|string| &string.value)
             .find(|string| string.get(name).is_some())
@@ -55,7 +57,7 @@ impl<'a> ParameterLookup<'a> {
 
     /// Rejects unknown and unsupported parameters, whichever source they come from.
     pub fn refuse_unsupported(&self, problems: &mut ConfigProblems) {
-        for string in &self.strings {
+        for string in &self.connection_strings {
             for name in string.value.names().filter(|name| find(name).is_none()) {
                 let origin = &string.origin;
                 let message = format!("unknown parameter `{name}` in the URL from {origin}");

@@ -6,7 +6,7 @@ use crate::base::text::escape_terminal;
 
 pub(super) const MASK: &str = "***";
 
-/// A text that is never shown: `Debug` and `Display` print `***`.
+/// A string that is never printed: `Debug` and `Display` show `***`.
 #[derive(Clone, PartialEq, Eq, serde::Deserialize)]
 #[serde(transparent)]
 pub struct Secret(String);
@@ -16,7 +16,7 @@ impl Secret {
         Self(secret.into())
     }
 
-    /// The secret itself, for the server only.
+    /// Returns the secret itself. The result must never be printed.
     pub fn reveal(&self) -> &str {
         &self.0
     }
@@ -54,14 +54,14 @@ fn mask_word(word: &str) -> String {
 }
 
 fn mask_assignment(word: &str) -> String {
-    let lower = word.to_ascii_lowercase();
+    let lowercase = word.to_ascii_lowercase();
     let value_start = ["password=", "pwd="]
         .iter()
-        .filter_map(|key| lower.find(key).map(|at| at + key.len()))
+        .filter_map(|key| lowercase.find(key).map(|index| index + key.len()))
         .min();
 
     match value_start {
-        Some(at) => format!("{}{MASK}{}", &word[..at], trailing_space(word)),
+        Some(index) => format!("{}{MASK}{}", &word[..index], trailing_space(word)),
         None => word.to_owned(),
     }
 }
@@ -70,17 +70,17 @@ fn trailing_space(word: &str) -> &str {
     &word[word.trim_end().len()..]
 }
 
-/// Masks external text and makes it one terminal-safe line of at most `limit` characters.
-pub(super) fn printable(text: &str, limit: usize) -> String {
+/// Masks external text and makes it one terminal-safe line of at most `max_chars` characters.
+pub(super) fn printable(text: &str, max_chars: usize) -> String {
     let masked = mask_passwords(text.trim());
-    let shown: String = masked.chars().take(limit).collect();
-    let ellipsis = if shown.len() < masked.len() {
+    let truncated: String = masked.chars().take(max_chars).collect();
+    let ellipsis = if truncated.len() < masked.len() {
         "…"
     } else {
         ""
     };
 
-    format!("{}{ellipsis}", escape_terminal(&shown))
+    format!("{}{ellipsis}", escape_terminal(&truncated))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
-//! Settings: flags > `WHIZBANG_*` > profile > `DATABASE_URL`, service file, `PG*`, password file >
-//! defaults.
+//! Resolves the settings. From highest to lowest precedence, the sources are: flags, `WHIZBANG_*`
+//! variables, the profile, `DATABASE_URL`, the service file, `PG*` variables, the password file and
+//! the defaults.
 //!
 //! This module reads files and the injected [`Env`] to decide what to connect to, strictly by
 //! libpq's rules. The store does the connecting.

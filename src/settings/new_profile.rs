@@ -34,7 +34,7 @@ pub struct RewrittenConfig {
 }
 
 impl NewProfile {
-    /// What commands will connect to with this profile.
+    /// Resolves the target that commands will connect to with this profile.
     pub fn target(&self, env: &Env) -> Result<ConnectTarget> {
         let file = ProfileFile {
             url_from: Some(self.connection.source.clone()),
@@ -61,8 +61,8 @@ impl NewProfile {
         Ok(profile.add_password_command(target, env))
     }
 
-    /// Adds the profile to the text of the configuration file, and leaves the rest exactly as it
-    /// is.
+    /// Returns the text of the configuration file with this profile added and everything else
+    /// unchanged. It doesn't write the file.
     pub fn added_to_configuration(&self, env: &Env) -> Result<RewrittenConfig> {
         let name = &self.name;
         check_profile_name(name)?;
@@ -71,12 +71,12 @@ impl NewProfile {
             Error::config("there is no home directory for the configuration file")
                 .hint("set WHIZBANG_CONFIG")
         })?;
-        let shown = env.display(&path);
-        let old_text = file::read(&path, &shown)?.unwrap_or_default();
-        let existing = file::validate(&old_text, &shown)?;
+        let display_path = env.display(&path);
+        let old_text = file::read(&path, &display_path)?.unwrap_or_default();
+        let existing = file::validate(&old_text, &display_path)?;
         if existing.profiles.contains_key(name) {
             return Err(
-                Error::usage(format!("{shown} already has a profile named {name}"))
+                Error::usage(format!("{display_path} already has a profile named {name}"))
                     .hint("choose another name with `--name`, or remove that profile first"),
             );
         }
@@ -89,7 +89,7 @@ impl NewProfile {
             && existing.default_profile.is_none()
             && !env_selects_database;
 
-        // The new lines end like the existing ones.
+        // Keep the file's line endings.
         let newline = if old_text.contains("\r\n") {
             "\r\n"
         } else {
@@ -104,8 +104,8 @@ impl NewProfile {
             text += newline;
         }
         text += newline;
-        text += &self.section().replace('\n', newline);
-        file::validate(&text, &shown)?;
+        text += &self.to_toml().replace('\n', newline);
+        file::validate(&text, &display_path)?;
 
         Ok(RewrittenConfig {
             path,
@@ -114,8 +114,8 @@ impl NewProfile {
         })
     }
 
-    /// The profile in TOML, whose strings are written like JSON's.
-    fn section(&self) -> String {
+    /// Renders the profile as a TOML section. Strings are quoted as JSON, which TOML also accepts.
+    fn to_toml(&self) -> String {
         let source = match &self.connection.source {
             UrlSource::File { file, key } => {
                 format!(

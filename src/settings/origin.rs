@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-/// Where a setting came from, in the words that `config show --origin` prints.
+/// The source of a setting. It displays as `config show --origin` prints it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// A flag of the command line, by its long name (`--database-url`).
+    /// A command-line flag, by its long name (`--database-url`).
     Flag(&'static str),
     Variable(&'static str),
     /// A profile, and the file (home shortened to `~`) that holds it.
@@ -13,20 +13,19 @@ pub enum Origin {
         name: String,
         file: String,
     },
-    /// A service of libpq's service file.
+    /// A section of libpq's service file.
     Service {
         name: String,
         file: String,
     },
-    /// A file that is not about one profile: the configuration, the password file, a default
-    /// certificate.
+    /// A file as a whole, such as the configuration, the password file or a default certificate.
     File(String),
     /// A section of the configuration file, such as `notify.team`.
     Section(String),
     PasswordCommand,
     OsUser,
     Default,
-    /// A default that was derived; the text says from what.
+    /// A default that depends on something else, which the text describes.
     Derived(&'static str),
 }
 

@@ -1,13 +1,13 @@
-//! How each libpq connection parameter is handled.
+//! Lists libpq's connection parameters and how each is handled.
 //!
 //! Unknown parameters are rejected, because they might be meant to secure the connection.
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum ParameterHandling {
     Used,
-    /// Accepted without effect: its absence neither weakens the connection nor changes its target.
+    /// Accepted without effect. Ignoring it neither weakens the connection nor changes its target.
     Ignored,
-    /// Accepted without effect if it has one of these values, which ask for what happens anyway.
+    /// Accepted only with one of the `allowed` values, all of which match whizbang's behaviour.
     Only {
         allowed: &'static [&'static str],
         /// Explains why other values are rejected, and what to do.
@@ -68,13 +68,14 @@ const fn refused(
     }
 }
 
-const NO_GSS: &str = "use TLS; GSSAPI is not supported";
-const NO_REVOCATION: &str = "remove it; revocation lists are not checked, so the connection would \
-                             be less secure than requested";
-const NO_AUTH_LIST: &str = "remove it; whizbang cannot restrict the server's authentication method";
-const NO_SCRAM_KEY: &str = "put the password in PGPASSWORD or ~/.pgpass";
-const NO_OAUTH: &str = "log in with a password or certificate; OAuth is not supported";
-const NO_TLS_13: &str =
+const GSSAPI_HINT: &str = "use TLS; GSSAPI is not supported";
+const REVOCATION_HINT: &str = "remove it; revocation lists are not checked, so the connection \
+                               would be less secure than requested";
+const REQUIRE_AUTH_HINT: &str =
+    "remove it; whizbang cannot restrict the server's authentication method";
+const SCRAM_KEY_HINT: &str = "put the password in PGPASSWORD or ~/.pgpass";
+const OAUTH_HINT: &str = "log in with a password or certificate; OAuth is not supported";
+const MIN_TLS_VERSION_HINT: &str =
     "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
 
 pub(super) const PARAMETERS: &[LibpqParameter] = &[
@@ -95,14 +96,14 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
     used("servicefile", "PGSERVICEFILE"),
     used("target_session_attrs", "PGTARGETSESSIONATTRS"),
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
-    // libpq lacks this one. It chooses among the services of a database.
+    // Not a libpq parameter. It selects among the services of a database.
     LibpqParameter {
         name: "search_path",
         variable: None,
         treatment: ParameterHandling::Used,
     },
-    // `channel_binding::refuse` rejects every value but `disable` and `prefer`, and suggests an
-    // alternative.
+    // `channel_binding::reject_if_required` accepts only `disable` and `prefer`, and suggests an
+    // alternative to other values.
     used("channel_binding", "PGCHANNELBINDING"),
     // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is
     // short.
@@ -121,14 +122,19 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
         "gssencmode",
         Some("PGGSSENCMODE"),
         &["disable", "prefer"],
-        NO_GSS,
+        GSSAPI_HINT,
     ),
-    only("gssdelegation", Some("PGGSSDELEGATION"), &["0"], NO_GSS),
+    only(
+        "gssdelegation",
+        Some("PGGSSDELEGATION"),
+        &["0"],
+        GSSAPI_HINT,
+    ),
     only(
         "ssl_min_protocol_version",
         Some("PGSSLMINPROTOCOLVERSION"),
         &["TLSv1", "TLSv1.1", "TLSv1.2"],
-        NO_TLS_13,
+        MIN_TLS_VERSION_HINT,
     ),
     only(
         "sslsni",
@@ -159,8 +165,8 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
         None,
         "use a private key without a passphrase",
     ),
-    refused("sslcrl", Some("PGSSLCRL"), NO_REVOCATION),
-    refused("sslcrldir", Some("PGSSLCRLDIR"), NO_REVOCATION),
+    refused("sslcrl", Some("PGSSLCRL"), REVOCATION_HINT),
+    refused("sslcrldir", Some("PGSSLCRLDIR"), REVOCATION_HINT),
     refused(
         "ssl_max_protocol_version",
         Some("PGSSLMAXPROTOCOLVERSION"),
@@ -171,7 +177,7 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
         Some("PGREQUIREPEER"),
         "remove it; whizbang cannot check the owner of a socket",
     ),
-    refused("require_auth", Some("PGREQUIREAUTH"), NO_AUTH_LIST),
+    refused("require_auth", Some("PGREQUIREAUTH"), REQUIRE_AUTH_HINT),
     refused(
         "requiressl",
         Some("PGREQUIRESSL"),
@@ -194,12 +200,12 @@ pub(super) const PARAMETERS: &[LibpqParameter] = &[
         None,
         "remove it; session keys are never logged",
     ),
-    refused("scram_client_key", None, NO_SCRAM_KEY),
-    refused("scram_server_key", None, NO_SCRAM_KEY),
-    refused("oauth_issuer", None, NO_OAUTH),
-    refused("oauth_client_id", None, NO_OAUTH),
-    refused("oauth_client_secret", None, NO_OAUTH),
-    refused("oauth_scope", None, NO_OAUTH),
+    refused("scram_client_key", None, SCRAM_KEY_HINT),
+    refused("scram_server_key", None, SCRAM_KEY_HINT),
+    refused("oauth_issuer", None, OAUTH_HINT),
+    refused("oauth_client_id", None, OAUTH_HINT),
+    refused("oauth_client_secret", None, OAUTH_HINT),
+    refused("oauth_scope", None, OAUTH_HINT),
 ];
 
 pub(super) fn find(name: &str) -> Option<&'static LibpqParameter> {

@@ -11,7 +11,7 @@ use super::origin::{Origin, Sourced};
 use super::servers::Host;
 use crate::input::limits::{SETTINGS_BYTES, read_bytes};
 
-/// What a line of the file must match.
+/// The connection details that a line of the file must match.
 pub(super) struct Login<'a> {
     pub host: &'a Host,
     pub port: u16,
@@ -30,19 +30,19 @@ pub(super) fn find(
         Some(path) => env.absolute(path.value),
         None => default_path(env)?,
     };
-    let shown = env.display(&path);
+    let display_path = env.display(&path);
     let metadata = std::fs::metadata(&path).ok()?;
 
     if !metadata.is_file() {
         notes.push(format!(
-            "the password file {shown} is ignored because it is not a regular file"
+            "the password file {display_path} is ignored because it is not a regular file"
         ));
         return None;
     }
     if is_open_to_others(&metadata) {
         notes.push(format!(
-            "the password file {shown} is ignored because other users can read it; \
-             run `chmod 600 {shown}`"
+            "the password file {display_path} is ignored because other users can read it; \
+             run `chmod 600 {display_path}`"
         ));
         return None;
     }
@@ -50,17 +50,22 @@ pub(super) fn find(
     let bytes = match std::fs::File::open(&path).and_then(|file| read_bytes(file, SETTINGS_BYTES)) {
         Ok(bytes) => bytes,
         Err(cause) => {
-            notes.push(format!("the password file {shown} is ignored: {cause}"));
+            notes.push(format!(
+                "the password file {display_path} is ignored: {cause}"
+            ));
             return None;
         }
     };
 
-    // A line in another encoding does not spoil the others.
+    // Skip lines that aren't UTF-8, so that the others can still match.
     let password = bytes
         .split(|byte| *byte == b'\n')
         .filter_map(|line| std::str::from_utf8(line).ok())
         .find_map(|line| matching_password(line.trim_end_matches('\r'), login))?;
-    Some(Sourced::new(Secret::new(password), Origin::File(shown)))
+    Some(Sourced::new(
+        Secret::new(password),
+        Origin::File(display_path),
+    ))
 }
 
 #[cfg(unix)]
@@ -88,8 +93,8 @@ pub(super) fn is_open_to_others(_: &std::fs::Metadata) -> bool {
     false
 }
 
-/// `host:port:database:user:password`; `*` matches anything, a backslash takes the next character
-/// literally.
+/// Returns the password of a `host:port:database:user:password` line if the line matches `login`.
+/// `*` matches anything, and a backslash escapes the next character.
 fn matching_password(line: &str, login: &Login<'_>) -> Option<String> {
     if line.starts_with('#') {
         return None;
@@ -114,26 +119,26 @@ fn matching_password(line: &str, login: &Login<'_>) -> Option<String> {
     (!password.is_empty()).then_some(password)
 }
 
-/// A socket in a default folder matches `localhost`. Upstream and the distributions use different
-/// defaults.
+/// Returns the host as the file spells it. A socket in a default directory is `localhost`. Upstream
+/// and the distributions use different defaults.
 fn host_field(host: &Host) -> String {
-    let is_default_folder =
-        |folder: &Path| folder == Path::new("/tmp") || folder == Path::new("/var/run/postgresql");
+    let is_default_dir =
+        |dir: &Path| dir == Path::new("/tmp") || dir == Path::new("/var/run/postgresql");
     match host {
         Host::Tcp(name) => name.clone(),
-        Host::Socket(folder) if is_default_folder(folder) => "localhost".to_owned(),
-        Host::Socket(folder) => folder.display().to_string(),
+        Host::Socket(dir) if is_default_dir(dir) => "localhost".to_owned(),
+        Host::Socket(dir) => dir.display().to_string(),
     }
 }
 
 /// Splits at the first unescaped colon.
 fn split_field(text: &str) -> Option<(&str, &str)> {
-    let mut escaped = false;
-    for (at, character) in text.char_indices() {
+    let mut is_escaped = false;
+    for (index, character) in text.char_indices() {
         match character {
-            _ if escaped => escaped = false,
-            '\\' => escaped = true,
-            ':' => return Some((&text[..at], &text[at + 1..])),
+            _ if is_escaped => is_escaped = false,
+            '\\' => is_escaped = true,
+            ':' => return Some((&text[..index], &text[index + 1..])),
             _ => {}
         }
     }
@@ -141,15 +146,15 @@ fn split_field(text: &str) -> Option<(&str, &str)> {
 }
 
 fn unescape(field: &str) -> String {
-    let mut out = String::with_capacity(field.len());
+    let mut unescaped = String::with_capacity(field.len());
     let mut characters = field.chars();
     while let Some(character) = characters.next() {
         match character {
-            '\\' => out.extend(characters.next()),
-            other => out.push(other),
+            '\\' => unescaped.extend(characters.next()),
+            other => unescaped.push(other),
         }
     }
-    out
+    unescaped
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ pub(super) struct Profile {
 pub(super) struct SelectedSource {
     pub url: Option<Sourced<ConnectionString>>,
     pub profile: Option<Profile>,
-    /// Replaces the user's configuration when a demo profile is selected.
+    /// The demo's configuration, which replaces the user's when a demo profile is selected.
     pub demo: Option<Configuration>,
 }
 
@@ -54,14 +54,14 @@ enum SourceChoice {
     Neither,
 }
 
-/// Applies the order of precedence. Returns `None` if the requested URL or profile is unusable.
+/// Selects the URL and profile by precedence. Returns `None` if the requested one is unusable.
 pub(super) fn select(
     flags: &ConnectionArgs,
     env: &Env,
     configuration: Option<&Configuration>,
     problems: &mut ConfigProblems,
 ) -> Option<SelectedSource> {
-    match problems.ok_or_record(choose(flags, env, configuration))? {
+    match problems.ok_or_record(choose_source(flags, env, configuration))? {
         SourceChoice::Url(url) => {
             let url = problems.ok_or_record(parse_url(url))?;
             Some(SelectedSource {
@@ -71,7 +71,7 @@ pub(super) fn select(
         }
         SourceChoice::Profile(name) => {
             let demo = if is_demo(&name.value) {
-                Some(running_demo(env, problems)?)
+                Some(load_running_demo(env, problems)?)
             } else {
                 None
             };
@@ -88,7 +88,7 @@ pub(super) fn select(
     }
 }
 
-fn choose(
+fn choose_source(
     flags: &ConnectionArgs,
     env: &Env,
     configuration: Option<&Configuration>,
@@ -152,17 +152,17 @@ fn find_profile(
     problems: &mut ConfigProblems,
 ) -> Option<Profile> {
     let configuration = configuration?;
-    let (Some(profile), Some(shown)) = (
+    let (Some(profile), Some(display_path)) = (
         configuration.profiles.get(&name.value),
         &configuration.display_path,
     ) else {
-        problems.push(unknown_profile(&name, configuration, env));
+        problems.push(unknown_profile_error(&name, configuration, env));
         return None;
     };
 
     let origin = Origin::Profile {
         name: name.value.clone(),
-        file: shown.clone(),
+        file: display_path.clone(),
     };
     Some(Profile {
         name,
@@ -171,7 +171,11 @@ fn find_profile(
     })
 }
 
-fn unknown_profile(name: &Sourced<String>, configuration: &Configuration, env: &Env) -> Error {
+fn unknown_profile_error(
+    name: &Sourced<String>,
+    configuration: &Configuration,
+    env: &Env,
+) -> Error {
     let Sourced {
         value: name,
         origin,
@@ -191,7 +195,7 @@ fn unknown_profile(name: &Sourced<String>, configuration: &Configuration, env: &
 }
 
 /// Loads the demo's configuration, which exists only while the demo runs.
-fn running_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Configuration> {
+fn load_running_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Configuration> {
     let configuration = file::load_demo(env, problems)?;
     if configuration.is_none() {
         problems.push(
@@ -203,11 +207,12 @@ fn running_demo(env: &Env, problems: &mut ConfigProblems) -> Option<Configuratio
 }
 
 impl Profile {
+    /// Reads the profile's connection string, which may run its `url_command`.
     pub fn url(&self, env: &Env) -> Result<Sourced<ConnectionString>> {
         let text = if let Some(url) = &self.file.url {
             url.clone()
         } else if let Some(command) = &self.file.url_command {
-            let output = self.command("url_command", command, env).output()?;
+            let output = self.secret_command("url_command", command, env).output()?;
             output.reveal().to_owned()
         } else if let Some(source) = &self.file.url_from {
             source.read(&self.origin, env)?
@@ -226,13 +231,13 @@ impl Profile {
     pub fn add_password_command(&self, target: ConnectTarget, env: &Env) -> ConnectTarget {
         match &self.file.password_command {
             Some(command) => {
-                target.with_password_command(self.command("password_command", command, env))
+                target.with_password_command(self.secret_command("password_command", command, env))
             }
             None => target,
         }
     }
 
-    fn command(&self, key: &'static str, command: &str, env: &Env) -> SecretCommand {
+    fn secret_command(&self, key: &'static str, command: &str, env: &Env) -> SecretCommand {
         SecretCommand {
             key,
             command: command.to_owned(),

@@ -44,21 +44,21 @@ pub struct Settings {
     pub partial_view: Sourced<bool>,
     /// Whether to look for the library's own sagas.
     pub library_sagas: Sourced<bool>,
-    /// Between 1 ms and 24 days.
+    /// The timeout for each statement, between 1 ms and 24 days.
     pub statement_timeout: Sourced<Duration>,
-    /// Between 1 ms and 24 days.
+    /// How long to wait for a lock, between 1 ms and 24 days.
     pub lock_timeout: Sourced<Duration>,
-    /// Applies to each server, and includes the login.
+    /// The timeout for connecting and logging in to each server.
     pub connect_timeout: Sourced<Duration>,
-    /// Applies to the whole command.
+    /// The timeout for the whole command.
     pub timeout: Option<Sourced<Duration>>,
-    /// Recorded in the audit alongside the OS user.
+    /// The name that the audit log records alongside the OS user.
     pub actor: Option<Sourced<String>>,
-    /// From `WHIZBANG_REASON`. `--reason` overrides it.
+    /// The default for `--reason`, from `WHIZBANG_REASON`.
     pub reason: Option<Sourced<String>>,
-    /// From `WHIZBANG_TICKET`. `--ticket` overrides it.
+    /// The default for `--ticket`, from `WHIZBANG_TICKET`.
     pub ticket: Option<Sourced<String>>,
-    /// How long row images are kept in the audit log of operations.
+    /// How long the saved rows of operations are kept.
     pub retention_items: FileSetting<Option<Sourced<Duration>>>,
     /// Keys whose values are redacted besides the built-in ones.
     pub redact_keys: FileSetting<Sourced<Vec<String>>>,
@@ -74,8 +74,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// A redactor for the built-in keys and those of the configuration, as far as that could be
-    /// read.
+    /// Builds a redactor for the built-in keys and, if the configuration is readable, its keys too.
     pub fn redactor(&self) -> Redactor {
         Redactor::with_defaults(&self.redact_keys.or_default().value)
     }
@@ -124,7 +123,8 @@ pub fn environment_name(environment: &str) -> String {
     }
 }
 
-/// Accepts common aliases, so that an abbreviation does not bypass the production prompt.
+/// Whether an environment is production. Common aliases count, so that an abbreviation does not
+/// bypass the production prompt.
 fn is_production(environment: &str) -> bool {
     ["production", "prod", "prd", "live"]
         .iter()
@@ -216,7 +216,8 @@ fn check_variable_encoding(env: &Env, problems: &mut ConfigProblems) {
     }
 }
 
-/// Returns a lookup even if there is no target, so that the other settings can still be checked.
+/// Resolves the target. The lookup is returned even if that fails, so that the other settings can
+/// still be checked.
 fn resolve_target<'e>(
     selected: &SelectedSource,
     env: &'e Env,
@@ -259,7 +260,7 @@ pub(super) fn connect_timeout_of(lookup: &ParameterLookup<'_>) -> Result<Sourced
     }
 }
 
-/// Everything that a setting can come from, besides the file's global sections.
+/// The sources of the settings, other than the file's global sections.
 struct SettingSources<'a> {
     flags: &'a ConnectionArgs,
     env: &'a Env,
@@ -280,7 +281,7 @@ impl SettingSources<'_> {
         let statement_timeout = problems.ok_or_record(self.statement_timeout());
         let lock_timeout = problems.ok_or_record(self.lock_timeout());
         let connect_timeout = problems.ok_or_record(self.connect_timeout());
-        let timeout = problems.ok_or_record(self.duration(
+        let timeout = problems.ok_or_record(self.read_duration(
             "--timeout",
             self.flags.timeout,
             "WHIZBANG_TIMEOUT",
@@ -289,8 +290,8 @@ impl SettingSources<'_> {
         let partial_view = problems.ok_or_record(self.partial_view());
         let library_sagas = problems.ok_or_record(self.library_sagas());
         let actor = problems.ok_or_record(self.actor());
-        let reason = problems.ok_or_record(self.text_variable("WHIZBANG_REASON"));
-        let ticket = problems.ok_or_record(self.text_variable("WHIZBANG_TICKET"));
+        let reason = problems.ok_or_record(self.read_text_variable("WHIZBANG_REASON"));
+        let ticket = problems.ok_or_record(self.read_text_variable("WHIZBANG_TICKET"));
 
         let overridden_production_profile =
             overridden_production_profile(&configuration, &self.selected);
@@ -335,14 +336,14 @@ impl SettingSources<'_> {
         FileSetting::new(value, self.file_error.clone())
     }
 
-    /// A value of the active profile, if there is one and it sets the key.
-    fn profile_value<T>(&self, key: impl FnOnce(&ProfileFile) -> Option<T>) -> Option<Sourced<T>> {
+    /// Reads a value from the active profile, if there is one and it sets the value.
+    fn profile_value<T>(&self, get: impl FnOnce(&ProfileFile) -> Option<T>) -> Option<Sourced<T>> {
         let profile = self.selected.profile.as_ref()?;
-        Some(Sourced::new(key(&profile.file)?, profile.origin.clone()))
+        Some(Sourced::new(get(&profile.file)?, profile.origin.clone()))
     }
 
-    /// A duration from a flag, or else from a variable.
-    fn duration(
+    /// Reads a duration from a flag, or else from a variable.
+    fn read_duration(
         &self,
         flag: &'static str,
         flag_value: Option<Duration>,
@@ -363,7 +364,7 @@ impl SettingSources<'_> {
     fn statement_timeout(&self) -> Result<Sourced<Duration>> {
         let flag = self.flags.statement_timeout;
         let timeout = self
-            .duration("--statement-timeout", flag, "WHIZBANG_STATEMENT_TIMEOUT")?
+            .read_duration("--statement-timeout", flag, "WHIZBANG_STATEMENT_TIMEOUT")?
             .or_else(|| self.profile_value(|file| file.statement_timeout))
             .unwrap_or(Sourced::default(DEFAULT_STATEMENT_TIMEOUT));
         input::refuse_beyond_server(&timeout)?;
@@ -373,7 +374,7 @@ impl SettingSources<'_> {
     fn lock_timeout(&self) -> Result<Sourced<Duration>> {
         let flag = self.flags.lock_timeout;
         let timeout = self
-            .duration("--lock-timeout", flag, "WHIZBANG_LOCK_TIMEOUT")?
+            .read_duration("--lock-timeout", flag, "WHIZBANG_LOCK_TIMEOUT")?
             .unwrap_or(Sourced::default(DEFAULT_LOCK_TIMEOUT));
         input::refuse_beyond_server(&timeout)?;
         Ok(timeout)
@@ -381,7 +382,7 @@ impl SettingSources<'_> {
 
     fn connect_timeout(&self) -> Result<Sourced<Duration>> {
         let flag = self.flags.connect_timeout;
-        match self.duration("--connect-timeout", flag, "WHIZBANG_CONNECT_TIMEOUT")? {
+        match self.read_duration("--connect-timeout", flag, "WHIZBANG_CONNECT_TIMEOUT")? {
             Some(timeout) => Ok(timeout),
             None => connect_timeout_of(&self.lookup),
         }
@@ -401,21 +402,21 @@ impl SettingSources<'_> {
             ));
         }
 
-        let mut named = Vec::new();
+        let mut flag_schemas = Vec::new();
         for schema in &flags.schemas {
             input::refuse_bad_name("schema", schema, &Origin::Flag("--schema"))?;
-            if !named.contains(schema) {
-                named.push(schema.clone());
+            if !flag_schemas.contains(schema) {
+                flag_schemas.push(schema.clone());
             }
         }
-        if named.len() > 1 {
+        if flag_schemas.len() > 1 {
             return Ok(Sourced::new(
-                ServiceScope::Named(named),
+                ServiceScope::Named(flag_schemas),
                 Origin::Flag("--schema"),
             ));
         }
 
-        let schema = named
+        let schema = flag_schemas
             .pop()
             .map(|schema| Sourced::new(schema, Origin::Flag("--schema")))
             .or_else(|| self.env.sourced_var("WHIZBANG_SCHEMA"))
@@ -433,21 +434,21 @@ impl SettingSources<'_> {
             return Ok(Sourced::new(true, Origin::Flag("--partial-view")));
         }
         Ok(self
-            .bool_variable("WHIZBANG_PARTIAL_VIEW")?
+            .read_bool_variable("WHIZBANG_PARTIAL_VIEW")?
             .or_else(|| self.profile_value(|file| file.partial_view))
             .unwrap_or(Sourced::default(false)))
     }
 
     fn library_sagas(&self) -> Result<Sourced<bool>> {
         Ok(self
-            .bool_variable("WHIZBANG_LIBRARY_SAGAS")?
+            .read_bool_variable("WHIZBANG_LIBRARY_SAGAS")?
             .or_else(|| self.profile_value(|file| file.library_sagas))
             .unwrap_or(Sourced::default(true)))
     }
 
     fn actor(&self) -> Result<Option<Sourced<String>>> {
         let Some(actor) = &self.flags.actor else {
-            return self.text_variable("WHIZBANG_ACTOR");
+            return self.read_text_variable("WHIZBANG_ACTOR");
         };
 
         let origin = Origin::Flag("--actor");
@@ -455,7 +456,7 @@ impl SettingSources<'_> {
         Ok(Some(Sourced::new(actor.clone(), origin)))
     }
 
-    fn bool_variable(&self, variable: &'static str) -> Result<Option<Sourced<bool>>> {
+    fn read_bool_variable(&self, variable: &'static str) -> Result<Option<Sourced<bool>>> {
         let value = match self.env.var(variable) {
             None => return Ok(None),
             Some("1" | "true") => true,
@@ -469,7 +470,7 @@ impl SettingSources<'_> {
         Ok(Some(Sourced::new(value, Origin::Variable(variable))))
     }
 
-    fn text_variable(&self, variable: &'static str) -> Result<Option<Sourced<String>>> {
+    fn read_text_variable(&self, variable: &'static str) -> Result<Option<Sourced<String>>> {
         let text = self.env.var(variable).unwrap_or_default().trim();
         if text.is_empty() {
             return Ok(None);

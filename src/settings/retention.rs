@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
 
-/// Row images younger than a day may still be needed to undo a recent change.
+/// Saved rows younger than a day may still be needed to undo a recent change.
 pub const MIN_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RetentionFile {
-    /// `audit prune` keeps row images at least this long.
-    #[serde(default, deserialize_with = "retention_period")]
+    /// `audit prune` keeps saved rows at least this long.
+    #[serde(default, deserialize_with = "deserialize_retention_period")]
     pub items: Option<Duration>,
 }
 
-fn retention_period<'de, D: Deserializer<'de>>(
+fn deserialize_retention_period<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;

@@ -1,5 +1,5 @@
-//! Validates `[saga.NAME]` sections and turns them into [`SagaDefinition`]s. It does not check that the
-//! queries run.
+//! Validates `[saga.NAME]` sections and turns them into [`SagaDefinition`]s. It does not check that
+//! the queries run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,9 @@ use serde::de::IntoDeserializer;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::file::{ConfigFault, duration, key_problem, key_problems, parsed, wrong_type};
+use super::file::{
+    ConfigFault, deserialize_duration, deserialize_from_str, key_problem, key_problems, wrong_type,
+};
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{REPAIR_KEY, SAGA_ID, SagaCall, SagaCallee, SagaProbe};
 use crate::domain::saga::{SagaDefinition, SagaMessageMatch};
@@ -22,7 +24,7 @@ const DEFAULT_SETTLE_TIME: Duration = Duration::from_secs(300);
 #[serde(deny_unknown_fields)]
 pub(super) struct SagaFile {
     query: Option<String>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
     #[serde(default)]
     terminal: Vec<String>,
@@ -34,20 +36,20 @@ pub(super) struct SagaFile {
     compensation_failed: Vec<String>,
     #[serde(default)]
     dead_end: Vec<String>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     sla: Option<Duration>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     no_progress: Option<Duration>,
-    #[serde(default, deserialize_with = "parsed")]
+    #[serde(default, deserialize_with = "deserialize_from_str")]
     messages: Option<SagaMessageMatch>,
     steps: Option<String>,
     #[serde(default)]
     expected_steps: Vec<String>,
     #[serde(default)]
     probes: BTreeMap<String, CallFile>,
-    #[serde(default, deserialize_with = "parsed")]
+    #[serde(default, deserialize_with = "deserialize_from_str")]
     repair: Option<RepairPolicy>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     settle: Option<Duration>,
     compensate: Option<CallFile>,
     complete: Option<CallFile>,
@@ -61,7 +63,7 @@ pub(super) struct SagaFile {
 struct CallFile {
     sql: Option<String>,
     command: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "duration")]
+    #[serde(default, deserialize_with = "deserialize_duration")]
     timeout: Option<Duration>,
 }
 
@@ -84,7 +86,7 @@ impl SagaFile {
             })
             .collect();
 
-        let mapping = match self.query {
+        let base = match self.query {
             None => SagaDefinition::for_library(name),
             Some(query) => SagaDefinition {
                 name,
@@ -102,7 +104,7 @@ impl SagaFile {
         SagaDefinition {
             timeout: self.timeout,
             sla: self.sla,
-            no_progress: self.no_progress.or(mapping.no_progress),
+            no_progress: self.no_progress.or(base.no_progress),
             steps: self.steps,
             expected_steps: self.expected_steps,
             probes,
@@ -110,39 +112,40 @@ impl SagaFile {
             settle: self.settle.unwrap_or(DEFAULT_SETTLE_TIME),
             compensate: self.compensate.and_then(CallFile::into_call),
             complete: self.complete.and_then(CallFile::into_call),
-            ..mapping
+            ..base
         }
     }
 }
 
 impl CallFile {
     fn into_call(self) -> Option<SagaCall> {
-        let what = match (self.sql, self.command) {
+        let callee = match (self.sql, self.command) {
             (Some(sql), _) => SagaCallee::Sql(sql),
             (None, Some(command)) => SagaCallee::Command(command),
             (None, None) => return None,
         };
 
         Some(SagaCall {
-            callee: what,
+            callee,
             timeout: self.timeout.unwrap_or(DEFAULT_CALL_TIMEOUT),
         })
     }
 
-    fn problem(&self, purpose: CallPurpose) -> Option<String> {
+    /// Describes what is wrong with the call, if anything.
+    fn find_problem(&self, purpose: CallPurpose) -> Option<String> {
         let problem = match (&self.sql, &self.command) {
             (Some(_), Some(_)) => "has both sql and command; only one is allowed",
             (None, None) => "has neither sql nor command",
             (Some(sql), None) if sql.trim().is_empty() => "has an empty sql value",
             (Some(sql), None) if !sql.contains("$1") => "has sql that doesn't use $1 (the saga id)",
             (Some(_), None) => return None,
-            (None, Some(command)) => return command_problem(command, purpose),
+            (None, Some(command)) => return find_command_problem(command, purpose),
         };
         Some(problem.to_owned())
     }
 }
 
-fn command_problem(command: &[String], purpose: CallPurpose) -> Option<String> {
+fn find_command_problem(command: &[String], purpose: CallPurpose) -> Option<String> {
     let program = command.first().map_or("", String::as_str);
     if program.trim().is_empty() || program.contains(SAGA_ID) || program.contains(REPAIR_KEY) {
         return Some("has a command that does not start with a program name".to_owned());
@@ -172,81 +175,81 @@ fn command_problem(command: &[String], purpose: CallPurpose) -> Option<String> {
 /// Validates the tables under `saga`. `profiles` lists the profiles that exist.
 pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<ConfigFault>) {
     for (name, saga) in sagas.iter() {
-        let at = name.span().start;
+        let offset = name.span().start;
         let path = format!("saga.{}", name.get_ref());
         let is_allowed = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if name.get_ref().is_empty() || !name.get_ref().chars().all(is_allowed) {
             let message = "a saga name can only contain letters, digits, `-`, `_` and `.`";
-            faults.push(ConfigFault::new(at, message));
+            faults.push(ConfigFault::new(offset, message));
         }
 
         let DeValue::Table(keys) = saga.get_ref() else {
-            faults.push(wrong_type(at, &path, saga.get_ref(), "a table"));
+            faults.push(wrong_type(offset, &path, saga.get_ref(), "a table"));
             continue;
         };
 
-        let earlier_faults = faults.len();
-        saga_key_problems(keys, &path, faults);
-        if faults.len() == earlier_faults
+        let earlier_fault_count = faults.len();
+        validate_saga_keys(keys, &path, faults);
+        if faults.len() == earlier_fault_count
             && let Ok(file) = SagaFile::deserialize(saga.clone().into_deserializer())
         {
-            for problem in section_problems(&file, profiles) {
-                faults.push(ConfigFault::new(at, format!("{path} {problem}")));
+            for problem in find_section_problems(&file, profiles) {
+                faults.push(ConfigFault::new(offset, format!("{path} {problem}")));
             }
         }
     }
 }
 
 /// Validates each key of a saga section separately.
-fn saga_key_problems(keys: &DeTable<'_>, path: &str, faults: &mut Vec<ConfigFault>) {
+fn validate_saga_keys(keys: &DeTable<'_>, path: &str, faults: &mut Vec<ConfigFault>) {
     for (key, value) in keys.iter() {
         let key_path = format!("{path}.{}", key.get_ref());
         match (key.get_ref().as_ref(), value.get_ref()) {
             ("probes", DeValue::Table(probes)) => {
                 for (name, probe) in probes.iter() {
-                    let at = name.span().start;
+                    let offset = name.span().start;
                     let probe_path = format!("{key_path}.{}", name.get_ref());
-                    call_problems(at, probe, &probe_path, CallPurpose::Probe, faults);
+                    validate_call(offset, probe, &probe_path, CallPurpose::Probe, faults);
                 }
             }
             ("compensate" | "complete", _) => {
-                let at = key.span().start;
-                call_problems(at, value, &key_path, CallPurpose::Repair, faults);
+                let offset = key.span().start;
+                validate_call(offset, value, &key_path, CallPurpose::Repair, faults);
             }
             _ => key_problem::<SagaFile>(key, value, path, faults),
         }
     }
 }
 
-fn call_problems(
-    at: usize,
+fn validate_call(
+    offset: usize,
     call: &Spanned<DeValue<'_>>,
     path: &str,
     purpose: CallPurpose,
     faults: &mut Vec<ConfigFault>,
 ) {
     let DeValue::Table(keys) = call.get_ref() else {
-        faults.push(wrong_type(at, path, call.get_ref(), "a table"));
+        faults.push(wrong_type(offset, path, call.get_ref(), "a table"));
         return;
     };
 
-    let earlier_faults = faults.len();
+    let earlier_fault_count = faults.len();
     key_problems::<CallFile>(keys, path, faults);
-    if faults.len() == earlier_faults
+    if faults.len() == earlier_fault_count
         && let Ok(file) = CallFile::deserialize(call.clone().into_deserializer())
-        && let Some(problem) = file.problem(purpose)
+        && let Some(problem) = file.find_problem(purpose)
     {
-        faults.push(ConfigFault::new(at, format!("{path} {problem}")));
+        faults.push(ConfigFault::new(offset, format!("{path} {problem}")));
     }
 }
 
 /// Validates a saga section as a whole.
-fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
+fn find_section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     let mut problems = Vec::new();
     if lacks_query(file) {
         problems.push("has no query".to_owned());
     }
-    problems.extend(state_problems(file));
+    problems.extend(find_state_problems(file));
 
     match &file.steps {
         Some(steps) if !steps.contains("$1") => {
@@ -271,6 +274,7 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     problems
 }
 
+/// Whether the section needs a query but has none.
 fn lacks_query(file: &SagaFile) -> bool {
     if let Some(query) = &file.query {
         return query.trim().is_empty();
@@ -289,7 +293,7 @@ fn lacks_query(file: &SagaFile) -> bool {
 }
 
 /// Finds states whose categories contradict each other.
-fn state_problems(file: &SagaFile) -> Vec<String> {
+fn find_state_problems(file: &SagaFile) -> Vec<String> {
     let mut problems = Vec::new();
     if let Some(state) = file
         .succeeded

@@ -26,11 +26,11 @@ pub(super) fn resolve(
         );
     }
 
-    let options = parse(&value).ok_or_else(|| invalid_options(&origin))?;
+    let options = parse(&value).ok_or_else(|| invalid_options_error(&origin))?;
     Ok(Some(Sourced::new(options, origin)))
 }
 
-fn invalid_options(origin: &Origin) -> Error {
+fn invalid_options_error(origin: &Origin) -> Error {
     Error::config(format!(
         "options from {origin} are not valid session settings"
     ))
@@ -39,7 +39,7 @@ fn invalid_options(origin: &Origin) -> Error {
 
 fn parse(text: &str) -> Option<ServerOptions> {
     let mut options = Vec::new();
-    let mut words = words(text).into_iter();
+    let mut words = split_words(text).into_iter();
     while let Some(word) = words.next() {
         let setting = match word.strip_prefix("--") {
             Some(setting) => setting.to_owned(),
@@ -62,8 +62,8 @@ fn parse(text: &str) -> Option<ServerOptions> {
     Some(options)
 }
 
-/// Words are separated by white space; a backslash takes the next character literally.
-fn words(text: &str) -> Vec<String> {
+/// Splits text at white space. A backslash escapes the next character.
+fn split_words(text: &str) -> Vec<String> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut characters = text.chars();

@@ -17,7 +17,7 @@ const DEFAULT_PORT: u16 = 5432;
 pub enum Host {
     /// A name or an address, without brackets.
     Tcp(String),
-    /// The folder of a Unix socket.
+    /// The directory of a Unix socket.
     Socket(PathBuf),
 }
 
@@ -26,7 +26,7 @@ impl fmt::Display for Host {
         match self {
             Self::Tcp(address) if address.contains(':') => write!(f, "[{address}]"),
             Self::Tcp(name) => f.write_str(name),
-            Self::Socket(folder) => write!(f, "{}", folder.display()),
+            Self::Socket(dir) => write!(f, "{}", dir.display()),
         }
     }
 }
@@ -53,7 +53,7 @@ pub enum WantedServer {
     Standby,
     /// Falls back to any server if there is no standby.
     PreferStandby,
-    /// Falls back to any server if there is no primary. Only Npgsql and JDBC have it.
+    /// Falls back to any server if there is no primary. Only Npgsql and JDBC define this value.
     PreferPrimary,
 }
 
@@ -68,7 +68,7 @@ impl WantedServer {
         Self::PreferPrimary,
     ];
 
-    /// libpq's name.
+    /// The value of `target_session_attrs` in libpq's spelling.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -109,7 +109,7 @@ pub(super) fn shuffled(lookup: &ParameterLookup<'_>) -> Result<Sourced<bool>> {
     }
 }
 
-/// Returns at least one server, in order. Passwords are filled in later.
+/// Resolves the servers in order. There is at least one. Passwords are filled in later.
 pub(super) fn resolve(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Vec<ServerEndpoint>> {
     let addresses = lookup.value("hostaddr");
     let hosts = lookup
@@ -159,12 +159,12 @@ fn check_lengths(
     addresses: Option<&Sourced<Vec<String>>>,
     ports: &Sourced<Vec<u16>>,
 ) -> Result<()> {
-    let count = hosts.value.len();
+    let host_count = hosts.value.len();
     if let Some(addresses) = addresses
-        && addresses.value.len() != count
+        && addresses.value.len() != host_count
     {
         return Err(Error::config(format!(
-            "host from {} and hostaddr from {} have different lengths ({count} and {})",
+            "host from {} and hostaddr from {} have different lengths ({host_count} and {})",
             hosts.origin,
             addresses.origin,
             addresses.value.len()
@@ -172,9 +172,9 @@ fn check_lengths(
         .hint("specify one address for each host"));
     }
 
-    if ports.value.len() != 1 && ports.value.len() != count {
+    if ports.value.len() != 1 && ports.value.len() != host_count {
         return Err(Error::config(format!(
-            "host from {} and port from {} have different lengths ({count} and {})",
+            "host from {} and port from {} have different lengths ({host_count} and {})",
             hosts.origin,
             ports.origin,
             ports.value.len()
@@ -244,19 +244,20 @@ fn parse_host(name: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Resul
     Ok(match address {
         // As in libpq, an address overrides a socket.
         Some(address) => Sourced::new(Host::Tcp(address.value.to_string()), address.origin.clone()),
-        None => name.map(|folder| Host::Socket(folder.into())),
+        None => name.map(|dir| Host::Socket(dir.into())),
     })
 }
 
+/// Returns the first directory that has a socket for `port`, or else `localhost`.
 fn default_host(env: &Env, port: u16) -> Sourced<Host> {
-    let socket = format!(".s.PGSQL.{port}");
-    let folder = env
+    let socket_name = format!(".s.PGSQL.{port}");
+    let dir = env
         .socket_folders()
         .iter()
-        .find(|folder| folder.join(&socket).exists());
-    match folder {
-        Some(folder) => Sourced::new(
-            Host::Socket(folder.clone()),
+        .find(|dir| dir.join(&socket_name).exists());
+    match dir {
+        Some(dir) => Sourced::new(
+            Host::Socket(dir.clone()),
             Origin::Derived("a server socket was found there"),
         ),
         None => Sourced::new(Host::Tcp("localhost".to_owned()), Origin::Default),

@@ -9,9 +9,9 @@ use super::parameters;
 use crate::error::{Error, Result};
 use crate::input::limits::{SETTINGS_BYTES, read_file};
 
-/// Where the system-wide file is unless `PGSYSCONFDIR` is set: Debian packages, PGDG packages,
-/// source builds.
-const SYSTEM_FOLDERS: [&str; 3] = [
+/// The default locations of the system-wide file, for Debian packages, PGDG packages and source
+/// builds. `PGSYSCONFDIR` overrides them.
+const SYSTEM_DIRS: [&str; 3] = [
     "/etc/postgresql-common",
     "/etc/sysconfig/pgsql",
     "/usr/local/pgsql/etc",
@@ -25,17 +25,19 @@ pub(super) fn read(
 ) -> Result<Sourced<ConnectionString>> {
     let files = candidate_files(file, env);
     for path in &files {
-        let shown = env.display(path);
+        let display_path = env.display(path);
         let text = match read_file(path, SETTINGS_BYTES) {
             Ok(text) => text,
             Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => continue,
-            Err(cause) => return Err(Error::config(format!("cannot read {shown}")).because(cause)),
+            Err(cause) => {
+                return Err(Error::config(format!("cannot read {display_path}")).because(cause));
+            }
         };
 
-        if let Some(parameters) = parse_section(&text, &service.value, &shown)? {
+        if let Some(parameters) = parse_section(&text, &service.value, &display_path)? {
             let origin = Origin::Service {
                 name: service.value.clone(),
-                file: shown,
+                file: display_path,
             };
             return Ok(Sourced::new(parameters, origin));
         }
@@ -56,20 +58,20 @@ pub(super) fn read(
     )
 }
 
-/// The user's file, and then the system-wide ones.
+/// Lists the files to search: the user's, and then the system-wide ones.
 fn candidate_files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
     let user_file = match file {
         Some(path) => Some(env.absolute(path)),
         None => default_user_file(env),
     };
-    let system_folders = match env.var("PGSYSCONFDIR") {
-        Some(folder) => vec![env.absolute(folder)],
-        None => SYSTEM_FOLDERS.map(PathBuf::from).to_vec(),
+    let system_dirs = match env.var("PGSYSCONFDIR") {
+        Some(dir) => vec![env.absolute(dir)],
+        None => SYSTEM_DIRS.map(PathBuf::from).to_vec(),
     };
 
     let mut files = Vec::from_iter(user_file);
-    for folder in system_folders {
-        files.push(folder.join("pg_service.conf"));
+    for dir in system_dirs {
+        files.push(dir.join("pg_service.conf"));
     }
     files
 }
@@ -89,7 +91,7 @@ fn default_user_file(env: &Env) -> Option<PathBuf> {
 }
 
 /// Parses the first `[name]` section. Errors never quote a line, because it may contain a password.
-fn parse_section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionString>> {
+fn parse_section(text: &str, name: &str, display_path: &str) -> Result<Option<ConnectionString>> {
     let mut lines = (1..).zip(text.lines().map(str::trim));
     let heading = format!("[{name}]");
     if !lines.any(|(_, line): (usize, &str)| line == heading) {
@@ -97,12 +99,13 @@ fn parse_section(text: &str, name: &str, shown: &str) -> Result<Option<Connectio
     }
 
     let mut pairs = Vec::new();
-    for (number, line) in lines.take_while(|(_, line)| !line.starts_with('[')) {
+    for (line_number, line) in lines.take_while(|(_, line)| !line.starts_with('[')) {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
 
-        let error = |problem: &str| Error::config(format!("{shown}, line {number}: {problem}"));
+        let error =
+            |problem: &str| Error::config(format!("{display_path}, line {line_number}: {problem}"));
         let Some((key, value)) = line.split_once('=') else {
             return Err(error("expected `key=value`")
                 .hint("write parameters as `host=db.example`; LDAP lookups are not supported"));
@@ -121,7 +124,7 @@ fn parse_section(text: &str, name: &str, shown: &str) -> Result<Option<Connectio
         pairs.push((key.to_owned(), value.to_owned()));
     }
 
-    // If a key is repeated, libpq uses the first value.
+    // If a key is repeated, libpq uses the first value, whereas `from_pairs` keeps the last.
     pairs.reverse();
     Ok(Some(ConnectionString::from_pairs(pairs)))
 }

@@ -23,30 +23,31 @@ use crate::error::{Error, Result};
 pub struct ConnectTarget {
     /// The server that is tried first, in most cases the only one.
     pub server: ServerEndpoint,
-    /// Fallback servers.
+    /// The servers to try if the first is unreachable or unsuitable.
     pub fallback_servers: Vec<ServerEndpoint>,
+    /// The kind of server to accept (`target_session_attrs`).
     pub wanted: Sourced<WantedServer>,
     /// Whether the servers are tried in random order.
     pub shuffled: Sourced<bool>,
     /// Defaults to the user name.
     pub database: Sourced<String>,
     pub user: Sourced<String>,
-    /// The mode as asked for; see [`ConnectTarget::effective_sslmode`].
+    /// The requested mode. See also [`ConnectTarget::effective_sslmode`].
     pub sslmode: Sourced<SslMode>,
     /// Authorities that may sign the server's certificate.
     pub root_certificates: Option<Sourced<RootCertificates>>,
-    /// Certificate that the server may ask for (PEM file).
+    /// The PEM file with the client's certificate, which the server may ask for.
     pub client_certificate: Option<Sourced<PathBuf>>,
-    /// Its private key (PEM file).
+    /// The PEM file with the private key of the client's certificate.
     pub client_key: Option<Sourced<PathBuf>>,
     /// Server settings from `options` or `PGOPTIONS`, as name and value.
     pub server_options: Option<Sourced<Vec<(String, String)>>>,
     /// The schemas of a driver's `Search Path`. The first one that holds a service is chosen by
     /// default.
     pub search_path: Vec<String>,
-    /// Prints the password for each new connection.
+    /// The command that prints the password. It runs for each new connection.
     pub password_command: Option<SecretCommand>,
-    /// What the user should know about this target, for `config check` and `-v`.
+    /// Warnings about this target, which `config check` and `-v` show.
     pub notes: Vec<String>,
 }
 
@@ -66,8 +67,8 @@ impl ConnectTarget {
         }
     }
 
-    /// Makes the password come from a command. Until that has run, the password is only known by
-    /// its origin.
+    /// Makes the password come from a command. Until the command runs, the password is an empty
+    /// placeholder that only records its origin.
     pub(super) fn with_password_command(mut self, command: SecretCommand) -> Self {
         self.set_password(&Sourced::new(Secret::new(""), Origin::PasswordCommand));
         self.password_command = Some(command);
@@ -93,7 +94,7 @@ impl ConnectTarget {
         }
     }
 
-    /// Keeps the `password_command` off the terminal, for as long as something else uses it.
+    /// Stops the `password_command` from prompting, for when something else is using the terminal.
     pub fn forbid_prompts(&mut self) {
         if let Some(command) = &mut self.password_command {
             command.env = command.env.clone().with_terminal(false);
@@ -116,10 +117,10 @@ impl ConnectTarget {
         format!("{address} {}", host_and_port(&self.server))
     }
 
-    /// Restricts the target to the server at `place`. A target without that server is a different
-    /// database and stays unchanged.
-    fn restricted_to(self, place: &str) -> Self {
-        let Some((address, name)) = place.split_once(' ') else {
+    /// Restricts the target to the server that `locator` names. A target without that server is a
+    /// different database and stays unchanged.
+    fn restricted_to(self, locator: &str) -> Self {
+        let Some((address, name)) = locator.split_once(' ') else {
             return self;
         };
 
@@ -194,7 +195,7 @@ impl ConnectTarget {
             .join("; ")
     }
 
-    /// How the connection is protected, for people.
+    /// Describes how the connection is protected, in human-readable form.
     pub fn protection(&self) -> &'static str {
         match (self.effective_sslmode(), self.sslmode.value) {
             (SslMode::Disable, _) if uses_socket(&self.server) => "local, over a Unix socket",
@@ -295,12 +296,12 @@ pub(super) fn resolve(
     target.notes.dedup();
 
     Some(match env.var(PARENT_SERVER) {
-        Some(place) => target.restricted_to(place),
+        Some(locator) => target.restricted_to(locator),
         None => target,
     })
 }
 
-/// Gives each server the explicit password, or else its own from the password file.
+/// Gives each server the explicit password, or else the matching one from the password file.
 fn fill_in_passwords(target: &mut ConnectTarget, lookup: &ParameterLookup<'_>, env: &Env) {
     if let Some(password) = lookup.value("password") {
         target.set_password(&password.map(Secret::new));
@@ -363,7 +364,7 @@ fn resolve_user(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Sourced<Strin
     })?;
     refuse_unprintable("user", &user)?;
 
-    if user.value.chars().any(breaks_login) {
+    if user.value.chars().any(is_unsupported_in_user_name) {
         return Err(Error::config(format!(
             "the user from {} contains characters that are not supported for login",
             user.origin
@@ -374,10 +375,11 @@ fn resolve_user(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Sourced<Strin
     Ok(user)
 }
 
-/// Characters that make sqlx panic when it prepares the name for SCRAM (RFC 4013: private use,
-/// replacement, tags, and right-to-left letters, which may not follow the protocol's own
-/// left-to-right prefix).
-fn breaks_login(character: char) -> bool {
+/// Whether a character makes sqlx panic when it prepares the user name for SCRAM.
+///
+/// RFC 4013 forbids private use, replacement and tag characters. Right-to-left letters may not
+/// follow the protocol's own left-to-right prefix.
+fn is_unsupported_in_user_name(character: char) -> bool {
     matches!(
         character,
         '\u{340}'
@@ -403,7 +405,7 @@ fn resolve_database(
         .value("dbname")
         .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user name")));
 
-    // psql takes a whole connection string in place of the name; that could hold a password.
+    // psql accepts a whole connection string in place of the name, and that could hold a password.
     if database.value.contains("://") || database.value.contains('=') {
         return Err(Error::config(format!(
             "the database from {} is a connection string",

@@ -23,7 +23,7 @@ pub enum SslMode {
     Require,
     /// TLS, and the server's certificate comes from a trusted authority.
     VerifyCa,
-    /// As verify-ca, and the certificate is for the host's name.
+    /// Like `VerifyCa`, and the certificate must match the host name.
     VerifyFull,
 }
 
@@ -117,7 +117,7 @@ pub(super) fn resolve(lookup: &ParameterLookup<'_>, env: &Env) -> Result<Tls> {
 
     let roots = resolve_roots(lookup, env, &mode)?;
     let (client_certificate, client_key) = resolve_client_files(lookup, env)?.unzip();
-    let notes = notes(mode.value, roots.as_ref(), env);
+    let notes = collect_notes(mode.value, roots.as_ref(), env);
     Ok(Tls {
         mode,
         roots,
@@ -133,7 +133,7 @@ fn resolve_mode(lookup: &ParameterLookup<'_>) -> Result<Sourced<SslMode>> {
         .is_some_and(|roots| roots.value == "system");
     let Some(setting) = lookup.value("sslmode") else {
         if uses_system_roots {
-            // As in libpq, the default is the strongest mode, because anybody can get a certificate
+            // As in libpq, the default is the strongest mode, because anyone can get a certificate
             // from the system's authorities.
             return Ok(Sourced::new(
                 SslMode::VerifyFull,
@@ -163,8 +163,8 @@ fn resolve_roots(
         Some(roots) if roots.value == "system" => {
             return Ok(Some(Sourced::new(RootCertificates::System, roots.origin)));
         }
-        Some(roots) => Some(readable_file("sslrootcert", roots, env)?),
-        None => default_file(env, "root.crt"),
+        Some(roots) => Some(require_readable_file("sslrootcert", roots, env)?),
+        None => find_default_file(env, "root.crt"),
     };
     if let Some(file) = file {
         // sqlx would silently ignore an invalid file.
@@ -202,30 +202,34 @@ fn resolve_client_files(
 ) -> Result<Option<(Sourced<PathBuf>, Sourced<PathBuf>)>> {
     let (certificate, key) = match (lookup.value("sslcert"), lookup.value("sslkey")) {
         (Some(certificate), Some(key)) => (
-            readable_file("sslcert", certificate, env)?,
-            readable_file("sslkey", key, env)?,
+            require_readable_file("sslcert", certificate, env)?,
+            require_readable_file("sslkey", key, env)?,
         ),
         (None, None) => {
-            let certificate = default_file(env, "postgresql.crt");
-            let key = default_file(env, "postgresql.key");
+            let certificate = find_default_file(env, "postgresql.crt");
+            let key = find_default_file(env, "postgresql.key");
             let Some(files) = certificate.zip(key) else {
                 return Ok(None);
             };
             files
         }
         (Some(certificate), None) => {
-            return Err(incomplete_pair("sslcert", "sslkey", &certificate.origin));
+            return Err(incomplete_pair_error(
+                "sslcert",
+                "sslkey",
+                &certificate.origin,
+            ));
         }
-        (None, Some(key)) => return Err(incomplete_pair("sslkey", "sslcert", &key.origin)),
+        (None, Some(key)) => return Err(incomplete_pair_error("sslkey", "sslcert", &key.origin)),
     };
 
     require_certificate(&certificate)?;
     require_pem(&key, "private key without a passphrase", "PRIVATE KEY-----")?;
-    refuse_open_key(&key)?;
+    check_key_permissions(&key)?;
     Ok(Some((certificate, key)))
 }
 
-fn incomplete_pair(present: &str, missing: &str, origin: &Origin) -> Error {
+fn incomplete_pair_error(present: &str, missing: &str, origin: &Origin) -> Error {
     Error::config(format!("{present} from {origin} is set without {missing}"))
         .hint(format!("set {missing} as well"))
 }
@@ -234,8 +238,9 @@ fn require_certificate(file: &Sourced<PathBuf>) -> Result<()> {
     require_pem(file, "certificate", "-----BEGIN CERTIFICATE-----")
 }
 
-/// Fails unless the file contains `marker` and is not encrypted. `what` names the expected content.
-fn require_pem(file: &Sourced<PathBuf>, what: &str, marker: &str) -> Result<()> {
+/// Fails unless the file contains `marker` and is not encrypted. `description` names the expected
+/// content.
+fn require_pem(file: &Sourced<PathBuf>, description: &str, marker: &str) -> Result<()> {
     let path = file.value.display();
     let origin = &file.origin;
     let bytes = std::fs::File::open(&file.value)
@@ -247,24 +252,24 @@ fn require_pem(file: &Sourced<PathBuf>, what: &str, marker: &str) -> Result<()> 
     let text = String::from_utf8_lossy(&bytes);
     if !text.contains(marker) || text.contains("ENCRYPTED") {
         return Err(Error::config(format!(
-            "the file {path} from {origin} contains no {what} in PEM format"
+            "the file {path} from {origin} contains no {description} in PEM format"
         )));
     }
     Ok(())
 }
 
-/// As in libpq, group and others must have no access to the key, except that the group may read a
-/// key that root owns.
+/// Rejects a key that other users can access. As in libpq, the only exception is that the group may
+/// read a key that root owns.
 #[cfg(unix)]
-fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
+fn check_key_permissions(key: &Sourced<PathBuf>) -> Result<()> {
     use std::os::unix::fs::MetadataExt;
 
     let Ok(metadata) = std::fs::metadata(&key.value) else {
         return Ok(());
     };
 
-    let forbidden = if metadata.uid() == 0 { 0o037 } else { 0o077 };
-    if metadata.mode() & forbidden == 0 {
+    let forbidden_mode_bits = if metadata.uid() == 0 { 0o037 } else { 0o077 };
+    if metadata.mode() & forbidden_mode_bits == 0 {
         return Ok(());
     }
 
@@ -277,11 +282,11 @@ fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
 }
 
 #[cfg(not(unix))]
-fn refuse_open_key(_: &Sourced<PathBuf>) -> Result<()> {
+fn check_key_permissions(_: &Sourced<PathBuf>) -> Result<()> {
     Ok(())
 }
 
-fn readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result<Sourced<PathBuf>> {
+fn require_readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result<Sourced<PathBuf>> {
     let file = path.map(|path| env.absolute(path));
     match std::fs::File::open(&file.value) {
         Ok(_) => Ok(file),
@@ -294,13 +299,18 @@ fn readable_file(name: &str, path: Sourced<String>, env: &Env) -> Result<Sourced
     }
 }
 
-fn default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
+fn find_default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
     let path = env.home()?.join(".postgresql").join(name);
     let origin = Origin::File(env.display(&path));
     path.is_file().then(|| Sourced::new(path, origin))
 }
 
-fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) -> Vec<String> {
+/// Lists the ways in which certificate verification differs from libpq's.
+fn collect_notes(
+    mode: SslMode,
+    roots: Option<&Sourced<RootCertificates>>,
+    env: &Env,
+) -> Vec<String> {
     let verifies = matches!(
         mode,
         SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull
@@ -311,12 +321,14 @@ fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) ->
     }
 
     let mut notes = Vec::new();
-    let trust = "the system's certificate authorities are trusted in addition to sslrootcert";
+    let system_roots_note =
+        "the system's certificate authorities are trusted in addition to sslrootcert";
     if mode == SslMode::VerifyFull {
-        notes.push(trust.to_owned());
+        notes.push(system_roots_note.to_owned());
     } else {
         notes.push(format!(
-            "with sslmode {mode} the host name is checked as with verify-full, because {trust}"
+            "with sslmode {mode} the host name is checked as with verify-full, because \
+             {system_roots_note}"
         ));
     }
 

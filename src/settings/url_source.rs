@@ -18,7 +18,8 @@ use crate::input::limits::{SETTINGS_BYTES, read_file};
     expecting = "{ file = \"..\", key = \"..\" } or { env = \"..\" }"
 )]
 pub(super) enum UrlSource {
-    /// A key of a JSON file, such as `ConnectionStrings:orders`. Without a key, the whole file.
+    /// A key of a JSON file, such as `ConnectionStrings:orders`, or the whole file if `key` is
+    /// unset.
     File {
         file: PathBuf,
         key: Option<String>,
@@ -46,28 +47,35 @@ fn read_from_file(file: &Path, key: Option<&str>, origin: &Origin, env: &Env) ->
         (Ok(rest), Some(home)) => home.join(rest),
         _ => env.absolute(file),
     };
-    let shown = env.display(&path);
-    let unreadable = |cause: String| {
-        Error::config(format!("{origin} refers to {shown}, which can't be read"))
-            .because(anyhow::Error::msg(cause))
+    let display_path = env.display(&path);
+    let read_error = |cause: String| {
+        Error::config(format!(
+            "{origin} refers to {display_path}, which can't be read"
+        ))
+        .because(anyhow::Error::msg(cause))
     };
 
     let Some(key) = key else {
-        return read_file(&path, SETTINGS_BYTES).map_err(|cause| unreadable(cause.to_string()));
+        return read_file(&path, SETTINGS_BYTES).map_err(|cause| read_error(cause.to_string()));
     };
     json_settings(&path)
-        .map_err(unreadable)?
+        .map_err(read_error)?
         .into_iter()
         .find(|(name, _)| name.eq_ignore_ascii_case(key))
         .map(|(_, value)| value)
-        .ok_or_else(|| Error::config(format!("{origin} refers to {key}, which is not in {shown}")))
+        .ok_or_else(|| {
+            Error::config(format!(
+                "{origin} refers to {key}, which is not in {display_path}"
+            ))
+        })
 }
 
-/// The strings of a JSON file, under keys that are joined with `:` as in .NET's configuration.
+/// Reads the string values of a JSON file, with nested keys joined by `:` as in .NET's
+/// configuration.
 pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String> {
     let text = read_file(path, SETTINGS_BYTES).map_err(|cause| cause.to_string())?;
 
-    // The parser's message could quote a part of a password.
+    // Report only the line, because the parser's message could quote part of a password.
     let root = jsonc_parser::parse_to_value(
         text.trim_start_matches('\u{feff}'),
         &ParseOptions::default(),

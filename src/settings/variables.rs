@@ -4,7 +4,7 @@
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {
     pub name: &'static str,
-    /// What it does, as a sentence without a full stop.
+    /// The description for the manual, without a full stop.
     pub meaning: &'static str,
 }
 
@@ -21,7 +21,7 @@ pub const PARENT_SERVER: &str = "WHIZBANG_PARENT_SERVER";
 /// Set by the shell's completion script to request completions.
 pub const COMPLETION_VARIABLE: &str = "WHIZBANG_COMPLETE";
 
-/// All variables: our own, those of terminals and folders, then libpq's.
+/// All documented variables: whizbang's own, those for terminals and directories, then libpq's.
 pub const VARIABLES: &[Variable] = &[
     variable(
         "WHIZBANG_DATABASE_URL",

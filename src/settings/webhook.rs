@@ -35,7 +35,7 @@ pub struct Webhook {
 }
 
 impl Webhook {
-    /// Reads the section from the user's configuration file, whichever database is selected.
+    /// Loads the webhook from the user's configuration file, even if the demo is selected.
     pub fn load(name: &str, env: &Env) -> Result<Self> {
         let mut problems = ConfigProblems::default();
         let mut webhooks = file::load(env, &mut problems).unwrap_or_default().webhooks;
@@ -56,7 +56,7 @@ impl Webhook {
         self.file.format
     }
 
-    /// Runs the `url_command`, if there is one.
+    /// Returns the webhook's URL, running its `url_command` if it has one.
     pub fn url(&self, env: &Env) -> Result<Secret> {
         if let Some(url) = &self.file.url {
             return Ok(url.clone());
@@ -76,12 +76,13 @@ impl Webhook {
     }
 }
 
+/// Validates the `[notify.NAME]` sections.
 pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
     for (name, webhook) in webhooks.iter() {
-        let at = name.span().start;
+        let offset = name.span().start;
         let path = format!("notify.{}", name.get_ref());
         let DeValue::Table(keys) = webhook.get_ref() else {
-            faults.push(wrong_type(at, &path, webhook.get_ref(), "a table"));
+            faults.push(wrong_type(offset, &path, webhook.get_ref(), "a table"));
             continue;
         };
 
@@ -89,7 +90,7 @@ pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<ConfigFault>) {
         exactly_one_of(&["url", "url_command"], keys, &path, faults);
         if keys.get("format").is_none() {
             let message = format!("{path} needs a format: slack, teams or json");
-            faults.push(ConfigFault::new(at, message));
+            faults.push(ConfigFault::new(offset, message));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Cells: one value of a report, before any format is chosen.
+//! Defines [`Cell`], a single value of a report that is independent of the output format.
 
 use std::borrow::Borrow;
 use std::time::Duration;
@@ -33,9 +33,9 @@ impl NestedRows {
 /// time column.
 #[derive(Clone, Copy, Debug)]
 pub struct TimedStatus {
-    /// In machine formats: `held-until-deploy`.
+    /// The status in machine formats: `held-until-deploy`.
     pub word: &'static str,
-    /// In a table: `held until deploy`.
+    /// The status in a table: `held until deploy`.
     pub label: &'static str,
     /// Shown after the word in a table. A past time is shown as `now`.
     pub at: Option<Instant>,
@@ -43,15 +43,15 @@ pub struct TimedStatus {
 
 #[derive(Clone, Debug)]
 pub enum Cell {
-    /// Nothing: `null` in JSON, empty in csv, `-` in a table.
+    /// A missing value: `null` in JSON, empty in CSV, `-` in a table.
     None,
-    /// Text that may come from anywhere; escaped before it reaches a terminal.
+    /// Untrusted text, which is escaped before it reaches a terminal.
     Text(String),
     Int(i64),
     /// A fraction of 1, shown as a percentage in a table.
     Share(f64),
     Flag(bool),
-    /// An id, always shown whole.
+    /// An id, which is never truncated.
     Id(Uuid),
     /// A point in time; relative in a table.
     Time(Instant),
@@ -74,7 +74,7 @@ impl Cell {
         Self::Text(text.into())
     }
 
-    /// Whether there is nothing to show, so that tables leave the cell out.
+    /// Whether the cell is empty, in which case tables omit it.
     pub(super) fn is_blank(&self) -> bool {
         match self {
             Self::None => true,
@@ -145,8 +145,8 @@ impl From<Box<RawValue>> for Cell {
 }
 
 impl From<TimedStatus> for Cell {
-    fn from(word: TimedStatus) -> Self {
-        Self::TimedStatus(word)
+    fn from(status: TimedStatus) -> Self {
+        Self::TimedStatus(status)
     }
 }
 

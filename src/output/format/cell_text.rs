@@ -1,4 +1,4 @@
-//! Cells as text for people, in tables and in Markdown.
+//! Formats cells as human-readable text for tables and Markdown.
 
 use super::cell::{Cell, TimedStatus};
 use super::column::Column;
@@ -29,6 +29,7 @@ pub(super) fn abbreviated(column: &Column, cell: &Cell, layout: &Layout) -> Stri
     }
 }
 
+/// Formats a cell in full on a single line, with control characters escaped.
 pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::None => "-".to_owned(),
@@ -37,7 +38,7 @@ pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String 
         Cell::Flag(true) => "yes".to_owned(),
         Cell::Flag(false) => "no".to_owned(),
         Cell::Share(share) => format!("{:.1}%", share * 100.0),
-        Cell::Bar(share) => bar(*share),
+        Cell::Bar(share) => render_bar(*share),
         Cell::Span(span) => duration::exact(*span),
         Cell::Time(time) if !column.is_future_time && !layout.absolute => time.ago(layout.now),
         Cell::Time(time) => format_time(*time, layout),
@@ -71,8 +72,9 @@ fn format_status(status: TimedStatus, layout: &Layout) -> String {
     }
 }
 
-/// A bar in eighths of a column, so that small shares still differ.
-fn bar(share: f64) -> String {
+/// Draws a bar with a resolution of an eighth of a column, so that small shares are
+/// distinguishable.
+fn render_bar(share: f64) -> String {
     const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
 
     // The value is between 0 and 8 * BAR_WIDTH, so the cast is safe.

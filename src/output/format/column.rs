@@ -1,5 +1,5 @@
-//! Columns: the name and meaning of a value in a report, how tables show it, and how a row yields
-//! its cell.
+//! Defines the columns of a report: their names and meanings, how tables show them, and how their
+//! cells are computed from a row.
 
 use std::fmt;
 
@@ -8,14 +8,14 @@ use super::cell::Cell;
 /// One field of a report. It is a key in machine formats and a column in a table.
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
-    /// Name in JSON, csv and `--columns`.
+    /// The name in JSON, CSV and `--columns`.
     pub key: &'static str,
-    /// What the field means, with its unit.
+    /// The description of the field, including its unit.
     pub doc: &'static str,
-    /// The label in tables, if the key doesn't make a good one. In a record, an empty label makes a
-    /// headline.
+    /// Overrides the label that tables derive from the key. In a record, an empty label makes the
+    /// value a headline.
     label: Option<&'static str>,
-    /// Comes first in a record, because it answers the reader's question.
+    /// Comes first in a record.
     pub is_leading: bool,
     /// Shown in a table only with `--wide` or when named in `--columns`.
     pub is_wide_only: bool,
@@ -36,13 +36,13 @@ pub struct Column {
     pub per_service: bool,
     /// `-o ids` prints only rows that have one of these values. Empty means all rows.
     pub id_filter: &'static [&'static str],
-    /// The columns of the rows that a cell of this column holds.
+    /// The fields of the nested rows, if this column's cells hold rows.
     nested: Option<&'static dyn FieldList>,
     pub(super) lookup: Option<ColumnLookup>,
 }
 
 impl Column {
-    /// A column that every format shows.
+    /// Creates a column that every format shows.
     pub const fn new(key: &'static str, doc: &'static str) -> Self {
         Self {
             key,
@@ -64,7 +64,7 @@ impl Column {
         }
     }
 
-    /// A column whose cells are rows themselves.
+    /// Creates a column whose cells hold nested rows.
     pub const fn nested(
         key: &'static str,
         doc: &'static str,
@@ -76,12 +76,12 @@ impl Column {
         }
     }
 
-    /// The columns of the rows inside its cells. Empty for a column of plain values.
+    /// The columns of the nested rows. Empty for a column of plain values.
     pub fn nested_columns(&self) -> Vec<Column> {
         self.nested.map(FieldList::columns).unwrap_or_default()
     }
 
-    /// Completes the column with the function that takes its cell from a row.
+    /// Pairs the column with the function that computes its cell from a row.
     pub const fn with_cell<R>(self, cell: fn(&R) -> Cell) -> Field<R> {
         Field { column: self, cell }
     }
@@ -148,8 +148,8 @@ impl Column {
         first.to_uppercase() + rest
     }
 
-    /// The heading in a list. It is the key by default, so that people can tell what `--columns`
-    /// takes.
+    /// The heading in a list. It defaults to the key, so that users can see which names `--columns`
+    /// accepts.
     pub(super) fn heading(&self) -> String {
         self.label.unwrap_or(self.key).to_uppercase()
     }
@@ -272,7 +272,7 @@ pub struct Field<R> {
     pub cell: fn(&R) -> Cell,
 }
 
-// Deriving these would demand the same traits of `R`.
+// Deriving these traits would require `R` to implement them too.
 impl<R> Copy for Field<R> {}
 
 impl<R> Clone for Field<R> {
@@ -287,7 +287,7 @@ impl<R> fmt::Debug for Field<R> {
     }
 }
 
-/// A list of fields, whatever the type of their rows.
+/// A list of fields with the row type erased.
 pub trait FieldList: fmt::Debug + Sync {
     fn columns(&self) -> Vec<Column>;
 }

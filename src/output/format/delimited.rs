@@ -1,4 +1,4 @@
-//! Cells as csv (RFC 4180) and as bare ids.
+//! Writes cells as CSV (RFC 4180) or as bare ids.
 
 use std::io::{self, Write};
 
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
     use crate::base::instant::Instant;
 
-    fn written(cell: Cell, exact: bool) -> String {
+    fn to_csv(cell: Cell, exact: bool) -> String {
         let mut out = Vec::new();
         write_record(&mut out, &[0], &[cell], exact).unwrap();
         String::from_utf8(out)
@@ -74,15 +74,15 @@ mod tests {
     #[test]
     fn formulas_are_escaped_unless_the_output_is_exact() {
         for text in ["=1+1", "+cmd", "-2+3", "@SUM(A1)", "\t=1", "\r=1", " =1"] {
-            let plain = |text: &str| text.replace(['"', '\''], "");
+            let unquote = |text: &str| text.replace(['"', '\''], "");
             assert!(
-                written(text.into(), false)
+                to_csv(text.into(), false)
                     .trim_start_matches('"')
                     .starts_with('\''),
                 "{text:?}"
             );
-            assert_eq!(plain(&written(text.into(), true)), text);
-            assert_eq!(plain(&written(json!(text).into(), false)), text);
+            assert_eq!(unquote(&to_csv(text.into(), true)), text);
+            assert_eq!(unquote(&to_csv(json!(text).into(), false)), text);
         }
     }
 
@@ -95,7 +95,7 @@ mod tests {
             (Cell::text("a=b"), "a=b"),
             (Cell::None, "\"\""),
         ] {
-            assert_eq!(written(cell, false), expected);
+            assert_eq!(to_csv(cell, false), expected);
         }
     }
 }

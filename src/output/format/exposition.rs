@@ -1,5 +1,4 @@
-//! Metrics in the text format that Prometheus reads: families with help and type, samples with
-//! labels.
+//! Renders metrics in the Prometheus text exposition format.
 
 use std::fmt::Write;
 
@@ -37,15 +36,16 @@ impl MetricFamily {
     }
 }
 
-/// Label names are ours, but values are untrusted.
+/// Pairs of label name and value. The names are trusted, but the values must be escaped.
 pub type Labels<'l> = &'l [(&'static str, &'l str)];
 
 /// The samples of a fixed list of families. They are printed in the order of that list.
 #[derive(Debug)]
 pub struct Exposition {
     families: &'static [MetricFamily],
+    /// The rendered sample lines of each family, in the order of `families`.
     samples: Vec<String>,
-    /// Labels of every sample, as text.
+    /// The rendered labels that every sample gets.
     common_labels: Vec<String>,
     /// Comment lines that are printed above the samples.
     pub comments: Vec<String>,

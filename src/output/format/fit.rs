@@ -7,14 +7,14 @@ use unicode_width::UnicodeWidthStr;
 use super::column::ColumnPriority;
 use crate::invocation::suggest::PROGRAM_NAMES;
 
-/// Blanks between two columns.
+/// The number of spaces between two columns.
 pub const GAP: usize = 2;
 /// A sentence truncated to less than this would be useless.
 const MIN_SENTENCE_WIDTH: usize = 24;
-/// The minimum width for wrapping.
+/// Text is not wrapped if fewer columns than this are available.
 const MIN_WRAP_WIDTH: usize = 36;
 
-/// The space that a column asks for.
+/// The width requirements of a column.
 #[derive(Clone, Copy, Debug)]
 pub struct WidthRequest {
     /// The widest of its cells and its heading.
@@ -24,7 +24,7 @@ pub struct WidthRequest {
     pub priority: ColumnPriority,
 }
 
-/// The minimum width of a text.
+/// The width to which a text may be truncated. Only sentences can be truncated at all.
 pub fn min_text_width(width: usize, is_sentence: bool) -> usize {
     if is_sentence {
         width.min(MIN_SENTENCE_WIDTH)
@@ -43,8 +43,8 @@ pub fn total_width(widths: impl Iterator<Item = usize>) -> usize {
 
 /// Assigns each column a width, or `None` if it is dropped.
 ///
-/// Columns are served by priority. Ties go to sentences, which can be truncated, and then to the
-/// leftmost. If the mandatory columns do not fit, the table overflows the terminal.
+/// Columns get space in order of priority. Ties go to sentences, which can be truncated, and then
+/// to the leftmost. If the required columns do not fit, the table overflows the terminal.
 pub fn fit(requests: &[WidthRequest], terminal_width: usize) -> Vec<Option<usize>> {
     let mut order: Vec<usize> = (0..requests.len()).collect();
     order.sort_by_key(|&index| {
@@ -54,12 +54,12 @@ pub fn fit(requests: &[WidthRequest], terminal_width: usize) -> Vec<Option<usize
     });
 
     let mut widths = vec![None; requests.len()];
-    let mut available = terminal_width + GAP;
+    let mut available_width = terminal_width + GAP;
     for index in order {
         let request = requests[index];
-        let needed = request.min_width + GAP;
-        if needed <= available || request.priority == ColumnPriority::Required {
-            available = available.saturating_sub(needed);
+        let needed_width = request.min_width + GAP;
+        if needed_width <= available_width || request.priority == ColumnPriority::Required {
+            available_width = available_width.saturating_sub(needed_width);
             widths[index] = Some(request.width);
         }
     }
@@ -82,15 +82,15 @@ pub fn fit(requests: &[WidthRequest], terminal_width: usize) -> Vec<Option<usize
 
 /// Wraps text at spaces to at most `width` columns.
 ///
-/// Things that people copy are never split: ids, quotations, and a command after a colon.
+/// Text that users copy is never split: ids, quoted code, and a command after a colon.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
     if width < MIN_WRAP_WIDTH || text.width() <= width {
         return vec![text.to_owned()];
     }
 
     let words = match split_off_command(text) {
-        Some((label, command)) => [words(label), vec![command.to_owned()]].concat(),
-        None => words(text),
+        Some((label, command)) => [split_unbreakable(label), vec![command.to_owned()]].concat(),
+        None => split_unbreakable(text),
     };
 
     let mut lines: Vec<String> = Vec::new();
@@ -117,13 +117,13 @@ fn split_off_command(text: &str) -> Option<(&str, &str)> {
     })
 }
 
-/// Splits a text where a line may end. Quoted code is one word, and so is a flag with its quoted
-/// value.
-fn words(text: &str) -> Vec<String> {
+/// Splits text at the spaces where a line may break. Quoted code stays together, and so does a flag
+/// with its quoted value.
+fn split_unbreakable(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for next in text.split(' ') {
         match words.last_mut() {
-            Some(word) if belong_together(word, next) => {
+            Some(word) if must_stay_together(word, next) => {
                 word.push(' ');
                 word.push_str(next);
             }
@@ -133,7 +133,7 @@ fn words(text: &str) -> Vec<String> {
     words
 }
 
-fn belong_together(word: &str, next: &str) -> bool {
+fn must_stay_together(word: &str, next: &str) -> bool {
     match word.trim_start_matches('(').strip_prefix('`') {
         Some(code) => !code.contains('`'),
         None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
@@ -142,11 +142,19 @@ fn belong_together(word: &str, next: &str) -> bool {
 
 /// Strips the namespace and assembly from a .NET type, leaving `OrderPlaced`.
 pub fn short_type(name: &str) -> &str {
-    let full = name.split(',').next().unwrap_or(name).trim();
+    let qualified_name = name.split(',').next().unwrap_or(name).trim();
     // The argument of a generic type has dots of its own.
-    let end = full.find(['[', '<', '`']).unwrap_or(full.len());
-    let begin = full[..end].rfind(['.', '+']).map_or(0, |dot| dot + 1);
-    if begin < end { &full[begin..end] } else { name }
+    let end = qualified_name
+        .find(['[', '<', '`'])
+        .unwrap_or(qualified_name.len());
+    let start = qualified_name[..end]
+        .rfind(['.', '+'])
+        .map_or(0, |dot| dot + 1);
+    if start < end {
+        &qualified_name[start..end]
+    } else {
+        name
+    }
 }
 
 /// Strips the namespace from a .NET exception, leaving `TimeoutException: no answer`.
@@ -155,10 +163,10 @@ pub fn short_error(text: &str) -> &str {
         .find(|c: char| !c.is_alphanumeric() && !"._+".contains(c))
         .unwrap_or(text.len());
     let (name, rest) = text.split_at(end);
-    let begin = name.rfind(['.', '+']).map_or(0, |dot| dot + 1);
+    let start = name.rfind(['.', '+']).map_or(0, |dot| dot + 1);
     let is_exception =
-        name[begin..].starts_with(char::is_uppercase) && rest.starts_with([':', ' ']);
-    if is_exception { &text[begin..] } else { text }
+        name[start..].starts_with(char::is_uppercase) && rest.starts_with([':', ' ']);
+    if is_exception { &text[start..] } else { text }
 }
 
 #[cfg(test)]
@@ -255,7 +263,7 @@ mod tests {
     #[test]
     fn any_quoted_code_is_one_word() {
         assert_eq!(
-            words("run (`GRANT a TO b`) or `ls`, now"),
+            split_unbreakable("run (`GRANT a TO b`) or `ls`, now"),
             ["run", "(`GRANT a TO b`)", "or", "`ls`,", "now"]
         );
     }
@@ -284,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sentence_breaks_at_blanks_and_keeps_ids_whole() {
+    fn a_sentence_breaks_at_spaces_and_keeps_ids_intact() {
         let id = "019e0000-0001-7000-8000-000000000001";
         let text = format!("outbox is blocked by {id} which waits to be tried again");
         let lines = wrap(&text, 45);

@@ -35,6 +35,7 @@ impl Serialize for Cell {
             Self::Text(text) => serializer.serialize_str(text),
             Self::Int(number) => serializer.serialize_i64(*number),
             Self::Share(share) | Self::Bar(share) => {
+                // Round to four decimal places.
                 serializer.serialize_f64((share * 10_000.0).round() / 10_000.0)
             }
             Self::Flag(flag) => serializer.serialize_bool(*flag),
@@ -43,7 +44,7 @@ impl Serialize for Cell {
             Self::Span(span) => serializer.collect_str(&humantime::format_duration(*span)),
             Self::Json(value) => value.serialize(serializer),
             Self::Raw(value) => value.serialize(serializer),
-            Self::TimedStatus(word) => serializer.serialize_str(word.word),
+            Self::TimedStatus(status) => serializer.serialize_str(status.word),
             Self::List(list) => list.serialize(serializer),
             Self::Rows(rows) => rows.serialize(serializer),
         }

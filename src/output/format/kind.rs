@@ -1,4 +1,4 @@
-//! Kinds: the public, versioned shape of each report.
+//! Defines report kinds. A kind is the public, versioned schema of a report.
 
 use std::ops::Deref;
 
@@ -20,7 +20,7 @@ pub enum ReportShape {
     Advice,
 }
 
-/// Says when a table abbreviates a row. `--wide` and `--columns` turn this off.
+/// The rule for when and how a table abbreviates a row. `--wide` and `--columns` turn it off.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Abbreviation {
     /// The column to test.
@@ -38,7 +38,7 @@ impl ReportShape {
     }
 }
 
-/// A report whose rows are values of `R`.
+/// The schema of a report whose rows are values of `R`.
 ///
 /// Scripts rely on it: a field may be added, but removing one or changing its meaning needs a new
 /// `version`.
@@ -46,7 +46,7 @@ pub struct ReportKind<R: 'static> {
     /// The value of the JSON field `kind`.
     pub name: &'static str,
     pub version: u32,
-    /// Says what one row is.
+    /// The description of one row.
     pub doc: &'static str,
     pub columns: &'static [Field<R>],
     /// The column that `-o ids` prints.
@@ -70,8 +70,8 @@ impl<R> ReportKind<R> {
     }
 }
 
-/// A kind of report without the type of its rows, so that writers and documentation treat all kinds
-/// alike.
+/// A [`ReportKind`] with the row type erased, so that writers and documentation can handle all
+/// kinds alike.
 #[derive(Clone, Debug)]
 pub struct ReportOutline {
     pub name: &'static str,

@@ -1,4 +1,4 @@
-//! What the user chose about the output: format, columns, width, clock.
+//! The output options (format, columns, width and time display) and the selection of columns.
 
 use clap::ValueEnum;
 
@@ -32,9 +32,9 @@ pub struct Layout {
     pub format: Format,
     /// The columns of `--columns`, in that order. `None` means the default columns.
     pub columns: Option<Vec<String>>,
-    /// Show wide columns, whole texts and absolute times in tables.
+    /// Show wide-only columns, untruncated text and absolute times in tables.
     pub wide: bool,
-    /// Write csv text verbatim, even if a spreadsheet would run it as a formula.
+    /// Write CSV text verbatim, even if a spreadsheet would run it as a formula.
     pub exact: bool,
     /// The width that tables must fit. `None` without a terminal, or with `--wide`.
     pub width: Option<usize>,
@@ -43,7 +43,7 @@ pub struct Layout {
     /// Show absolute times in tables.
     pub absolute: bool,
     pub colour: bool,
-    /// Absolute times in local time rather than UTC (tables only).
+    /// Show absolute times in local time rather than UTC (tables only).
     pub local: bool,
     /// Whether the read covers several services.
     pub several_services: bool,
@@ -52,7 +52,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Whether people read it rather than programs.
+    /// Whether the format is the human-readable table.
     pub fn is_for_people(&self) -> bool {
         self.format == Format::Table
     }
@@ -65,12 +65,16 @@ impl Layout {
         self.select_outline_columns(kind.outline())
     }
 
-    /// Like [`select_columns`](Self::select_columns), for a report whose cells are already computed.
+    /// Like [`Self::select_columns`], for a report whose cells are already computed.
     pub fn select_outline_columns(&self, outline: ReportOutline) -> Result<ColumnSelection> {
-        let visible = self.visible(&outline)?;
+        let visible = self.visible_columns(&outline)?;
         let is_used = |(index, column): (usize, &Column)| match (self.format, outline.shape) {
             (Format::Ids, _) => column.key == outline.id || !column.id_filter.is_empty(),
-            (_, ReportShape::AbbreviatedRecord(brief)) if brief.when_column == column.key => true,
+            (_, ReportShape::AbbreviatedRecord(abbreviation))
+                if abbreviation.when_column == column.key =>
+            {
+                true
+            }
             _ => visible.contains(&index),
         };
         let used = outline.columns.iter().enumerate().map(is_used).collect();
@@ -82,19 +86,22 @@ impl Layout {
         })
     }
 
-    fn visible(&self, kind: &ReportOutline) -> Result<Vec<usize>> {
+    fn visible_columns(&self, kind: &ReportOutline) -> Result<Vec<usize>> {
         match &self.columns {
             Some(keys) => keys
                 .iter()
-                .map(|key| kind.position(key).ok_or_else(|| unknown_column(key, kind)))
+                .map(|key| {
+                    kind.position(key)
+                        .ok_or_else(|| unknown_column_error(key, kind))
+                })
                 .collect(),
             None => Ok((0..kind.columns.len())
-                .filter(|&index| self.shows_by_default(&kind.columns[index]))
+                .filter(|&index| self.is_shown_by_default(&kind.columns[index]))
                 .collect()),
         }
     }
 
-    fn shows_by_default(&self, column: &Column) -> bool {
+    fn is_shown_by_default(&self, column: &Column) -> bool {
         if column.per_service && !self.several_services {
             return false;
         }
@@ -105,14 +112,14 @@ impl Layout {
     }
 }
 
-fn unknown_column(key: &str, kind: &ReportOutline) -> Error {
+fn unknown_column_error(key: &str, kind: &ReportOutline) -> Error {
     let keys: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
     Error::usage(format!("unknown column '{key}' for {}", kind.name))
         .hint(format!("choose from: {}", keys.join(", ")))
 }
 
-/// The columns of one report that the user gets to see. They decide what is fetched and which cells
-/// are computed.
+/// The selected columns of a report. They determine which data is fetched and which cells are
+/// computed.
 #[derive(Clone, Debug)]
 pub struct ColumnSelection {
     pub(super) outline: ReportOutline,
@@ -131,7 +138,7 @@ impl ColumnSelection {
             .any(|(column, used)| *used && column.lookup == Some(lookup))
     }
 
-    /// One cell for each column of `kind`. Cells that nobody sees stay empty.
+    /// Computes one cell for each column of `kind`. The cells of unused columns are left empty.
     pub(super) fn cells<R>(&self, kind: &ReportKind<R>, row: &R) -> Vec<Cell> {
         kind.columns
             .iter()

@@ -1,5 +1,5 @@
-//! Reports as GitHub Flavored Markdown. Text from the database is escaped, so it can't add links,
-//! markup or mentions.
+//! Renders reports as GitHub Flavored Markdown. Text from the database is escaped, so it can't add
+//! links, markup or mentions.
 
 use super::cell::{Cell, NestedRows};
 use super::cell_text::{abbreviated, one_line};
@@ -10,9 +10,10 @@ use super::table::{empty_message, nested_columns, record_columns};
 use crate::base::text::{escape_lines, escape_terminal};
 use crate::invocation::suggest::program;
 
-/// Escapes one line of text. Backquotes mark code, as in whizbang's own messages.
+/// Escapes one line of text. Backticks mark code, as in whizbang's own messages.
 pub fn text(line: &str) -> String {
     let line = escape_terminal(line);
+    // The parts alternate between prose and code, starting with prose.
     let parts: Vec<&str> = line.split('`').collect();
 
     // `escape_word` makes code spans too, which could merge with a neighbouring one.
@@ -50,12 +51,12 @@ fn escape_word(word: &str) -> String {
     }
 
     let mut escaped = String::new();
-    for (at, c) in word.char_indices() {
+    for (index, c) in word.char_indices() {
         let is_markup = match c {
             // An underscore inside a word is not emphasis.
             '_' => {
-                !word[..at].ends_with(char::is_alphanumeric)
-                    || !word[at + 1..].starts_with(char::is_alphanumeric)
+                !word[..index].ends_with(char::is_alphanumeric)
+                    || !word[index + 1..].starts_with(char::is_alphanumeric)
             }
             _ => r"\`*[]<>&~#$".contains(c),
         };
@@ -67,31 +68,31 @@ fn escape_word(word: &str) -> String {
     escaped
 }
 
-/// A code span.
+/// Formats a line as a code span.
 pub fn code(line: &str) -> String {
     if line.is_empty() {
         return String::new();
     }
 
-    let fence = fence(line, 1);
+    let fence = choose_fence(line, 1);
     let padding = if line.contains('`') { " " } else { "" };
     format!("{fence}{padding}{}{padding}{fence}", escape_terminal(line))
 }
 
-/// A code block with a title, or nothing if the content is blank.
+/// Formats a code block with a title. Returns an empty string if the content is blank.
 pub fn block(title: &str, language: &str, content: &str) -> String {
     let content = content.trim_end();
     if content.is_empty() {
         return String::new();
     }
 
-    let fence = fence(content, 3);
+    let fence = choose_fence(content, 3);
     let content = escape_lines(content);
     format!("\n**{title}**\n\n{fence}{language}\n{content}\n{fence}\n")
 }
 
-/// A run of backquotes that doesn't occur in the content.
-fn fence(content: &str, min_length: usize) -> String {
+/// Returns a run of backticks that is longer than any in the content.
+fn choose_fence(content: &str, min_length: usize) -> String {
     let longest = content
         .split(|c| c != '`')
         .map(str::len)
@@ -100,8 +101,8 @@ fn fence(content: &str, min_length: usize) -> String {
     "`".repeat(min_length.max(longest + 1))
 }
 
-/// A table of cells that are Markdown already. A heading that ends in `:` aligns its column to the
-/// right.
+/// Formats a table whose cells are already Markdown. A heading that ends in `:` right-aligns its
+/// column.
 pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<String>>) -> String {
     let headings: Vec<&str> = headings.iter().map(AsRef::as_ref).collect();
     let names: Vec<&str> = headings
@@ -113,14 +114,14 @@ pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<St
         .map(|heading| if heading.ends_with(':') { "--:" } else { "---" })
         .collect();
 
-    let mut table = table_row(&names) + &table_row(&alignments);
+    let mut table = render_table_row(&names) + &render_table_row(&alignments);
     for row in rows {
-        table += &table_row(&row);
+        table += &render_table_row(&row);
     }
     table
 }
 
-fn table_row(cells: &[impl AsRef<str>]) -> String {
+fn render_table_row(cells: &[impl AsRef<str>]) -> String {
     let cells: Vec<String> = cells
         .iter()
         .map(|cell| cell.as_ref().trim().replace('|', r"\|"))
@@ -134,7 +135,7 @@ pub(super) fn report(
     rows: &[Vec<Cell>],
     layout: &Layout,
 ) -> String {
-    // "5m ago" would be wrong by the time somebody reads it.
+    // Markdown is read later, when a relative time such as "5m ago" would be wrong.
     let layout = &Layout {
         absolute: true,
         width: None,
@@ -143,13 +144,15 @@ pub(super) fn report(
 
     match kind.shape {
         _ if rows.is_empty() => format!("{}\n", empty_message(kind)),
-        ReportShape::List | ReportShape::Advice => list(&kind.columns, visible, rows, layout),
+        ReportShape::List | ReportShape::Advice => {
+            render_list(&kind.columns, visible, rows, layout)
+        }
         ReportShape::Record | ReportShape::AbbreviatedRecord(_) => {
             let records: Vec<String> = rows
                 .iter()
                 .map(|row| {
                     let visible = record_columns(kind, visible, row, layout);
-                    record(&kind.columns, &visible, row, layout)
+                    render_record(&kind.columns, &visible, row, layout)
                 })
                 .collect();
             records.join("\n---\n\n")
@@ -157,7 +160,12 @@ pub(super) fn report(
     }
 }
 
-fn list(columns: &[Column], visible: &[usize], rows: &[Vec<Cell>], layout: &Layout) -> String {
+fn render_list(
+    columns: &[Column],
+    visible: &[usize],
+    rows: &[Vec<Cell>],
+    layout: &Layout,
+) -> String {
     let has_values = |index: usize| rows.iter().any(|row| !row[index].is_blank());
     let visible: Vec<usize> = visible
         .iter()
@@ -167,13 +175,13 @@ fn list(columns: &[Column], visible: &[usize], rows: &[Vec<Cell>], layout: &Layo
 
     let headings: Vec<String> = visible
         .iter()
-        .map(|&index| heading(&columns[index]))
+        .map(|&index| format_heading(&columns[index]))
         .collect();
     let rows = rows.iter().map(|row| {
         visible
             .iter()
             .map(|&index| {
-                cell_markup(
+                render_cell(
                     &row[index],
                     &abbreviated(&columns[index], &row[index], layout),
                 )
@@ -183,12 +191,12 @@ fn list(columns: &[Column], visible: &[usize], rows: &[Vec<Cell>], layout: &Layo
     table(&headings, rows)
 }
 
-fn heading(column: &Column) -> String {
+fn format_heading(column: &Column) -> String {
     let alignment = if column.is_right_aligned { ":" } else { "" };
     column.label() + alignment
 }
 
-fn cell_markup(cell: &Cell, line: &str) -> String {
+fn render_cell(cell: &Cell, line: &str) -> String {
     match cell {
         Cell::None => String::new(),
         Cell::Id(_) | Cell::Json(_) | Cell::Raw(_) | Cell::Rows(_) => code(line),
@@ -197,7 +205,7 @@ fn cell_markup(cell: &Cell, line: &str) -> String {
     }
 }
 
-fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) -> String {
+fn render_record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) -> String {
     let mut visible: Vec<usize> = visible
         .iter()
         .copied()
@@ -206,7 +214,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
     visible.sort_by_key(|&index| !columns[index].is_leading);
 
     let mut headline = String::new();
-    let mut facts = String::new();
+    let mut bullets = String::new();
     let mut sections = String::new();
     for index in visible {
         let label = columns[index].label();
@@ -214,7 +222,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
         match cell {
             Cell::Rows(NestedRows { rows, .. }) if rows.is_empty() => {}
             Cell::Rows(nested) => {
-                sections += &format!("\n**{label}**\n\n{}", nested_list(nested, layout));
+                sections += &format!("\n**{label}**\n\n{}", render_nested_list(nested, layout));
             }
             Cell::Json(json) => {
                 let json = serde_json::to_string_pretty(json).unwrap_or_default();
@@ -222,26 +230,26 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
             }
             Cell::Text(lines) if lines.contains('\n') => sections += &block(&label, "", lines),
             _ => {
-                let value = cell_markup(cell, &one_line(&columns[index], cell, layout));
+                let value = render_cell(cell, &one_line(&columns[index], cell, layout));
                 if label.is_empty() {
                     headline += &format!("### {}\n\n", value.trim());
                 } else {
-                    facts += &format!("- **{label}:** {}\n", value.trim());
+                    bullets += &format!("- **{label}:** {}\n", value.trim());
                 }
             }
         }
     }
 
-    headline + &facts + &sections
+    headline + &bullets + &sections
 }
 
-fn nested_list(nested: &NestedRows, layout: &Layout) -> String {
+fn render_nested_list(nested: &NestedRows, layout: &Layout) -> String {
     let visible = nested_columns(&nested.columns, layout);
     let layout = Layout {
         columns: None,
         ..layout.clone()
     };
-    list(&nested.columns, &visible, &nested.rows, &layout)
+    render_list(&nested.columns, &visible, &nested.rows, &layout)
 }
 
 #[cfg(test)]
@@ -249,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_from_the_database_stays_text() {
+    fn markup_in_text_is_escaped() {
         assert_eq!(
             text("<img src=x> [a](b) *c* _d_ wh_outbox"),
             r"\<img src=x\> \[a\](b) \*c\* \_d\_ wh_outbox"

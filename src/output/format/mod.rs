@@ -1,4 +1,4 @@
-//! What a report looks like: kinds and their columns, cells, and one writer per output format.
+//! Defines reports (kinds, columns and cells) and renders them in each output format.
 //!
 //! This module uses domain values, but not the store. It writes to any `Write`.
 

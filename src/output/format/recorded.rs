@@ -1,5 +1,4 @@
-//! A report that is kept as cells, so that it can be merged with the same report of other
-//! databases.
+//! Stores a report as cells, so that it can be merged with the same report from other databases.
 
 use std::cmp::Ordering;
 use std::io;
@@ -12,8 +11,9 @@ use crate::error::{Error, Result};
 pub struct RecordedReport {
     pub outline: ReportOutline,
     pub(super) rows: Vec<Vec<Cell>>,
-    /// The sort position of each row. Empty unless the report is a list with pages.
+    /// The sort position of each row. Empty unless the report is paginated.
     pub(super) cursors: Vec<PageCursor>,
+    /// Orders two cursors by the list's sort key.
     pub(super) compare: fn(&PageCursor, &PageCursor) -> Ordering,
     pub page: Option<PageInfo>,
     pub summary: Summary,
@@ -69,8 +69,8 @@ impl RecordedReport {
         }
     }
 
-    /// Merges the reports of several profiles. Pages become one page, in the order of the list and
-    /// with one cursor.
+    /// Merges the reports of several profiles. Paginated reports are combined into one sorted page
+    /// with a single cursor.
     pub fn merge(mut outline: ReportOutline, parts: Vec<(String, Self)>) -> Self {
         let pages = || parts.iter().filter_map(|(_, part)| part.page.as_ref());
         let limit = pages().map(|page| page.limit).min();
@@ -122,11 +122,11 @@ impl RecordedReport {
         });
     }
 
-    /// The report as it would be printed.
+    /// Renders the report to a string, as it would be printed.
     pub fn render(self, layout: &Layout) -> Result<String> {
         let mut text = Vec::new();
-        let shown = layout.select_outline_columns(self.outline.clone())?;
-        let writer = ReportWriter::new(&mut text, shown, layout.clone());
+        let selection = layout.select_outline_columns(self.outline.clone())?;
+        let writer = ReportWriter::new(&mut text, selection, layout.clone());
         self.write(writer)
             .map_err(|error| Error::bug("a report could not be formatted").because(error))?;
 

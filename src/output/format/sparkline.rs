@@ -1,8 +1,8 @@
-//! A chart of one line.
+//! Draws sparklines, which are bar charts that fit on one line.
 
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
-/// One bar for each count, relative to the largest. Only zero gets the lowest bar.
+/// Draws one bar for each count, scaled to the largest. Only zero gets the lowest bar.
 pub fn sparkline(counts: &[i64]) -> String {
     let largest = counts
         .iter()

@@ -1,5 +1,5 @@
-//! Colours: red needs attention now, yellow soon, and dim needs none. The text always carries the
-//! same information.
+//! Chooses colours: red needs attention now, yellow soon, and dim needs none. Colour never conveys
+//! anything that the text doesn't.
 
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Attribute, Color};
@@ -10,21 +10,21 @@ use crate::base::instant::Instant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tone {
-    /// A person has to act.
+    /// An operator has to act.
     Urgent,
-    /// A person may have to act soon, or has to look.
+    /// An operator should investigate, or may have to act soon.
     Warning,
     /// In progress or finished, with no action needed.
     Muted,
 }
 
 impl Tone {
-    /// The tone of a cell; most have none.
+    /// Returns the tone of a cell. Most cells have none.
     pub fn for_cell(column: &Column, cell: &Cell) -> Option<Self> {
         match cell {
             Cell::None => Some(Self::Muted),
             Cell::Text(word) => Self::for_word(word),
-            Cell::TimedStatus(word) => Self::for_word(word.word),
+            Cell::TimedStatus(status) => Self::for_word(status.word),
             Cell::Flag(true) if column.key == "stalled" => Some(Self::Urgent),
             // Something that is never due needs an operator to act.
             Cell::Time(Instant::Infinity) if column.is_future_time => Some(Self::Urgent),
@@ -32,7 +32,8 @@ impl Tone {
         }
     }
 
-    /// One list for all reports, so that a word has the same colour everywhere.
+    /// Returns the tone of a status word. All reports share this list, so that a word has the same
+    /// colour everywhere.
     fn for_word(word: &str) -> Option<Self> {
         match word {
             "failed"

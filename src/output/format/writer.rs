@@ -20,29 +20,29 @@ pub type Summary = Map<String, Value>;
 pub struct PageInfo {
     pub limit: u64,
     pub count: u64,
-    /// Give this to `--after` for the rows that follow; `None` when there are none.
+    /// The cursor to pass to `--after` for the next page, or `None` on the last page.
     pub next: Option<String>,
 }
 
 /// Writes one report. Call [`row`](Self::row) for each row, then [`finish`](Self::finish).
 pub struct ReportWriter<'a> {
     out: &'a mut dyn Write,
-    shown: ColumnSelection,
+    selection: ColumnSelection,
     layout: Layout,
-    /// Rows that are held back because a table needs its widths first.
-    buffered: Vec<Vec<Cell>>,
+    /// The rows of a table, which can't be printed until all column widths are known.
+    buffered_rows: Vec<Vec<Cell>>,
     row_count: u64,
     /// If this is set, the report is kept here instead of being written.
     recorded: Option<&'a mut RecordedReport>,
 }
 
 impl<'a> ReportWriter<'a> {
-    pub fn new(out: &'a mut dyn Write, shown: ColumnSelection, layout: Layout) -> Self {
+    pub fn new(out: &'a mut dyn Write, selection: ColumnSelection, layout: Layout) -> Self {
         Self {
             out,
-            shown,
+            selection,
             layout,
-            buffered: Vec::new(),
+            buffered_rows: Vec::new(),
             row_count: 0,
             recorded: None,
         }
@@ -51,7 +51,7 @@ impl<'a> ReportWriter<'a> {
     /// Keeps the report in `slot` instead of writing it.
     #[must_use]
     pub fn recording(self, slot: &'a mut Option<RecordedReport>) -> Self {
-        let recorded = slot.insert(RecordedReport::new(self.shown.outline.clone()));
+        let recorded = slot.insert(RecordedReport::new(self.selection.outline.clone()));
         Self {
             recorded: Some(recorded),
             ..self
@@ -71,16 +71,16 @@ impl<'a> ReportWriter<'a> {
     }
 
     pub fn row<R>(&mut self, kind: &ReportKind<R>, row: &R) -> io::Result<()> {
-        self.cells(self.shown.cells(kind, row))
+        self.cells(self.selection.cells(kind, row))
     }
 
     /// Writes a row that is given as one cell for each column.
     pub fn cells(&mut self, cells: Vec<Cell>) -> io::Result<()> {
         debug_assert_eq!(
             cells.len(),
-            self.shown.outline.columns.len(),
+            self.selection.outline.columns.len(),
             "cells of a {} row",
-            self.shown.outline.name
+            self.selection.outline.name
         );
 
         let is_first = self.row_count == 0;
@@ -91,7 +91,7 @@ impl<'a> ReportWriter<'a> {
         }
 
         match self.layout.format {
-            Format::Table | Format::Markdown => self.buffered.push(cells),
+            Format::Table | Format::Markdown => self.buffered_rows.push(cells),
             Format::Json => {
                 if is_first {
                     self.write_json_head()?;
@@ -107,12 +107,17 @@ impl<'a> ReportWriter<'a> {
             }
             Format::Csv => {
                 if is_first {
-                    self.write_csv_heading()?;
+                    self.write_csv_header()?;
                 }
-                delimited::write_record(self.out, &self.shown.visible, &cells, self.layout.exact)?;
+                delimited::write_record(
+                    self.out,
+                    &self.selection.visible,
+                    &cells,
+                    self.layout.exact,
+                )?;
             }
             Format::Ids => {
-                let outline = &self.shown.outline;
+                let outline = &self.selection.outline;
                 if let Some(index) = outline.position(outline.id)
                     && outline.passes_id_filter(&cells)
                 {
@@ -144,7 +149,7 @@ impl<'a> ReportWriter<'a> {
             Format::Table => self.write_table()?,
             Format::Markdown => self.write_markdown(page, summary)?,
             Format::Json => self.write_json_tail(page, summary)?,
-            Format::Csv if is_empty => self.write_csv_heading()?,
+            Format::Csv if is_empty => self.write_csv_header()?,
             Format::Ndjson | Format::Csv | Format::Ids => {}
         }
         self.out.flush()
@@ -153,15 +158,21 @@ impl<'a> ReportWriter<'a> {
     fn write_table(&mut self) -> io::Result<()> {
         let ColumnSelection {
             outline, visible, ..
-        } = &self.shown;
-        table::write(self.out, outline, visible, &self.buffered, &self.layout)
+        } = &self.selection;
+        table::write(
+            self.out,
+            outline,
+            visible,
+            &self.buffered_rows,
+            &self.layout,
+        )
     }
 
     fn write_markdown(&mut self, page: Option<&PageInfo>, summary: &Summary) -> io::Result<()> {
         let ColumnSelection {
             outline, visible, ..
-        } = &self.shown;
-        let text = markdown::report(outline, visible, &self.buffered, &self.layout);
+        } = &self.selection;
+        let text = markdown::report(outline, visible, &self.buffered_rows, &self.layout);
         self.out.write_all(text.as_bytes())?;
 
         if page.is_some_and(|page| page.next.is_some()) {
@@ -172,7 +183,7 @@ impl<'a> ReportWriter<'a> {
             )?;
         }
 
-        // The warning on standard error doesn't travel with the text.
+        // Markdown is usually pasted elsewhere, without the warning on standard error.
         if is_partial_view(summary) || has_unread_parts(summary) {
             writeln!(
                 self.out,
@@ -182,22 +193,26 @@ impl<'a> ReportWriter<'a> {
         Ok(())
     }
 
-    fn write_csv_heading(&mut self) -> io::Result<()> {
-        delimited::write_heading(self.out, &self.shown.outline.columns, &self.shown.visible)
+    fn write_csv_header(&mut self) -> io::Result<()> {
+        delimited::write_heading(
+            self.out,
+            &self.selection.outline.columns,
+            &self.selection.visible,
+        )
     }
 
     fn write_json_row(&mut self, cells: &[Cell]) -> io::Result<()> {
         let object = JsonRow {
-            columns: &self.shown.outline.columns,
-            visible: &self.shown.visible,
+            columns: &self.selection.outline.columns,
+            visible: &self.selection.visible,
             cells,
         };
         serde_json::to_writer(&mut *self.out, &object).map_err(io::Error::from)
     }
 
     fn write_json_head(&mut self) -> io::Result<()> {
-        let kind = json!(self.shown.outline.name);
-        let version = self.shown.outline.version;
+        let kind = json!(self.selection.outline.name);
+        let version = self.selection.outline.version;
         let generated_at = json!(self.layout.now.rfc3339());
         write!(
             self.out,
@@ -211,7 +226,7 @@ impl<'a> ReportWriter<'a> {
             self.write_json_head()?;
         }
 
-        let close = if self.row_count == 0 { "]" } else { "\n  ]" };
+        let closing_bracket = if self.row_count == 0 { "]" } else { "\n  ]" };
         let page = match page {
             Some(page) => json!({"limit": page.limit, "count": page.count, "next": page.next}),
             None => Value::Null,
@@ -219,12 +234,12 @@ impl<'a> ReportWriter<'a> {
         let summary = Value::Object(summary.clone());
         write!(
             self.out,
-            "{close},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n"
+            "{closing_bracket},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n"
         )
     }
 }
 
-/// Whether the summary names parts that were not read.
+/// Whether the summary lists any parts that were not read.
 fn has_unread_parts(summary: &Summary) -> bool {
     summary
         .get("left_out")

@@ -41,7 +41,7 @@ pub struct Console {
 }
 
 impl Console {
-    /// `quiet` leaves out notes, but not warnings or errors.
+    /// Creates a console. `quiet` suppresses notes, but not warnings or errors.
     pub fn new(streams: StandardStreams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
         Self {
             stdin: streams.stdin,
@@ -60,7 +60,7 @@ impl Console {
         }
     }
 
-    /// A console that prints nothing and asks nothing. It keeps a transcript instead.
+    /// Creates a non-interactive console that records a transcript instead of printing.
     pub fn recording(layout: Layout, input: Vec<u8>) -> Self {
         let streams = StandardStreams {
             stdin: Box::new(io::Cursor::new(input)),
@@ -74,13 +74,15 @@ impl Console {
             stderr_columns: None,
         };
 
+        let quiet = false;
+        let colour_notes = false;
         Self {
             transcript: Some(Transcript::default()),
-            ..Self::new(streams, layout, false, false)
+            ..Self::new(streams, layout, quiet, colour_notes)
         }
     }
 
-    /// Returns what has been recorded so far, and starts over.
+    /// Returns the transcript so far, and starts a new one.
     pub fn take_transcript(&mut self) -> Transcript {
         self.transcript
             .as_mut()
@@ -101,7 +103,7 @@ impl Console {
         &mut self.layout
     }
 
-    /// Whether a person can be asked: standard input and standard error are terminals, and the
+    /// Whether the user can be prompted: standard input and standard error are terminals, and the
     /// format is a table.
     pub fn is_interactive(&self) -> bool {
         self.stdin_is_terminal && self.stderr_is_terminal && self.layout.format == Format::Table
@@ -114,8 +116,8 @@ impl Console {
 
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
     /// terminal.
-    pub fn progress(&mut self, what: &str, total: Option<u64>) -> ProgressIndicator {
-        let progress = ProgressIndicator::new(what, total, self.stderr_is_terminal && !self.quiet);
+    pub fn progress(&mut self, label: &str, total: Option<u64>) -> ProgressIndicator {
+        let progress = ProgressIndicator::new(label, total, self.stderr_is_terminal && !self.quiet);
         self.progress_bar = progress.bar();
         progress
     }
@@ -126,14 +128,14 @@ impl Console {
     }
 
     fn writer(&mut self, outline: ReportOutline) -> Result<ReportWriter<'_>> {
-        let shown = self.layout.select_outline_columns(outline)?;
+        let selection = self.layout.select_outline_columns(outline)?;
         let layout = self.layout.clone();
         let out: &mut dyn Write = if layout.is_for_people() {
             self.stdout.styled()
         } else {
             &mut self.stdout
         };
-        let writer = ReportWriter::new(out, shown, layout);
+        let writer = ReportWriter::new(out, selection, layout);
 
         Ok(match &mut self.transcript {
             Some(transcript) => writer.recording(&mut transcript.report),
@@ -146,8 +148,8 @@ impl Console {
         report.write(writer).map_err(output_failure)
     }
 
-    /// Says how to get the next page, if there is one. A recorded page has no cursor until it is
-    /// merged.
+    /// Tells the user how to get the next page, if there is one. A recording console prints
+    /// nothing, because the cursor changes when the pages are merged.
     pub fn offer_next_page(&mut self, page: &PageInfo) {
         let Some(cursor) = &page.next else {
             return;
@@ -168,16 +170,16 @@ impl Console {
         }
     }
 
-    /// Says that `--limit` left out `count` groups of a report that has no pages.
+    /// Reports that `--limit` omitted `count` groups from a report that is not paginated.
     pub fn mention_more_groups(&mut self, count: impl Display) {
-        let remark = if self.layout.format == Format::Ids {
+        let kind = if self.layout.format == Format::Ids {
             RemarkKind::Warning
         } else {
             RemarkKind::Note
         };
 
         self.remark(
-            remark,
+            kind,
             &format!("more groups not shown: {count}; raise --limit to see them"),
         );
     }
@@ -217,12 +219,12 @@ impl Console {
         self.stdout.write_styled(text).map_err(output_failure)
     }
 
-    /// A note on standard error; left out with `--quiet`.
+    /// Prints a note on standard error, unless `--quiet` is set.
     pub fn note(&mut self, text: &str) {
         self.remark(RemarkKind::Note, text);
     }
 
-    /// A note that says what to run next.
+    /// Prints a note that suggests the next command to run.
     pub fn suggest(&mut self, text: &str) {
         self.remark(RemarkKind::Suggestion, text);
     }
@@ -231,19 +233,20 @@ impl Console {
         self.remark(RemarkKind::Warning, text);
     }
 
-    pub fn remark(&mut self, remark: RemarkKind, text: &str) {
+    /// Prints a note, warning or suggestion on standard error, or adds it to the transcript.
+    pub fn remark(&mut self, kind: RemarkKind, text: &str) {
         let is_repeat = self.last_warning.as_deref() == Some(text);
-        self.last_warning = (remark == RemarkKind::Warning).then(|| text.to_owned());
+        self.last_warning = (kind == RemarkKind::Warning).then(|| text.to_owned());
         if is_repeat {
             return;
         }
 
         if let Some(transcript) = &mut self.transcript {
-            transcript.remarks.push((remark, text.to_owned()));
+            transcript.remarks.push((kind, text.to_owned()));
             return;
         }
 
-        match remark {
+        match kind {
             RemarkKind::Warning => {
                 self.write_message(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
             }
@@ -253,7 +256,7 @@ impl Console {
         }
     }
 
-    /// A command that doesn't fit beside its label is indented below it.
+    /// Prints a suggestion. A command that doesn't fit beside its label is indented below it.
     fn write_suggestion(&mut self, text: &str) {
         let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
         for (index, line) in lines.iter().enumerate() {
@@ -271,7 +274,7 @@ impl Console {
         }
     }
 
-    /// An error with its causes and hints.
+    /// Prints an error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
         let error_style = AnsiColor::Red.on_default().bold();
         self.write_message(error_style, "error: ", &error.with_causes());

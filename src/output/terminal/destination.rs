@@ -1,6 +1,6 @@
 //! Writes output files atomically, without overwriting one by accident.
 //!
-//! Symbolic links are followed. Pipes, devices and folders are refused, because they can't be
+//! Symbolic links are followed. Pipes, devices and directories are refused, because they can't be
 //! replaced atomically.
 
 use std::fs::{self, File, OpenOptions};
@@ -12,36 +12,36 @@ use crate::error::{Error, ExitStatus, Result};
 /// A temporary file next to its final path. It is removed if dropped unfinished.
 pub struct AtomicFile {
     path: PathBuf,
-    temporary: PathBuf,
+    temporary_path: PathBuf,
     file: BufWriter<File>,
     force: bool,
     is_renamed: bool,
 }
 
 impl AtomicFile {
-    /// Creates a file that only its owner can read. Without `force`, an existing file is a conflict
-    /// (6).
+    /// Creates a file that only its owner can read. Without `force`, an existing file fails with
+    /// [`ExitStatus::Conflict`].
     pub fn create(path: &Path, force: bool) -> Result<Self> {
         if !force && path.symlink_metadata().is_ok() {
-            return Err(already_exists(path));
+            return Err(already_exists_error(path));
         }
 
         let path = resolve_target(path)?;
         let mut name = path.file_name().unwrap_or_default().to_owned();
         name.push(format!(".{}.partial", std::process::id()));
-        let temporary = path.with_file_name(name);
+        let temporary_path = path.with_file_name(name);
 
         let mut options = OpenOptions::new();
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let file = options
-            .open(&temporary)
+            .open(&temporary_path)
             .map_err(|error| write_error(&path, error))?;
 
         Ok(Self {
             path,
-            temporary,
+            temporary_path,
             file: BufWriter::new(file),
             force,
             is_renamed: false,
@@ -78,26 +78,27 @@ impl AtomicFile {
         if self.force {
             self.rename_into_place()?;
 
-            // Syncing the folder makes the rename durable. If that fails, the file is still
+            // Syncing the directory makes the rename durable. If that fails, the file is still
             // written.
-            let _ = sync_parent_folder(&self.path);
+            let _ = sync_parent_dir(&self.path);
             return Ok(());
         }
 
         // Unlike a rename, a hard link never replaces a file that appeared in the meantime.
-        match fs::hard_link(&self.temporary, &self.path) {
+        match fs::hard_link(&self.temporary_path, &self.path) {
             Ok(()) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                Err(already_exists(&self.path))
+                Err(already_exists_error(&self.path))
             }
-            Err(_) if self.path.symlink_metadata().is_ok() => Err(already_exists(&self.path)),
+            Err(_) if self.path.symlink_metadata().is_ok() => Err(already_exists_error(&self.path)),
             // The file system has no hard links.
             Err(_) => self.rename_into_place(),
         }
     }
 
     fn rename_into_place(&mut self) -> Result<()> {
-        fs::rename(&self.temporary, &self.path).map_err(|error| write_error(&self.path, error))?;
+        fs::rename(&self.temporary_path, &self.path)
+            .map_err(|error| write_error(&self.path, error))?;
         self.is_renamed = true;
         Ok(())
     }
@@ -107,20 +108,20 @@ impl Drop for AtomicFile {
     fn drop(&mut self) {
         if !self.is_renamed {
             // Best effort. A leftover file has only the temporary name.
-            let _ = fs::remove_file(&self.temporary);
+            let _ = fs::remove_file(&self.temporary_path);
         }
     }
 }
 
-fn sync_parent_folder(path: &Path) -> io::Result<()> {
-    let folder = path
+fn sync_parent_dir(path: &Path) -> io::Result<()> {
+    let dir = path
         .parent()
-        .filter(|folder| !folder.as_os_str().is_empty())
+        .filter(|dir| !dir.as_os_str().is_empty())
         .unwrap_or(Path::new("."));
-    File::open(folder)?.sync_all()
+    File::open(dir)?.sync_all()
 }
 
-/// The path of the file to write, after following links. The file need not exist yet.
+/// Follows symbolic links to the path of the file to write. The file need not exist yet.
 fn resolve_target(path: &Path) -> Result<PathBuf> {
     // This also fails on a loop of links, and on a link that the system forbids us to follow.
     match path.metadata() {
@@ -145,7 +146,7 @@ fn resolve_target(path: &Path) -> Result<PathBuf> {
     }
 }
 
-fn already_exists(path: &Path) -> Error {
+fn already_exists_error(path: &Path) -> Error {
     Error::new(
         ExitStatus::Conflict,
         format!("{} already exists", path.display()),

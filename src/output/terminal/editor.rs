@@ -12,14 +12,15 @@ use crate::error::{Error, ExitStatus, Result};
 
 /// A private temporary file that is deleted on drop, unless it is kept.
 pub struct EditorDraft {
-    folder: PathBuf,
+    dir: PathBuf,
+    /// Whether to leave the file in place on drop.
     pub keep: bool,
 }
 
 impl EditorDraft {
-    /// Writes `text` to a file in a new private folder under `parent`.
+    /// Writes `text` to a file in a new private directory under `parent`.
     pub fn new(parent: &Path, text: &str) -> Result<Self> {
-        let folder = parent.join(format!("whizbang-{}", Uuid::now_v7()));
+        let dir = parent.join(format!("whizbang-{}", Uuid::now_v7()));
         let write_error = |error: std::io::Error| {
             let message = format!("cannot write a draft in {}", parent.display());
             Error::new(ExitStatus::Failed, message).because(error)
@@ -27,13 +28,10 @@ impl EditorDraft {
 
         DirBuilder::new()
             .mode(0o700)
-            .create(&folder)
+            .create(&dir)
             .map_err(write_error)?;
 
-        let draft = Self {
-            folder,
-            keep: false,
-        };
+        let draft = Self { dir, keep: false };
         let mut file = OpenOptions::new()
             .write(true)
             .create_new(true)
@@ -44,8 +42,8 @@ impl EditorDraft {
         Ok(draft)
     }
 
-    /// Runs the shell command `editor` and returns the edited text. If the editor fails, that
-    /// counts as declining (5).
+    /// Runs the shell command `editor` and returns the edited text. If the editor fails, the error
+    /// is [`ExitStatus::Declined`].
     pub fn edit(&self, editor: &str) -> Result<String> {
         let status = Command::new("sh")
             .arg("-c")
@@ -74,15 +72,15 @@ impl EditorDraft {
     }
 
     pub fn path(&self) -> PathBuf {
-        self.folder.join("body.json")
+        self.dir.join("body.json")
     }
 }
 
 impl Drop for EditorDraft {
     fn drop(&mut self) {
         if !self.keep {
-            // Best effort. A leftover folder is still private.
-            let _ = fs::remove_dir_all(&self.folder);
+            // Best effort. A leftover directory is still private.
+            let _ = fs::remove_dir_all(&self.dir);
         }
     }
 }

@@ -4,19 +4,19 @@ use std::io::{self, Write};
 
 use crate::base::text::escape_lines;
 
-/// Wraps standard output. Tables escape their own cells, but csv, ids and scripts rely on this.
+/// Wraps standard output. Tables escape their own cells, but CSV, ids and scripts rely on this.
 pub(super) struct EscapingWriter<W: Write> {
     out: W,
-    on_terminal: bool,
+    is_terminal: bool,
     /// Buffers the current line, because a character or line ending may be split across writes.
     line: Vec<u8>,
 }
 
 impl<W: Write> EscapingWriter<W> {
-    pub(super) fn new(out: W, on_terminal: bool) -> Self {
+    pub(super) fn new(out: W, is_terminal: bool) -> Self {
         Self {
             out,
-            on_terminal,
+            is_terminal,
             line: Vec::new(),
         }
     }
@@ -41,7 +41,7 @@ impl<W: Write> EscapingWriter<W> {
 
 impl<W: Write> Write for EscapingWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if !self.on_terminal {
+        if !self.is_terminal {
             return self.out.write(bytes);
         }
 
@@ -63,7 +63,7 @@ impl<W: Write> Write for EscapingWriter<W> {
 
 impl<W: Write> Drop for EscapingWriter<W> {
     fn drop(&mut self) {
-        // Show what there is of an interrupted report.
+        // Print the incomplete last line of an interrupted report.
         let _ = self.flush();
     }
 }
@@ -72,13 +72,13 @@ impl<W: Write> Drop for EscapingWriter<W> {
 mod tests {
     use super::*;
 
-    fn shown(parts: &[&[u8]]) -> String {
-        written(parts, true)
+    fn write_to_terminal(parts: &[&[u8]]) -> String {
+        write_parts(parts, true)
     }
 
-    fn written(parts: &[&[u8]], on_terminal: bool) -> String {
+    fn write_parts(parts: &[&[u8]], is_terminal: bool) -> String {
         let mut screen = Vec::new();
-        let mut out = EscapingWriter::new(&mut screen, on_terminal);
+        let mut out = EscapingWriter::new(&mut screen, is_terminal);
         for part in parts {
             out.write_all(part).unwrap();
         }
@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn control_characters_are_escaped_as_in_json() {
         assert_eq!(
-            shown(&["é\u{9b}2J\u{1b}[2J\u{202e}\u{e0041}\n".as_bytes()]),
+            write_to_terminal(&["é\u{9b}2J\u{1b}[2J\u{202e}\u{e0041}\n".as_bytes()]),
             "é\\u009b2J\\u001b[2J\\u202e\\udb40\\udc41\n"
         );
     }
@@ -97,14 +97,14 @@ mod tests {
     #[test]
     fn line_endings_are_kept_and_a_lone_carriage_return_is_escaped() {
         assert_eq!(
-            shown(&[b"a,b\r", b"\nc\rd\te\r\n"]),
+            write_to_terminal(&[b"a,b\r", b"\nc\rd\te\r\n"]),
             "a,b\r\nc\\u000dd\te\r\n"
         );
     }
 
     #[test]
     fn piped_output_is_unchanged() {
-        assert_eq!(written(&[b"\x1b[2J\r"], false), "\x1b[2J\r");
+        assert_eq!(write_parts(&[b"\x1b[2J\r"], false), "\x1b[2J\r");
     }
 
     #[test]
@@ -112,6 +112,6 @@ mod tests {
         let [first, second] = "é".as_bytes() else {
             unreachable!("two bytes")
         };
-        assert_eq!(shown(&[&[*first], &[*second]]), "é");
+        assert_eq!(write_to_terminal(&[&[*first], &[*second]]), "é");
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use tokio::task::JoinHandle;
 
-/// Work that finishes sooner shows no bar.
+/// The delay before the bar appears, so that quick work shows none.
 const SHOW_AFTER: Duration = Duration::from_secs(1);
 const REDRAW_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -18,11 +18,11 @@ pub struct ProgressIndicator {
 }
 
 impl ProgressIndicator {
-    /// `what` is a phrase such as "looking at the items".
-    pub(super) fn new(what: &str, total: Option<u64>, is_shown: bool) -> Self {
+    /// Creates an indicator. `label` is a phrase such as "looking at the items".
+    pub(super) fn new(label: &str, total: Option<u64>, is_shown: bool) -> Self {
         let bar = ProgressBar::with_draw_target(total, ProgressDrawTarget::hidden());
-        bar.set_style(style(total.is_some()));
-        bar.set_prefix(what.to_owned());
+        bar.set_style(bar_style(total.is_some()));
+        bar.set_prefix(label.to_owned());
 
         let reveal_task = is_shown.then(|| tokio::spawn(reveal_after_delay(bar.clone())));
         Self { bar, reveal_task }
@@ -35,16 +35,16 @@ impl ProgressIndicator {
     /// Restarts the count once the total is known.
     pub fn begin(&self, total: u64) {
         self.bar.set_length(total);
-        self.bar.set_style(style(true));
+        self.bar.set_style(bar_style(true));
         self.bar.reset();
     }
 
-    pub fn set(&self, done: u64) {
-        self.bar.set_position(done);
+    pub fn set(&self, count: u64) {
+        self.bar.set_position(count);
     }
 
-    pub fn add(&self, done: u64) {
-        self.bar.inc(done);
+    pub fn add(&self, count: u64) {
+        self.bar.inc(count);
     }
 
     /// Shows extra detail next to the count.
@@ -59,7 +59,7 @@ async fn reveal_after_delay(bar: ProgressBar) {
     bar.enable_steady_tick(REDRAW_INTERVAL);
 }
 
-fn style(has_total: bool) -> ProgressStyle {
+fn bar_style(has_total: bool) -> ProgressStyle {
     let template = if has_total {
         "{prefix}: {human_pos} of {human_len}{pace}{msg}"
     } else {
@@ -76,13 +76,13 @@ fn write_pace(state: &ProgressState, text: &mut dyn Write) {
         return;
     }
 
-    let left = match state.len() {
+    let remaining = match state.len() {
         Some(_) => format!(", {} left", HumanDuration(state.eta())),
         None => String::new(),
     };
 
     // A failure to draw progress is not worth reporting.
-    let _ = write!(text, ", {:.0}/s{left}", state.per_sec());
+    let _ = write!(text, ", {:.0}/s{remaining}", state.per_sec());
 }
 
 impl Drop for ProgressIndicator {

@@ -1,5 +1,5 @@
-//! Terminal prompts. Callers must check that the session is interactive. Ctrl-C is an interrupted
-//! error (130).
+//! Terminal prompts. Callers must check that the session is interactive. Ctrl-C fails with
+//! [`ExitStatus::Interrupted`].
 
 use dialoguer::console::{Key, Term};
 use dialoguer::{Confirm, Input, Select};
@@ -9,7 +9,7 @@ use crate::base::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::output::format::wrap;
 
-/// Columns reserved for the answer.
+/// The number of columns reserved for the answer.
 const ANSWER_WIDTH: usize = 12;
 
 /// The triage screen sets this variable for its commands, so that a key meant for the list can't
@@ -21,6 +21,7 @@ pub fn confirm(question: &str) -> Result<bool> {
     confirm_or(question, false)
 }
 
+/// Asks a yes-or-no question with the given default answer.
 pub fn confirm_or(question: &str, default: bool) -> Result<bool> {
     let question = print_all_but_last_line(question).map_err(prompt_error)?;
     Confirm::new()
@@ -70,15 +71,15 @@ fn print_all_but_last_line(question: &str) -> dialoguer::Result<String> {
     Ok(last)
 }
 
-/// Asks the user to type `word`. Anything else declines.
+/// Asks the user to type `word`, and returns whether they did.
 pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
     let question = print_all_but_last_line(question).map_err(prompt_error)?;
-    let typed: String = Input::new()
+    let answer: String = Input::new()
         .with_prompt(question)
         .allow_empty(true)
         .interact_text()
         .map_err(prompt_error)?;
-    Ok(typed == word)
+    Ok(answer == word)
 }
 
 /// Asks for a line of text. An empty answer gives `default`, or the empty string.
@@ -92,7 +93,7 @@ pub fn prompt_line(question: &str, default: Option<&str>) -> Result<String> {
     input.interact_text().map_err(prompt_error)
 }
 
-/// Waits for Enter (true) or `q` (false), then erases the question.
+/// Waits for Enter or `q`, then erases the question. Returns `true` for Enter.
 pub fn wait_for_enter(question: &str) -> Result<bool> {
     read_enter_or_quit(question).map_err(|error| prompt_error(dialoguer::Error::IO(error)))
 }
@@ -101,7 +102,7 @@ fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
     let terminal = Term::stderr();
     terminal.write_str(question)?;
 
-    let continues = loop {
+    let should_continue = loop {
         match terminal.read_key_raw()? {
             Key::Enter => break true,
             Key::Char('q' | 'Q') | Key::Escape => break false,
@@ -111,7 +112,7 @@ fn read_enter_or_quit(question: &str) -> std::io::Result<bool> {
     };
 
     terminal.clear_line()?;
-    Ok(continues)
+    Ok(should_continue)
 }
 
 fn prompt_error(error: dialoguer::Error) -> Error {
@@ -124,14 +125,14 @@ fn prompt_error(error: dialoguer::Error) -> Error {
     }
 }
 
-const DECLINED: &str = "declined; nothing was changed";
+const DECLINED_MESSAGE: &str = "declined; nothing was changed";
 
 /// The error for a question that was answered with no.
 pub fn declined() -> Error {
-    Error::new(ExitStatus::Declined, DECLINED)
+    Error::new(ExitStatus::Declined, DECLINED_MESSAGE)
 }
 
 /// Whether the user said no. Exit code 5 has other causes too, such as a missing approval.
 pub fn is_declined(error: &Error) -> bool {
-    error.to_string() == DECLINED
+    error.to_string() == DECLINED_MESSAGE
 }

@@ -1,4 +1,6 @@
-//! A full-screen terminal. It is restored on return, error, SIGTERM and panic.
+//! A full-screen terminal that is restored when it is dropped or a panic occurs.
+//!
+//! `session::launch::signals` handles SIGTERM by cancelling the command, which drops the screen.
 
 use std::io::{self, Stdout, Write};
 use std::sync::Arc;
@@ -16,6 +18,9 @@ use ratatui::style::Color;
 use ratatui::{Frame, Terminal};
 
 use crate::error::{Error, ExitStatus, Result};
+
+/// The columns and rows to assume if the terminal doesn't report its size.
+const FALLBACK_SIZE: (u16, u16) = (80, 24);
 
 pub struct FullScreen {
     terminal: Terminal<CrosstermBackend<Stdout>>,
@@ -59,13 +64,13 @@ impl FullScreen {
         Ok(screen)
     }
 
-    /// Columns and rows.
+    /// The terminal's size as `(columns, rows)`.
     pub fn size(&self) -> (u16, u16) {
-        terminal::size().unwrap_or((80, 24))
+        terminal::size().unwrap_or(FALLBACK_SIZE)
     }
 
-    /// Draws one frame as a synchronized update, so that the selection never appears next to
-    /// another row's remedies.
+    /// Draws one frame as a synchronized update, so that the terminal never shows parts of two
+    /// frames together.
     pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> Result<()> {
         queue!(io::stdout(), BeginSynchronizedUpdate).map_err(terminal_error)?;
         self.terminal
@@ -81,7 +86,7 @@ impl FullScreen {
         execute!(io::stdout(), EndSynchronizedUpdate).map_err(terminal_error)
     }
 
-    /// Returns `None` for other events, such as a resize.
+    /// Waits for the next key press. Returns `None` for other events, such as a resize.
     pub async fn key(&mut self) -> Result<Option<KeyEvent>> {
         self.keyboard.key().await
     }
@@ -130,10 +135,10 @@ struct Keyboard {
 }
 
 impl Keyboard {
-    /// Discards the keys that were typed before, because they were meant for something else.
+    /// Switches to raw mode and starts reading keys.
     fn open() -> Result<Self> {
         terminal::enable_raw_mode().map_err(terminal_error)?;
-        while event::poll(Duration::ZERO).unwrap_or(false) && event::read().is_ok() {}
+        discard_pending_input();
         Ok(Self {
             events: EventStream::new(),
         })
@@ -156,6 +161,11 @@ impl Drop for Keyboard {
         // There is nowhere to report a failure.
         let _ = terminal::disable_raw_mode();
     }
+}
+
+/// Discards the keys that were typed earlier, because they were meant for something else.
+fn discard_pending_input() {
+    while event::poll(Duration::ZERO).unwrap_or(false) && event::read().is_ok() {}
 }
 
 /// Restores the terminal. It is safe to call this twice.

@@ -1,12 +1,12 @@
-//! What a command would have printed, kept so that the answers of several databases can be printed
-//! as one.
+//! Records a command's output instead of printing it, so that the output for several databases can
+//! be merged.
 
 use crate::output::format::RecordedReport;
 
 #[derive(Debug, Default)]
 pub struct Transcript {
     pub report: Option<RecordedReport>,
-    /// Standard output besides the report, already safe for a terminal.
+    /// Standard output other than the report, already escaped for a terminal.
     pub text: String,
     pub remarks: Vec<(RemarkKind, String)>,
 }

@@ -48,7 +48,8 @@ const ALIASES: &[(&[&str], &str)] = &[
     (&["searchpath", "currentschema"], "search_path"),
 ];
 
-const IGNORED: &[&str] = &[
+/// Driver settings that affect neither the target nor the security of the connection.
+const IGNORED_PARAMETERS: &[&str] = &[
     "adaptivefetch",
     "arraynullabilitymode",
     "assumeminserverversion",
@@ -109,7 +110,7 @@ const IGNORED: &[&str] = &[
     "writecoalescingbufferthresholdbytes",
 ];
 
-/// Returns `None` for an unknown parameter.
+/// Translates a driver's parameter to libpq's. Returns `None` for an unknown parameter.
 pub(super) fn translate(name: &str, value: &str) -> Option<DriverParameter> {
     let name = name.replace(' ', "").to_lowercase();
     let translation = match (name.as_str(), value.to_lowercase().as_str()) {
@@ -123,21 +124,21 @@ pub(super) fn translate(name: &str, value: &str) -> Option<DriverParameter> {
         // This JDBC factory verifies against the system's authorities, as we do without a root
         // certificate.
         ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => DriverParameter::Ignored,
-        (name, _) if IGNORED.contains(&name) => DriverParameter::Ignored,
+        (name, _) if IGNORED_PARAMETERS.contains(&name) => DriverParameter::Ignored,
         (name, _) => {
             let (_, parameter) = ALIASES
                 .iter()
                 .find(|(aliases, _)| aliases.contains(&name))?;
-            DriverParameter::Parameter(parameter, libpq_value(parameter, value))
+            DriverParameter::Parameter(parameter, to_libpq_value(parameter, value))
         }
     };
     Some(translation)
 }
 
 /// Converts a keyword value to libpq's spelling.
-fn libpq_value(parameter: &str, value: &str) -> String {
-    let lower = value.to_lowercase();
-    let keyword = match (parameter, lower.as_str()) {
+fn to_libpq_value(parameter: &str, value: &str) -> String {
+    let lowercase = value.to_lowercase();
+    let keyword = match (parameter, lowercase.as_str()) {
         ("sslmode", "verifyca") => "verify-ca",
         ("sslmode", "verifyfull") => "verify-full",
         ("target_session_attrs", "master") => "primary",

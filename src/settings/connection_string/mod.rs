@@ -1,7 +1,7 @@
 //! Parses a pasted connection string: a URL, or `key=value` pairs in libpq or .NET syntax.
 //!
-//! Errors quote only the names of parameters. If a password breaks the syntax, the text after it
-//! may be a piece of it.
+//! Errors quote only the names of parameters, because after a syntax error any other text could be
+//! part of a password.
 
 mod drivers;
 mod pairs;
@@ -29,7 +29,7 @@ pub(super) struct ConnectionString {
 }
 
 impl ConnectionString {
-    /// Reads a string in any of its forms. `origin` is for messages.
+    /// Parses a connection string in any supported syntax. `origin` is used in error messages.
     pub fn parse(text: &str, origin: &Origin) -> Result<Self> {
         let text = strip_wrapping(text);
         let builder = ConnectionStringBuilder {
@@ -52,7 +52,7 @@ impl ConnectionString {
         result.map_err(with_default_hint)
     }
 
-    /// An empty value counts as unset.
+    /// Returns a parameter's value. An empty value counts as unset.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.parameters
             .get(name)
@@ -60,7 +60,7 @@ impl ConnectionString {
             .filter(|value| !value.is_empty())
     }
 
-    /// Logs in as another user, without the password of the one that the string names.
+    /// Sets the user. If that replaces a different user, that user's password is dropped.
     pub fn set_user(&mut self, user: &str) {
         if self.get("user").is_some_and(|current| current != user) {
             self.parameters.remove("password");
@@ -86,6 +86,7 @@ impl ConnectionString {
 
         Self {
             parameters,
+            // Hints put backticks around the joined text, so this gives "`a` and `b`".
             separator: "` and `",
             is_driver_syntax: false,
         }
@@ -101,7 +102,8 @@ fn with_default_hint(error: Error) -> Error {
     ))
 }
 
-/// Strips copy-and-paste debris: white space, quotes, and the `psql` prefix that web consoles add.
+/// Strips text that was copied along with the string: white space, quotes, and the `psql` prefix
+/// that web consoles add.
 fn strip_wrapping(text: &str) -> &str {
     let text = text.trim();
     let text = text.strip_prefix("psql ").map_or(text, str::trim_start);

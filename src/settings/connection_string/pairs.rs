@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::settings::parameters;
 
 /// Parameters whose values may contain spaces in the .NET form.
-const WITH_SPACES: [&str; 7] = [
+const FREE_TEXT_PARAMETERS: [&str; 7] = [
     "password",
     "options",
     "application_name",
@@ -16,8 +16,9 @@ const WITH_SPACES: [&str; 7] = [
     "sslkey",
 ];
 
-/// Names that may contain spaces, unless they look like further libpq parameters.
-const NAMES_WITH_SPACES: [&str; 3] = ["dbname", "user", "search_path"];
+/// Parameters whose values may contain spaces but no `=`, which would suggest that more libpq
+/// parameters follow.
+const IDENTIFIER_PARAMETERS: [&str; 3] = ["dbname", "user", "search_path"];
 
 type Pairs = Vec<(String, String)>;
 
@@ -39,7 +40,8 @@ impl PairsError {
         }
     }
 
-    /// Names the parameter, unless it may be the rest of a password that lacks its quotes.
+    /// Reports an unknown parameter. Its name is omitted if it could be part of an unquoted
+    /// password.
     fn unknown(name: &str, previous: Option<&str>) -> Self {
         let is_plain = name
             .chars()
@@ -71,13 +73,14 @@ fn is_password(name: &str) -> bool {
     )
 }
 
+/// Parses the pairs in .NET syntax or, if that fails, in libpq syntax.
 pub(super) fn read(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
 ) -> Result<ConnectionString> {
-    const DOTNET_QUOTING: &str =
+    const DOTNET_QUOTING_HINT: &str =
         "use double quotes around a value that contains `;`, as in Password=\"..\"";
-    const LIBPQ_QUOTING: &str =
+    const LIBPQ_QUOTING_HINT: &str =
         "use single quotes around a value that contains spaces, as in password='..'";
 
     let has_semicolon = text.contains(';');
@@ -87,8 +90,8 @@ pub(super) fn read(
             return build(pairs, builder, ";");
         }
         (_, Ok(pairs)) => return build(pairs, builder, " "),
-        (Err(error), _) if has_semicolon => (error, DOTNET_QUOTING),
-        (_, Err(error)) => (error, LIBPQ_QUOTING),
+        (Err(error), _) if has_semicolon => (error, DOTNET_QUOTING_HINT),
+        (_, Err(error)) => (error, LIBPQ_QUOTING_HINT),
     };
 
     let position = match &error.previous {
@@ -111,7 +114,7 @@ fn build(
     Ok(builder.build("require", separator))
 }
 
-/// `Host=db;Username=ann;Password="a;b"`. A quote within quotes is doubled.
+/// Parses .NET syntax: `Host=db;Username=ann;Password="a;b"`. A quote within quotes is doubled.
 fn parse_dotnet(text: &str) -> Result<Pairs, PairsError> {
     let mut pairs = Pairs::new();
     let mut previous = None;
@@ -151,18 +154,18 @@ fn parse_dotnet(text: &str) -> Result<Pairs, PairsError> {
         rest = value.rest;
     }
 
-    split_ports(&mut pairs);
+    extract_ports_from_hosts(&mut pairs);
     Ok(pairs)
 }
 
 fn allows_unquoted_spaces(parameter: &str, value: &str) -> bool {
     if parameter == "host" {
-        // Only around the commas of a list.
+        // Spaces are allowed only around the commas of a list.
         value.split(',').all(|host| !host.trim().contains(' '))
-    } else if NAMES_WITH_SPACES.contains(&parameter) {
+    } else if IDENTIFIER_PARAMETERS.contains(&parameter) {
         !value.contains('=')
     } else {
-        WITH_SPACES.contains(&parameter)
+        FREE_TEXT_PARAMETERS.contains(&parameter)
     }
 }
 
@@ -213,8 +216,8 @@ impl<'t> DotnetValue<'t> {
     }
 }
 
-/// Npgsql allows ports in the host list (`Host=a:5432,b:5433`). They override `Port`.
-fn split_ports(pairs: &mut Pairs) {
+/// Moves the ports from Npgsql's host list (`Host=a:5432,b:5433`) to `port`, which they override.
+fn extract_ports_from_hosts(pairs: &mut Pairs) {
     let default_port = pairs
         .iter()
         .find(|(name, _)| name == "port")
@@ -240,7 +243,8 @@ fn split_ports(pairs: &mut Pairs) {
     }
 }
 
-/// The port is empty if there is none. An IPv6 address needs brackets to have a port.
+/// Splits `host:port`. The port is empty if there is none. An IPv6 address needs brackets to have a
+/// port.
 fn split_host_and_port(host: &str) -> (&str, &str) {
     if let Some((address, rest)) = host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         return (address, rest.strip_prefix(':').unwrap_or(rest));
@@ -251,7 +255,7 @@ fn split_host_and_port(host: &str) -> (&str, &str) {
     }
 }
 
-/// `host=db user=ann password='a b'`. A backslash takes the next character literally.
+/// Parses libpq syntax: `host=db user=ann password='a b'`. A backslash escapes the next character.
 fn parse_libpq(text: &str) -> Result<Pairs, PairsError> {
     let mut pairs = Pairs::new();
     let mut previous = None;
@@ -285,11 +289,11 @@ fn parse_libpq_value(text: &str) -> Option<(String, &str)> {
 
     let mut value = String::new();
     let mut chars = text.char_indices();
-    while let Some((at, c)) = chars.next() {
+    while let Some((index, c)) = chars.next() {
         match c {
             '\\' => value.extend(chars.next().map(|(_, escaped)| escaped)),
-            '\'' if is_quoted => return Some((value, &text[at + 1..])),
-            _ if !is_quoted && c.is_whitespace() => return Some((value, &text[at..])),
+            '\'' if is_quoted => return Some((value, &text[index + 1..])),
+            _ if !is_quoted && c.is_whitespace() => return Some((value, &text[index..])),
             _ => value.push(c),
         }
     }

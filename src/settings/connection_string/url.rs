@@ -9,7 +9,7 @@ use crate::error::Result;
 const ENCODING_HINT: &str =
     "encode special characters in the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
 
-/// Reads what follows `postgres://`.
+/// Parses the text after `postgres://`.
 pub(super) fn read(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
@@ -21,8 +21,8 @@ pub(super) fn read(
     Ok(builder.build("require", "&"))
 }
 
-/// Reads what follows `jdbc:postgresql://`. Its parameters have names of their own, and a `+` in
-/// them is a space.
+/// Parses the text after `jdbc:postgresql://`. JDBC has its own parameter names, and `+` in the
+/// query stands for a space.
 pub(super) fn read_jdbc(
     text: &str,
     mut builder: ConnectionStringBuilder<'_>,
@@ -71,7 +71,7 @@ fn parse_pairs(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<Vec<
         ("port", &ports),
         ("dbname", database),
     ] {
-        pairs.push((name.to_owned(), decode(encoded, builder)?));
+        pairs.push((name.to_owned(), percent_decode(encoded, builder)?));
     }
 
     for parameter in query.split('&').filter(|parameter| !parameter.is_empty()) {
@@ -92,7 +92,7 @@ fn parse_query_parameter(
             .hint(ENCODING_HINT));
     };
 
-    let name = decode(name, builder)?;
+    let name = percent_decode(name, builder)?;
     if !name
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
@@ -101,7 +101,7 @@ fn parse_query_parameter(
             .invalid("has an invalid parameter name")
             .hint(ENCODING_HINT));
     }
-    Ok((name, decode(value, builder)?))
+    Ok((name, percent_decode(value, builder)?))
 }
 
 /// Turns `a:1,b:2` into the hosts `a,b` and the ports `1,2`.
@@ -153,7 +153,7 @@ fn split_address<'t>(
     }
 }
 
-fn decode(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<String> {
+fn percent_decode(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {
@@ -162,8 +162,8 @@ fn decode(text: &str, builder: &ConnectionStringBuilder<'_>) -> Result<String> {
             continue;
         }
 
-        let digit = |byte: Option<u8>| byte.and_then(|byte| char::from(byte).to_digit(16));
-        match (digit(rest.next()), digit(rest.next())) {
+        let hex_digit = |byte: Option<u8>| byte.and_then(|byte| char::from(byte).to_digit(16));
+        match (hex_digit(rest.next()), hex_digit(rest.next())) {
             (Some(0), Some(0)) => {
                 return Err(builder
                     .invalid("contains %00, which is not allowed")

@@ -1,9 +1,9 @@
-//! `config check`.
+//! Tests the findings of `config check`.
 
 use super::*;
 use crate::settings::{ConfigFinding, ConfigSeverity, check};
 
-fn messages(findings: &[ConfigFinding], severity: ConfigSeverity) -> Vec<&str> {
+fn messages_with_severity(findings: &[ConfigFinding], severity: ConfigSeverity) -> Vec<&str> {
     findings
         .iter()
         .filter(|finding| finding.severity == severity)
@@ -20,7 +20,7 @@ fn all_problems_are_reported_at_once() {
         .with("WHIZBANG_TIMEOUT", "soon");
     let findings = check(&ConnectionArgs::default(), &env);
     assert_eq!(
-        messages(&findings, ConfigSeverity::Error),
+        messages_with_severity(&findings, ConfigSeverity::Error),
         [
             "channel_binding from PGCHANNELBINDING has an unsupported value; allowed values: \
              disable, prefer",
@@ -38,22 +38,22 @@ fn all_problems_are_reported_at_once() {
 }
 
 #[test]
-fn every_mistake_in_the_file_is_reported() {
+fn every_error_in_the_file_is_reported() {
     let home = tempfile::tempdir().unwrap();
     let text = "[profile.a]\nurl = 5\nshema = 'x'\n[profile.b]\nurl_command = 'x'\n\
                 url = 'postgres://db'\n[redakt]\n";
     write_config(home.path(), text);
 
     let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
-    let mut lines: Vec<_> = messages(&findings, ConfigSeverity::Error)
+    let mut line_numbers: Vec<_> = messages_with_severity(&findings, ConfigSeverity::Error)
         .into_iter()
         .map(|message| {
             let after_line = message.split(" line ").nth(1).unwrap();
             after_line.split(':').next().unwrap()
         })
         .collect();
-    lines.sort_unstable();
-    assert_eq!(lines, ["2", "3", "6", "7"]);
+    line_numbers.sort_unstable();
+    assert_eq!(line_numbers, ["2", "3", "6", "7"]);
 }
 
 #[test]
@@ -74,11 +74,9 @@ fn every_value_of_an_inactive_profile_is_checked() {
         write_config(home.path(), &text);
 
         let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
-        let errors = messages(&findings, ConfigSeverity::Error);
-        assert!(
-            errors.len() == 1 && errors[0].contains("profile other"),
-            "{keys}: {errors:?}"
-        );
+        let errors = messages_with_severity(&findings, ConfigSeverity::Error);
+        assert_eq!(errors.len(), 1, "{keys}: {errors:?}");
+        assert!(errors[0].contains("profile other"), "{keys}: {errors:?}");
     }
 }
 
@@ -93,7 +91,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
 
     let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
     assert_eq!(
-        messages(&findings, ConfigSeverity::Error),
+        messages_with_severity(&findings, ConfigSeverity::Error),
         [
             "the connection string from profile b in ~/.config/whizbang/config.toml is not a \
              PostgreSQL URL",
@@ -101,7 +99,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
         ]
     );
     assert_eq!(
-        messages(&findings, ConfigSeverity::Info),
+        messages_with_severity(&findings, ConfigSeverity::Info),
         [
             "~/.config/whizbang/config.toml is readable and has a, b, c",
             "commands connect to ann@db:5432/ann (profile a, from ~/.config/whizbang/config.toml)",
@@ -113,7 +111,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
 
     let findings = check(&with_profile("b"), &env_with_home(home.path()));
     assert_eq!(
-        messages(&findings, ConfigSeverity::Error).len(),
+        messages_with_severity(&findings, ConfigSeverity::Error).len(),
         2,
         "the active profile is reported only once: {findings:?}"
     );
@@ -126,7 +124,7 @@ fn an_unknown_default_profile_is_reported_even_if_it_is_overridden() {
 
     let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
     assert_eq!(
-        messages(&findings, ConfigSeverity::Error),
+        messages_with_severity(&findings, ConfigSeverity::Error),
         ["default_profile in ~/.config/whizbang/config.toml refers to `x`, which does not exist"]
     );
 }
@@ -139,7 +137,7 @@ fn a_password_that_others_can_see_is_a_warning() {
         write(&path, text);
         set_mode(&path, mode);
         let findings = check(&ConnectionArgs::default(), &env_with_home(home.path()));
-        messages(&findings, ConfigSeverity::Warning).join("; ")
+        messages_with_severity(&findings, ConfigSeverity::Warning).join("; ")
     };
 
     let with_password = "[profile.a]\nurl = 'postgres://ann:s3cret@db'";
@@ -158,7 +156,10 @@ fn a_password_that_others_can_see_is_a_warning() {
     );
 
     let findings = check(&with_url("postgres://ann:s3cret@db"), &empty_env());
-    assert!(messages(&findings, ConfigSeverity::Warning)[0].contains("visible to other users"));
+    assert!(
+        messages_with_severity(&findings, ConfigSeverity::Warning)[0]
+            .contains("visible to other users")
+    );
     assert!(!format!("{findings:?}").contains("s3cret"));
 }
 
@@ -168,5 +169,8 @@ fn an_ignored_password_file_is_a_warning() {
     write(&home.path().join(".pgpass"), "*:*:*:*:pw");
     set_mode(&home.path().join(".pgpass"), 0o644);
     let findings = check(&with_url("postgres://db"), &env_with_home(home.path()));
-    assert!(messages(&findings, ConfigSeverity::Warning)[0].contains("~/.pgpass is ignored"));
+    assert!(
+        messages_with_severity(&findings, ConfigSeverity::Warning)[0]
+            .contains("~/.pgpass is ignored")
+    );
 }

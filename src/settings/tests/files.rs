@@ -1,10 +1,12 @@
-//! The configuration file and the demo's profile.
+//! Tests loading the user's configuration file and the demo's.
 
 use super::*;
 use crate::domain::scope::ServiceScope;
 use crate::settings::demo_config_path;
 use crate::settings::file::config_path;
 
+/// Asserts that each `(text, expected)` file fails with that message and a line number, and that no
+/// part of the password `s3cret` is shown.
 #[track_caller]
 fn assert_file_errors(cases: &[(&str, &str)]) {
     for (text, expected) in cases {
@@ -20,26 +22,26 @@ fn assert_file_errors(cases: &[(&str, &str)]) {
 
 #[test]
 fn the_path_of_the_file_follows_the_xdg_rules() {
-    let shown = |env: &Env| config_path(env).map(|path| path.display().to_string());
+    let path_for = |env: &Env| config_path(env).map(|path| path.display().to_string());
     let env = Env::empty().with_working_folder("/w");
-    assert_eq!(shown(&env), None);
+    assert_eq!(path_for(&env), None);
 
     let env = env.with_home("/h");
     assert_eq!(
-        shown(&env).as_deref(),
+        path_for(&env).as_deref(),
         Some("/h/.config/whizbang/config.toml")
     );
 
     let relative = env.clone().with("XDG_CONFIG_HOME", "c");
     assert_eq!(
-        shown(&relative).as_deref(),
+        path_for(&relative).as_deref(),
         Some("/h/.config/whizbang/config.toml")
     );
 
     let env = env.with("XDG_CONFIG_HOME", "/c");
-    assert_eq!(shown(&env).as_deref(), Some("/c/whizbang/config.toml"));
+    assert_eq!(path_for(&env).as_deref(), Some("/c/whizbang/config.toml"));
     assert_eq!(
-        shown(&env.with("WHIZBANG_CONFIG", "x.toml")).as_deref(),
+        path_for(&env.with("WHIZBANG_CONFIG", "x.toml")).as_deref(),
         Some("/w/x.toml")
     );
 }
@@ -167,7 +169,7 @@ fn the_error_for_an_unknown_profile_lists_the_existing_ones() {
 }
 
 #[test]
-fn a_file_that_is_named_must_exist_and_be_readable() {
+fn an_explicit_file_must_exist_and_be_readable() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
     let message = config_error(
@@ -189,10 +191,10 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
     let env = env_with_home(home.path());
     write_config(home.path(), "[redact]\nkeys = 5");
 
-    let with_own_variable = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
+    let with_whizbang_url = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
     for settings in [
         resolve(&with_url("postgres://db"), &env),
-        resolve(&ConnectionArgs::default(), &with_own_variable),
+        resolve(&ConnectionArgs::default(), &with_whizbang_url),
     ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/ann");
@@ -214,7 +216,7 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
     );
 
     let flags = with_profile("live");
-    assert!(config_error(&flags, &with_own_variable).contains("redact.keys"));
+    assert!(config_error(&flags, &with_whizbang_url).contains("redact.keys"));
 
     write_config(home.path(), "[redact]\nkeys = ['iban']");
     assert_eq!(
@@ -268,21 +270,21 @@ fn the_demo_has_its_own_configuration_file() {
     );
     assert!(config_error(&flags, &env).contains("line 3: unknown key `profile.demo.port`"));
 
-    let elsewhere = env.clone().with("XDG_STATE_HOME", "/s");
+    let custom_env = env.clone().with("XDG_STATE_HOME", "/s");
     assert_eq!(
-        demo_config_path(&elsewhere).unwrap(),
+        demo_config_path(&custom_env).unwrap(),
         Path::new("/s/whizbang/demo/config.toml")
     );
 
-    let elsewhere = elsewhere.with("WHIZBANG_DEMO_DIR", "d");
+    let custom_env = custom_env.with("WHIZBANG_DEMO_DIR", "d");
     assert_eq!(
-        demo_config_path(&elsewhere).unwrap(),
+        demo_config_path(&custom_env).unwrap(),
         home.path().join("d/config.toml")
     );
 }
 
 #[test]
-fn the_demo_works_whatever_is_set_for_other_databases() {
+fn the_demo_ignores_settings_for_other_databases() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
     write(

@@ -13,7 +13,7 @@ use std::path::Path;
 use super::{ConnectionArgs, Env, Settings, resolve};
 use crate::error::{Error, ExitStatus};
 
-/// A user `ann` with a home folder, and nothing else.
+/// An environment with the OS user `ann`, a home directory, and no variables.
 fn env_with_home(home: &Path) -> Env {
     Env::empty()
         .with_home(home)
@@ -21,7 +21,7 @@ fn env_with_home(home: &Path) -> Env {
         .with_working_folder(home)
 }
 
-/// As [`env_with_home`], with a home folder that does not exist.
+/// Like [`env_with_home`], with a home directory that does not exist.
 fn empty_env() -> Env {
     env_with_home(Path::new("/nonexistent/home/ann"))
 }
@@ -40,12 +40,13 @@ fn with_profile(name: &str) -> ConnectionArgs {
     }
 }
 
+/// Resolves the settings for `--database-url`, and panics on an error.
 #[track_caller]
 fn resolved(url: &str, env: &Env) -> Settings {
     resolve(&with_url(url), env).unwrap_or_else(|error| panic!("{url}: {}", error_text(&error)))
 }
 
-/// Message, causes and hints in one text.
+/// Formats an error as `message: cause / hint / hint`.
 fn error_text(error: &Error) -> String {
     let cause = error
         .source()
@@ -54,7 +55,7 @@ fn error_text(error: &Error) -> String {
     format!("{error}{cause} / {}", error.hints().join(" / "))
 }
 
-/// The text of a refusal with exit code 78.
+/// Asserts that resolving fails with [`ExitStatus::Config`], and returns the [`error_text`].
 #[track_caller]
 fn config_error(flags: &ConnectionArgs, env: &Env) -> String {
     match resolve(flags, env) {
@@ -66,7 +67,7 @@ fn config_error(flags: &ConnectionArgs, env: &Env) -> String {
     }
 }
 
-/// The error for a configuration file with this text.
+/// Returns the error for a configuration file with this text.
 fn file_error(text: &str) -> String {
     let home = tempfile::tempdir().unwrap();
     write_config(home.path(), text);
@@ -77,6 +78,7 @@ fn write_config(home: &Path, text: &str) {
     write(&home.join(".config/whizbang/config.toml"), text);
 }
 
+/// Writes a file that only its owner can read, creating its parent directories.
 fn write(path: &Path, text: &str) {
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(path, text).unwrap();

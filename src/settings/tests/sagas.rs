@@ -1,4 +1,4 @@
-//! Reading and validating `[saga.NAME]`.
+//! Tests reading and validating `[saga.NAME]` sections.
 
 use std::time::Duration;
 
@@ -7,7 +7,8 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::SagaCallee;
 use crate::domain::saga::{SagaDefinition, SagaMessageMatch};
 
-fn sagas(text: &str, profile: Option<&str>) -> Vec<SagaDefinition> {
+/// Loads the sagas in `text` that apply to `profile`. The profiles `a` and `b` exist.
+fn load_sagas(text: &str, profile: Option<&str>) -> Vec<SagaDefinition> {
     let home = tempfile::tempdir().unwrap();
     let profiles = "[profile.a]\nurl = 'postgres://db'\n[profile.b]\nurl = 'postgres://db'\n";
     write_config(home.path(), &format!("{profiles}{text}"));
@@ -60,7 +61,7 @@ fn every_saga_key_is_read() {
         timeout = "2s"
     "#;
 
-    let saga = sagas(text, Some("a")).remove(0);
+    let saga = load_sagas(text, Some("a")).remove(0);
     assert_eq!(saga.name, "checkout");
     assert_eq!(saga.timeout, Some(Duration::from_secs(5)));
     assert_eq!(saga.sla, Some(Duration::from_secs(1800)));
@@ -91,7 +92,7 @@ fn every_saga_key_is_read() {
 fn a_saga_can_be_limited_to_some_profiles() {
     let text = "[saga.x]\nquery = 'q'\nprofiles = ['a']\n[saga.y]\nquery = 'q'";
     let names = |profile| {
-        sagas(text, profile)
+        load_sagas(text, profile)
             .into_iter()
             .map(|saga| saga.name)
             .collect::<Vec<_>>()

@@ -1,4 +1,4 @@
-//! The precedence of sources, and the origin of each value.
+//! Tests the precedence of sources, and the origin of each value.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ url_command = "echo postgres://$BILLING_USER@billing-db/billing"
 keys = ["iban"]
 "#;
 
-fn configured(home: &Path) -> Env {
+/// Writes [`CONFIGURATION`] under `home`, and returns an environment that uses it.
+fn configured_env(home: &Path) -> Env {
     write_config(home, CONFIGURATION);
     env_with_home(home)
         .with("PATH", std::env::var_os("PATH").unwrap())
@@ -56,24 +57,26 @@ fn the_url_comes_from_the_first_source_that_has_one() {
     let home = tempfile::tempdir().unwrap();
     let no_flags = ConnectionArgs::default();
     let url_flag = with_url("postgres://flag");
-    let everything = configured(home.path())
+    let env_with_all_sources = configured_env(home.path())
         .with("DATABASE_URL", "postgres://du")
         .with("PGHOST", "pg");
 
-    let env = everything
+    let env = env_with_all_sources
         .clone()
         .with("WHIZBANG_DATABASE_URL", "postgres://wdu");
     assert_source(&url_flag, &env, "flag", "--database-url");
     assert_profile(&with_profile("orders"), &env, "orders", "--profile");
     assert_source(&no_flags, &env, "wdu", "WHIZBANG_DATABASE_URL");
 
-    let env = everything.clone().with("WHIZBANG_PROFILE", "billing");
+    let env = env_with_all_sources
+        .clone()
+        .with("WHIZBANG_PROFILE", "billing");
     assert_source(&url_flag, &env, "flag", "--database-url");
     assert_profile(&no_flags, &env, "billing", "WHIZBANG_PROFILE");
 
     assert_profile(
         &no_flags,
-        &everything,
+        &env_with_all_sources,
         "orders",
         "~/.config/whizbang/config.toml",
     );
@@ -88,9 +91,9 @@ fn the_url_comes_from_the_first_source_that_has_one() {
 }
 
 #[test]
-fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
+fn a_url_and_a_profile_with_equal_precedence_conflict() {
     let home = tempfile::tempdir().unwrap();
-    let env = configured(home.path());
+    let env = configured_env(home.path());
     let both = ConnectionArgs {
         database_url: Some("postgres://db".to_owned()),
         ..with_profile("orders")
@@ -109,7 +112,7 @@ fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
 #[test]
 fn production_applies_only_to_the_database_of_the_profile() {
     let home = tempfile::tempdir().unwrap();
-    let env = configured(home.path());
+    let env = configured_env(home.path());
     let settings = resolve(&ConnectionArgs::default(), &env).unwrap();
     assert!(settings.is_production());
     assert_eq!(
@@ -138,7 +141,7 @@ fn production_applies_only_to_the_database_of_the_profile() {
 #[test]
 fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
     let home = tempfile::tempdir().unwrap();
-    let env = configured(home.path());
+    let env = configured_env(home.path());
     let flags = ConnectionArgs {
         statement_timeout: Some(Duration::from_secs(1)),
         lock_timeout: Some(Duration::from_secs(2)),
@@ -154,7 +157,7 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
         .with("WHIZBANG_CONNECT_TIMEOUT", "13s")
         .with("WHIZBANG_TIMEOUT", "14s");
 
-    let limits = |flags: &ConnectionArgs, env: &Env| {
+    let resolve_timeouts = |flags: &ConnectionArgs, env: &Env| {
         let settings = resolve(flags, env).unwrap();
         [
             Some(settings.statement_timeout),
@@ -162,76 +165,76 @@ fn timeouts_come_from_a_flag_then_a_variable_then_the_profile() {
             Some(settings.connect_timeout),
             settings.timeout,
         ]
-        .map(|limit| limit.map(|limit| (limit.value.as_secs(), limit.origin.to_string())))
+        .map(|timeout| timeout.map(|timeout| (timeout.value.as_secs(), timeout.origin.to_string())))
     };
 
-    let pair = |seconds: u64, origin: &str| Some((seconds, origin.to_owned()));
+    let sourced = |seconds: u64, origin: &str| Some((seconds, origin.to_owned()));
     assert_eq!(
-        limits(&flags, &variables),
+        resolve_timeouts(&flags, &variables),
         [
-            pair(1, "--statement-timeout"),
-            pair(2, "--lock-timeout"),
-            pair(3, "--connect-timeout"),
-            pair(4, "--timeout")
+            sourced(1, "--statement-timeout"),
+            sourced(2, "--lock-timeout"),
+            sourced(3, "--connect-timeout"),
+            sourced(4, "--timeout")
         ]
     );
     assert_eq!(
-        limits(&ConnectionArgs::default(), &variables),
+        resolve_timeouts(&ConnectionArgs::default(), &variables),
         [
-            pair(11, "WHIZBANG_STATEMENT_TIMEOUT"),
-            pair(12, "WHIZBANG_LOCK_TIMEOUT"),
-            pair(13, "WHIZBANG_CONNECT_TIMEOUT"),
-            pair(14, "WHIZBANG_TIMEOUT")
+            sourced(11, "WHIZBANG_STATEMENT_TIMEOUT"),
+            sourced(12, "WHIZBANG_LOCK_TIMEOUT"),
+            sourced(13, "WHIZBANG_CONNECT_TIMEOUT"),
+            sourced(14, "WHIZBANG_TIMEOUT")
         ]
     );
     assert_eq!(
-        limits(
+        resolve_timeouts(
             &ConnectionArgs::default(),
             &env.with("PGCONNECT_TIMEOUT", "23")
         ),
         [
-            pair(45, "profile orders in ~/.config/whizbang/config.toml"),
-            pair(2, "default"),
-            pair(23, "PGCONNECT_TIMEOUT"),
+            sourced(45, "profile orders in ~/.config/whizbang/config.toml"),
+            sourced(2, "default"),
+            sourced(23, "PGCONNECT_TIMEOUT"),
             None
         ]
     );
 
     let env = empty_env();
     assert_eq!(
-        limits(&ConnectionArgs::default(), &env),
+        resolve_timeouts(&ConnectionArgs::default(), &env),
         [
-            pair(30, "default"),
-            pair(2, "default"),
-            pair(10, "default"),
+            sourced(30, "default"),
+            sourced(2, "default"),
+            sourced(10, "default"),
             None
         ]
     );
     assert_eq!(
-        limits(&with_url("postgres://db?connect_timeout=7"), &env)[2],
-        pair(7, "--database-url")
+        resolve_timeouts(&with_url("postgres://db?connect_timeout=7"), &env)[2],
+        sourced(7, "--database-url")
     );
     assert_eq!(
-        limits(&with_url("postgres://db?connect_timeout=0"), &env)[2],
-        pair(10, "default")
+        resolve_timeouts(&with_url("postgres://db?connect_timeout=0"), &env)[2],
+        sourced(10, "default")
     );
 }
 
 #[test]
 fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
-    for limit in [
+    for timeout in [
         Duration::ZERO,
         Duration::from_micros(999),
         Duration::from_secs(30 * 24 * 3600),
     ] {
         let flags = ConnectionArgs {
-            lock_timeout: Some(limit),
+            lock_timeout: Some(timeout),
             ..ConnectionArgs::default()
         };
         assert_eq!(
             resolve(&flags, &empty_env()).unwrap_err().status(),
             ExitStatus::Usage,
-            "{limit:?}"
+            "{timeout:?}"
         );
     }
 
@@ -246,8 +249,8 @@ fn a_timeout_that_the_server_would_treat_as_unlimited_is_refused() {
 #[test]
 fn schemas_come_from_flags_then_a_variable_then_the_profile() {
     let home = tempfile::tempdir().unwrap();
-    let env = configured(home.path());
-    let named = |names: &[&str]| ConnectionArgs {
+    let env = configured_env(home.path());
+    let with_schemas = |names: &[&str]| ConnectionArgs {
         schemas: names.iter().map(|name| (*name).to_owned()).collect(),
         ..ConnectionArgs::default()
     };
@@ -255,10 +258,20 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
     let with_variable = env.clone().with("WHIZBANG_SCHEMA", "v");
 
     for (flags, env, expected, origin) in [
-        (named(&["a"]), &with_variable, single("a"), "--schema"),
-        (named(&["a", "a"]), &with_variable, single("a"), "--schema"),
         (
-            named(&["a", "b"]),
+            with_schemas(&["a"]),
+            &with_variable,
+            single("a"),
+            "--schema",
+        ),
+        (
+            with_schemas(&["a", "a"]),
+            &with_variable,
+            single("a"),
+            "--schema",
+        ),
+        (
+            with_schemas(&["a", "b"]),
             &env,
             ServiceScope::Named(vec!["a".to_owned(), "b".to_owned()]),
             "--schema",
@@ -266,20 +279,30 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
         (
             ConnectionArgs {
                 all_schemas: true,
-                ..named(&[])
+                ..with_schemas(&[])
             },
             &with_variable,
             ServiceScope::All,
             "--all-schemas",
         ),
-        (named(&[]), &with_variable, single("v"), "WHIZBANG_SCHEMA"),
         (
-            named(&[]),
+            with_schemas(&[]),
+            &with_variable,
+            single("v"),
+            "WHIZBANG_SCHEMA",
+        ),
+        (
+            with_schemas(&[]),
             &env,
             single("orders"),
             "profile orders in ~/.config/whizbang/config.toml",
         ),
-        (named(&[]), &empty_env(), ServiceScope::Only, "default"),
+        (
+            with_schemas(&[]),
+            &empty_env(),
+            ServiceScope::Only,
+            "default",
+        ),
     ] {
         let schemas = resolve(&flags, env).unwrap().schemas;
         assert_eq!(schemas.value, expected);
@@ -288,14 +311,14 @@ fn schemas_come_from_flags_then_a_variable_then_the_profile() {
 
     let both = ConnectionArgs {
         all_schemas: true,
-        ..named(&["a"])
+        ..with_schemas(&["a"])
     };
     assert_eq!(
         resolve(&both, &env).unwrap_err().status(),
         ExitStatus::Usage
     );
     assert_eq!(
-        resolve(&named(&[" "]), &env).unwrap_err().status(),
+        resolve(&with_schemas(&[" "]), &env).unwrap_err().status(),
         ExitStatus::Usage
     );
 }
@@ -328,15 +351,15 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
 fn a_variable_that_is_not_utf_8_is_refused_and_not_taken_as_unset() {
     use std::os::unix::ffi::OsStringExt;
 
-    let garbled = std::ffi::OsString::from_vec(vec![b'a', 0xff]);
-    let env = empty_env().with("PGSSLMODE", garbled.clone());
+    let invalid_utf8 = std::ffi::OsString::from_vec(vec![b'a', 0xff]);
+    let env = empty_env().with("PGSSLMODE", invalid_utf8.clone());
     assert!(
         config_error(&ConnectionArgs::default(), &env).contains("PGSSLMODE is not valid UTF-8")
     );
     assert!(
         resolve(
             &ConnectionArgs::default(),
-            &empty_env().with("HOME", garbled)
+            &empty_env().with("HOME", invalid_utf8)
         )
         .is_ok()
     );

@@ -1,4 +1,4 @@
-//! Resolving host, port, database, user and password from a URL and the `PG*` variables.
+//! Tests resolving the host, port, database, user and password from a URL and the `PG*` variables.
 
 use super::*;
 use crate::settings::Host;
@@ -41,7 +41,8 @@ fn a_url_is_read_as_libpq_reads_it() {
     }
 }
 
-/// Each error must name the flag, and must not show the password.
+/// Asserts that each `(url, expected)` fails with that message, names the flag, and doesn't show
+/// the password.
 #[track_caller]
 fn assert_url_errors(cases: &[(&str, &str)]) {
     for (url, expected) in cases {
@@ -207,16 +208,18 @@ fn the_user_is_never_guessed() {
         "default (the user name)"
     );
 
-    let nobody = Env::empty();
-    assert!(config_error(&ConnectionArgs::default(), &nobody).contains("no user specified"));
+    let without_os_user = Env::empty();
+    assert!(
+        config_error(&ConnectionArgs::default(), &without_os_user).contains("no user specified")
+    );
 }
 
 #[test]
 fn the_default_host_is_an_existing_socket_or_else_localhost() {
-    let folder = tempfile::tempdir().unwrap();
+    let socket_dir = tempfile::tempdir().unwrap();
     let env = empty_env()
         .with_socket_folder("/nonexistent")
-        .with_socket_folder(folder.path());
+        .with_socket_folder(socket_dir.path());
     let host = |env: &Env| {
         resolve(&ConnectionArgs::default(), env)
             .unwrap()
@@ -226,8 +229,8 @@ fn the_default_host_is_an_existing_socket_or_else_localhost() {
     };
     assert_eq!(host(&env).value, Host::Tcp("localhost".to_owned()));
 
-    std::fs::write(folder.path().join(".s.PGSQL.5432"), "").unwrap();
-    assert_eq!(host(&env).value, Host::Socket(folder.path().to_owned()));
+    std::fs::write(socket_dir.path().join(".s.PGSQL.5432"), "").unwrap();
+    assert_eq!(host(&env).value, Host::Socket(socket_dir.path().to_owned()));
     assert_eq!(
         host(&env).origin.to_string(),
         "default (a server socket was found there)"
@@ -254,8 +257,11 @@ fn hostaddr_sets_the_address_of_the_host_and_is_shown() {
         ["host db from --database-url uses address 10.0.0.1 from PGHOSTADDR"]
     );
 
-    let alone = resolved("postgres://", &env).target;
-    assert_eq!(alone.server.host.value, Host::Tcp("10.0.0.1".to_owned()));
+    let without_host = resolved("postgres://", &env).target;
+    assert_eq!(
+        without_host.server.host.value,
+        Host::Tcp("10.0.0.1".to_owned())
+    );
 
     let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &empty_env()).target;
     assert_eq!(tunnel.to_string(), "ann@db:6543/x at ::1");
@@ -369,19 +375,19 @@ fn pasted_connection_strings_are_read_in_any_syntax() {
 #[test]
 fn the_service_file_ranks_between_the_string_and_the_variables() {
     let home = tempfile::tempdir().unwrap();
-    let system_folder = home.path().join("etc");
+    let system_dir = home.path().join("etc");
     write(
         &home.path().join(".pg_service.conf"),
         "[other]\nhost=no\n\n# ours\n[orders]\nhost=db\nport=6000\nuser=bob\npassword=s3cret\n\
          [last]\nhost=no\n",
     );
     write(
-        &system_folder.join("pg_service.conf"),
+        &system_dir.join("pg_service.conf"),
         "[billing]\nhost=billing\n[orders]\nhost=no\n",
     );
 
     let env = env_with_home(home.path())
-        .with("PGSYSCONFDIR", system_folder.as_os_str())
+        .with("PGSYSCONFDIR", system_dir.as_os_str())
         .with("PGPORT", "1");
     let with_service = |name: &str| {
         resolve(
@@ -407,12 +413,14 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
         assert_eq!(resolved(string, &env).target.to_string(), "bob@db:6000/x");
     }
 
-    let named = env
+    let with_service_file = env
         .clone()
         .with("PGSERVICE", "orders")
         .with("PGSERVICEFILE", "etc/pg_service.conf");
     assert_eq!(
-        resolved("postgres:///x", &named).target.to_string(),
+        resolved("postgres:///x", &with_service_file)
+            .target
+            .to_string(),
         "ann@no:1/x"
     );
 
@@ -435,10 +443,8 @@ fn the_service_file_ranks_between_the_string_and_the_variables() {
     ] {
         write(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
         let message = config_error(&with_url("service=bad servicefile=bad"), &env);
-        assert!(
-            message.contains(expected) && !message.contains("s3cret"),
-            "{message}"
-        );
+        assert!(message.contains(expected), "{message}");
+        assert!(!message.contains("s3cret"), "{message}");
     }
 }
 
@@ -458,44 +464,44 @@ fn the_password_file_has_the_lowest_precedence() {
             password.origin.to_string(),
         ))
     };
-    let pair = |password: &str, origin: &str| Some((password.to_owned(), origin.to_owned()));
+    let sourced = |password: &str, origin: &str| Some((password.to_owned(), origin.to_owned()));
     assert_eq!(
         password("postgres://db", &env),
-        pair("from-file", "~/.pgpass")
+        sourced("from-file", "~/.pgpass")
     );
     assert_eq!(password("postgres://bob@db", &env), None);
     assert_eq!(
         password("postgres:///x?host=/tmp", &env),
-        pair("local", "~/.pgpass")
+        sourced("local", "~/.pgpass")
     );
     assert_eq!(
         password("postgres://ann:own@db", &env),
-        pair("own", "--database-url")
+        sourced("own", "--database-url")
     );
     assert_eq!(
         password("postgres://db?password=own", &env),
-        pair("own", "--database-url")
+        sourced("own", "--database-url")
     );
 
     let with_variable = env.clone().with("PGPASSWORD", "variable");
     assert_eq!(
         password("postgres://db", &with_variable),
-        pair("variable", "PGPASSWORD")
+        sourced("variable", "PGPASSWORD")
     );
     assert_eq!(
         password("postgres://db", &env.clone().with("PGPASSWORD", "")),
-        pair("from-file", "~/.pgpass")
+        sourced("from-file", "~/.pgpass")
     );
 
     let other = home.path().join("other");
     write(&other, "*:*:*:*:other");
     assert_eq!(
         password("postgres://db", &env.clone().with("PGPASSFILE", "other")),
-        pair("other", "~/other")
+        sourced("other", "~/other")
     );
     assert_eq!(
         password("postgres://db?passfile=other", &env),
-        pair("other", "~/other")
+        sourced("other", "~/other")
     );
 
     // A named password file does not fall back to the default one.

@@ -1,4 +1,4 @@
-//! Security settings are honoured or rejected, never weakened.
+//! Tests that security settings are honoured or rejected, but never weakened.
 
 use super::*;
 use crate::settings::{ConnectTarget, RootCertificates, SslMode};
@@ -6,23 +6,25 @@ use crate::settings::{ConnectTarget, RootCertificates, SslMode};
 /// Resolution checks only this header. The handshake checks the rest.
 const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----";
 
-fn target(url: &str, env: &Env) -> ConnectTarget {
+fn resolve_target(url: &str, env: &Env) -> ConnectTarget {
     resolved(url, env).target
 }
 
 #[test]
-fn sslmode_is_one_of_six_words() {
+fn sslmode_accepts_only_the_values_of_libpq() {
     for mode in [
         SslMode::Disable,
         SslMode::Allow,
         SslMode::Prefer,
         SslMode::Require,
     ] {
-        let sslmode = target(&format!("postgres://db?sslmode={mode}"), &empty_env()).sslmode;
+        let sslmode =
+            resolve_target(&format!("postgres://db?sslmode={mode}"), &empty_env()).sslmode;
         assert_eq!(sslmode.value, mode);
         assert_eq!(sslmode.origin.to_string(), "--database-url");
 
-        let sslmode = target("postgres://db", &empty_env().with("PGSSLMODE", mode.name())).sslmode;
+        let sslmode =
+            resolve_target("postgres://db", &empty_env().with("PGSSLMODE", mode.name())).sslmode;
         assert_eq!(sslmode.value, mode);
         assert_eq!(sslmode.origin.to_string(), "PGSSLMODE");
     }
@@ -32,10 +34,8 @@ fn sslmode_is_one_of_six_words() {
             &with_url(&format!("postgres://db?sslmode={mistyped}")),
             &empty_env(),
         );
-        assert!(
-            message.contains("has an invalid value") && message.contains("verify-full"),
-            "{message}"
-        );
+        assert!(message.contains("has an invalid value"), "{message}");
+        assert!(message.contains("verify-full"), "{message}");
 
         let message = config_error(
             &with_url("postgres://db"),
@@ -44,11 +44,13 @@ fn sslmode_is_one_of_six_words() {
         assert!(message.contains("from PGSSLMODE"), "{message}");
     }
 
-    let default = target("postgres://db", &empty_env()).sslmode;
+    let default = resolve_target("postgres://db", &empty_env()).sslmode;
     assert_eq!(default.value, SslMode::Prefer);
     assert_eq!(default.origin.to_string(), "default");
     assert_eq!(
-        target("postgres://db?ssl=true", &empty_env()).sslmode.value,
+        resolve_target("postgres://db?ssl=true", &empty_env())
+            .sslmode
+            .value,
         SslMode::Require
     );
 }
@@ -81,12 +83,16 @@ fn the_effective_mode_is_never_weaker_than_in_libpq() {
         ("postgres://db?sslrootcert=system", SslMode::VerifyFull),
         ("postgres:///x?host=/tmp&sslmode=require", SslMode::Disable),
     ] {
-        assert_eq!(target(url, &env).effective_sslmode(), expected, "{url}");
+        assert_eq!(
+            resolve_target(url, &env).effective_sslmode(),
+            expected,
+            "{url}"
+        );
     }
 
-    // libpq's default file counts as given.
+    // libpq's default file has the same effect as `sslrootcert`.
     write(&home.path().join(".postgresql/root.crt"), CERTIFICATE);
-    let with_default_file = target("postgres://db?sslmode=require", &env);
+    let with_default_file = resolve_target("postgres://db?sslmode=require", &env);
     assert_eq!(with_default_file.effective_sslmode(), SslMode::VerifyFull);
     assert_eq!(
         with_default_file
@@ -105,10 +111,8 @@ fn verification_without_an_authority_is_refused() {
             &with_url(&format!("postgres://db?sslmode={mode}")),
             &empty_env(),
         );
-        assert!(
-            message.contains("needs a root certificate") && message.contains("sslrootcert=system"),
-            "{message}"
-        );
+        assert!(message.contains("needs a root certificate"), "{message}");
+        assert!(message.contains("sslrootcert=system"), "{message}");
     }
 
     for mode in ["disable", "prefer", "require", "verify-ca"] {
@@ -119,7 +123,7 @@ fn verification_without_an_authority_is_refused() {
         assert!(message.contains("too weak"), "{message}");
     }
 
-    let with_system_roots = target(
+    let with_system_roots = resolve_target(
         "postgres://db?sslrootcert=system&sslmode=verify-full",
         &empty_env(),
     );
@@ -167,7 +171,7 @@ fn certificate_and_key_files_must_be_readable_and_valid() {
 
     // Without TLS, no file is read.
     let url = "postgres://db?sslmode=disable&sslrootcert=missing.pem";
-    assert!(target(url, &env).root_certificates.is_none());
+    assert!(resolve_target(url, &env).root_certificates.is_none());
 }
 
 #[test]
@@ -177,7 +181,7 @@ fn a_note_says_that_system_roots_are_also_trusted() {
     let env = env_with_home(home.path());
     let notes = |mode: &str| {
         let url = format!("postgres://db?sslrootcert=ca.pem&sslmode={mode}");
-        target(&url, &env).notes
+        resolve_target(&url, &env).notes
     };
     assert!(notes("prefer").is_empty());
     assert!(notes("verify-ca")[0].contains("checked as with verify-full"));
@@ -186,7 +190,7 @@ fn a_note_says_that_system_roots_are_also_trusted() {
 }
 
 #[test]
-fn a_client_certificate_comes_with_its_private_key() {
+fn a_client_certificate_requires_a_private_key() {
     let home = tempfile::tempdir().unwrap();
     let env = env_with_home(home.path());
     write(&home.path().join("c.pem"), CERTIFICATE);
@@ -200,7 +204,7 @@ fn a_client_certificate_comes_with_its_private_key() {
 
     let url = "postgres://db?sslcert=c.pem&sslkey=k.pem";
     assert_eq!(
-        target(url, &env).client_key.unwrap().value,
+        resolve_target(url, &env).client_key.unwrap().value,
         home.path().join("k.pem")
     );
 
@@ -229,20 +233,20 @@ fn settings_that_cannot_be_enforced_are_refused() {
             &empty_env(),
         );
         assert!(
-            message.starts_with(&format!("{parameter} from --database-url "))
-                && message.contains("supported"),
+            message.starts_with(&format!("{parameter} from --database-url ")),
             "{message}"
         );
+        assert!(message.contains("supported"), "{message}");
 
         let message = config_error(
             &ConnectionArgs::default(),
             &empty_env().with(variable, value),
         );
         assert!(
-            message.starts_with(&format!("{parameter} from {variable} "))
-                && message.contains("supported"),
+            message.starts_with(&format!("{parameter} from {variable} ")),
             "{message}"
         );
+        assert!(message.contains("supported"), "{message}");
         assert!(message.contains(" / "), "no hint: {message}");
     }
 
@@ -250,10 +254,8 @@ fn settings_that_cannot_be_enforced_are_refused() {
         &ConnectionArgs::default(),
         &empty_env().with("PGDATABASE", "postgres://ann:s3cret@db"),
     );
-    assert!(
-        message.contains("is a connection string") && !message.contains("s3cret"),
-        "{message}"
-    );
+    assert!(message.contains("is a connection string"), "{message}");
+    assert!(!message.contains("s3cret"), "{message}");
 }
 
 #[test]
@@ -261,7 +263,7 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join("ca.pem"), CERTIFICATE);
     let env = env_with_home(home.path());
-    let bound = env.clone().with("PGCHANNELBINDING", "require");
+    let with_binding_variable = env.clone().with("PGCHANNELBINDING", "require");
     for (string, env, hint) in [
         (
             "postgres://db/x?sslmode=require&channel_binding=require",
@@ -286,22 +288,23 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         ),
         (
             "postgres://db/x",
-            &bound,
+            &with_binding_variable,
             "run `unset PGCHANNELBINDING` / \
              run `export PGSSLMODE=verify-full PGSSLROOTCERT=system`",
         ),
         (
             "postgres://db/x?sslmode=require",
-            &bound,
+            &with_binding_variable,
             "run `unset PGCHANNELBINDING` / \
              use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require`",
         ),
     ] {
         let message = config_error(&with_url(string), env);
         assert!(
-            message.starts_with("channel_binding from ") && message.contains(hint),
+            message.starts_with("channel_binding from "),
             "{string}: {message}"
         );
+        assert!(message.contains(hint), "{string}: {message}");
     }
 }
 
@@ -309,7 +312,7 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
 fn a_url_parameter_overrides_its_variable() {
     let env = empty_env().with("PGCHANNELBINDING", "require");
     assert_eq!(
-        target("postgres://db?channel_binding=prefer", &env).to_string(),
+        resolve_target("postgres://db?channel_binding=prefer", &env).to_string(),
         "ann@db:5432/ann"
     );
 }
@@ -317,7 +320,9 @@ fn a_url_parameter_overrides_its_variable() {
 #[test]
 fn server_options_pass_through_unless_two_sources_differ() {
     let pgoptions = empty_env().with("PGOPTIONS", r"-c search_path=a,\ b");
-    let options = target("postgres://db", &pgoptions).server_options.unwrap();
+    let options = resolve_target("postgres://db", &pgoptions)
+        .server_options
+        .unwrap();
     assert_eq!(
         options.value,
         [("search_path".to_owned(), "a, b".to_owned())]
@@ -326,7 +331,10 @@ fn server_options_pass_through_unless_two_sources_differ() {
 
     let url = "postgres://db?options=-c%20geqo%3Doff";
     assert_eq!(
-        target(url, &empty_env()).server_options.unwrap().value,
+        resolve_target(url, &empty_env())
+            .server_options
+            .unwrap()
+            .value,
         [("geqo".to_owned(), "off".to_owned())]
     );
     assert!(

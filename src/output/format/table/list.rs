@@ -1,4 +1,4 @@
-//! Tables with one line for each row.
+//! Renders tables with one line for each row.
 
 use std::io::{self, Write};
 
@@ -30,13 +30,13 @@ pub(super) fn write_list(
     let fits = layout
         .width
         .is_none_or(|width| total_width(columns.iter().map(FormattedColumn::width)) <= width);
-    let (below, columns) = columns
+    let (columns_below, columns) = columns
         .into_iter()
         .partition(|column| !fits && column.can_move_below());
 
     let table = ListTable {
         columns,
-        below,
+        columns_below,
         overflow: Overflow::default(),
         has_heading: true,
     };
@@ -60,16 +60,16 @@ pub(super) fn write_advice(
         wide: true,
         ..layout.clone()
     };
-    let (below, mut columns): (Vec<_>, Vec<_>) =
+    let (columns_below, mut columns): (Vec<_>, Vec<_>) =
         format_columns(columns, visible, rows, &unabbreviated)
             .into_iter()
             .partition(|column| Some(column.definition.key) == last_key);
 
-    let number_columns = columns
+    let numeric_column_count = columns
         .iter()
         .filter(|column| column.definition.is_right_aligned)
         .count();
-    let has_heading = layout.columns.is_some() || number_columns > 1;
+    let has_heading = layout.columns.is_some() || numeric_column_count > 1;
     let overflow = if has_heading {
         Overflow::default()
     } else {
@@ -78,14 +78,14 @@ pub(super) fn write_advice(
 
     let table = ListTable {
         columns,
-        below,
+        columns_below,
         overflow,
         has_heading,
     };
     table.write(out, layout)
 }
 
-/// The visible columns, without empty ones unless they were requested by name.
+/// Formats the visible columns. Empty columns are omitted unless `--columns` names them.
 fn format_columns<'r>(
     columns: &'r [Column],
     visible: &[usize],
@@ -154,11 +154,11 @@ impl<'r> FormattedColumn<'r> {
             .map(|(text, cell)| min_text_width(text.width(), is_sentence(cell, text)))
             .fold(self.definition.heading().width(), usize::max);
 
-        // Always keep columns that were requested by name, and values that people copy.
-        let is_copied = self.definition.is_untruncated
+        // Always keep columns that were requested by name, and values that users copy.
+        let is_copyable = self.definition.is_untruncated
             || self.cells.iter().any(|cell| matches!(cell, Cell::Id(_)));
         let is_required = layout.columns.is_some()
-            || (is_copied && self.definition.priority == ColumnPriority::High);
+            || (is_copyable && self.definition.priority == ColumnPriority::High);
         let priority = if is_required {
             ColumnPriority::Required
         } else {
@@ -214,9 +214,9 @@ fn is_sentence(cell: &Cell, text: &str) -> bool {
 /// Text of the last column that wraps onto further lines.
 #[derive(Default)]
 struct Overflow {
-    /// Where the column begins.
+    /// The offset at which the last column starts.
     indent: usize,
-    /// The further lines of each row.
+    /// The continuation lines of each row.
     lines: Vec<Vec<String>>,
 }
 
@@ -243,20 +243,20 @@ struct ListTable<'r> {
     /// The columns that are printed side by side.
     columns: Vec<FormattedColumn<'r>>,
     /// The columns that are printed below each row.
-    below: Vec<FormattedColumn<'r>>,
+    columns_below: Vec<FormattedColumn<'r>>,
     overflow: Overflow,
     has_heading: bool,
 }
 
 impl ListTable<'_> {
     fn write(mut self, out: &mut dyn Write, layout: &Layout) -> io::Result<()> {
-        let hidden = if self.has_heading {
+        let hidden_keys = if self.has_heading {
             self.fit_terminal(layout)
         } else {
             Vec::new()
         };
 
-        let grid = self.grid(layout);
+        let grid = self.build_grid(layout);
         let mut lines = grid.lines();
         if self.has_heading
             && let Some(heading) = lines.next()
@@ -277,8 +277,8 @@ impl ListTable<'_> {
             }
         }
 
-        if !hidden.is_empty() {
-            let note = format!("(use --wide to show {})", hidden.join(", "));
+        if !hidden_keys.is_empty() {
+            let note = format!("(use --wide to show {})", hidden_keys.join(", "));
             for line in wrap(&note, width_after(0, layout)) {
                 writeln!(out, "{line}")?;
             }
@@ -289,14 +289,14 @@ impl ListTable<'_> {
     fn row_count(&self) -> usize {
         self.columns
             .iter()
-            .chain(&self.below)
+            .chain(&self.columns_below)
             .map(|column| column.cells.len())
             .max()
             .unwrap_or(0)
     }
 
-    /// Drops and truncates columns as [`fit`] decides, and returns the keys of those dropped. Pipes
-    /// have no width limit.
+    /// Drops and truncates columns as [`fit`] decides, and returns the keys of the dropped columns.
+    /// Does nothing if the width is unlimited, as in a pipe.
     fn fit_terminal(&mut self, layout: &Layout) -> Vec<&'static str> {
         let Some(terminal_width) = layout.width else {
             return Vec::new();
@@ -309,21 +309,21 @@ impl ListTable<'_> {
             .collect();
         let widths = fit(&requests, terminal_width);
 
-        let mut hidden = Vec::new();
+        let mut hidden_keys = Vec::new();
         for (mut column, width) in std::mem::take(&mut self.columns).into_iter().zip(widths) {
             match width {
                 Some(width) => {
                     column.truncate(width);
                     self.columns.push(column);
                 }
-                None => hidden.push(column.definition.key),
+                None => hidden_keys.push(column.definition.key),
             }
         }
-        hidden
+        hidden_keys
     }
 
     /// Aligns the columns that are printed side by side.
-    fn grid(&self, layout: &Layout) -> Table {
+    fn build_grid(&self, layout: &Layout) -> Table {
         let mut grid = Table::new();
         grid.load_style(TableStyle::new())
             .enforce_styling()
@@ -356,7 +356,7 @@ impl ListTable<'_> {
     fn lines_below(&self, row: usize, layout: &Layout) -> Vec<String> {
         let width = width_after(BELOW_INDENT + "> ".len(), layout);
         let mut lines = Vec::new();
-        for column in &self.below {
+        for column in &self.columns_below {
             for text in column.texts_below(row, width) {
                 // Never wrap a command, so that it can be copied.
                 if text.starts_with(program()) {

@@ -1,4 +1,5 @@
-//! Reports as tables for people: lists line by line, records block by block.
+//! Renders reports as human-readable tables: a list has a line for each row, and a record has a
+//! block.
 
 mod list;
 mod record;
@@ -11,7 +12,7 @@ use super::kind::{ReportOutline, ReportShape};
 use super::layout::Layout;
 use super::recorded::RecordedReport;
 
-/// Writes the rows in the shape of their kind. An empty list becomes a sentence.
+/// Writes the rows in the layout that their kind specifies. An empty list prints a message instead.
 pub fn write(
     out: &mut dyn Write,
     kind: &ReportOutline,
@@ -37,7 +38,7 @@ pub fn write(
     }
 }
 
-/// The message for an empty list. Kinds with several rows have plural names.
+/// The message for an empty list. It names the kind if that name is a plural.
 pub(super) fn empty_message(kind: &ReportOutline) -> String {
     if kind.name.ends_with('s') {
         format!("No {} found.", kind.name.replace('-', " "))
@@ -53,13 +54,17 @@ pub(super) fn record_columns(
     row: &[Cell],
     layout: &Layout,
 ) -> Vec<usize> {
-    let ReportShape::AbbreviatedRecord(brief) = kind.shape else {
+    let ReportShape::AbbreviatedRecord(abbreviation) = kind.shape else {
         return visible.to_vec();
     };
 
-    let deciding_cell = kind.position(brief.when_column).map(|index| &row[index]);
-    let can_abbreviate =
-        matches!(deciding_cell, Some(Cell::Text(value)) if brief.values.contains(&value.as_str()));
+    let deciding_cell = kind
+        .position(abbreviation.when_column)
+        .map(|index| &row[index]);
+    let can_abbreviate = matches!(
+        deciding_cell,
+        Some(Cell::Text(value)) if abbreviation.values.contains(&value.as_str())
+    );
     if !can_abbreviate || layout.wide || layout.columns.is_some() {
         return visible.to_vec();
     }
@@ -68,7 +73,7 @@ pub(super) fn record_columns(
         let column = &kind.columns[index];
         column.per_service
             || column.key == RecordedReport::PROFILE.key
-            || brief.columns.contains(&column.key)
+            || abbreviation.columns.contains(&column.key)
     };
     visible.iter().copied().filter(is_kept).collect()
 }
@@ -80,7 +85,7 @@ pub(super) fn nested_columns(columns: &[Column], layout: &Layout) -> Vec<usize> 
         .collect()
 }
 
-/// The width that is left after an indent. Pipes have no limit.
+/// The width that remains after an indent. It is unlimited if the output is not a terminal.
 fn width_after(indent: usize, layout: &Layout) -> usize {
     layout
         .width
@@ -95,7 +100,7 @@ mod tests {
     use crate::base::instant::Instant;
     use crate::output::format::Format;
 
-    fn changes() -> ReportOutline {
+    fn sample_outline() -> ReportOutline {
         ReportOutline {
             name: "past-changes",
             version: 1,
@@ -113,7 +118,7 @@ mod tests {
         }
     }
 
-    fn written(rows: &[Vec<Cell>], width: Option<usize>, colour: bool) -> String {
+    fn render(rows: &[Vec<Cell>], width: Option<usize>, colour: bool) -> String {
         let layout = Layout {
             format: Format::Table,
             columns: None,
@@ -129,7 +134,7 @@ mod tests {
         };
 
         let mut out = Vec::new();
-        write(&mut out, &changes(), &[0, 1, 2, 3, 4], rows, &layout).unwrap();
+        write(&mut out, &sample_outline(), &[0, 1, 2, 3, 4], rows, &layout).unwrap();
         String::from_utf8(out).unwrap()
     }
 
@@ -147,16 +152,16 @@ mod tests {
     const ID: &str = "00000000-0000-0000-0000-000000000007";
 
     #[test]
-    fn a_list_without_rows_is_a_sentence() {
-        assert_eq!(written(&[], Some(80), true), "No past changes found.\n");
+    fn an_empty_list_prints_a_message() {
+        assert_eq!(render(&[], Some(80), true), "No past changes found.\n");
     }
 
     #[test]
     fn long_sentences_move_below_their_rows_and_empty_columns_are_left_out() {
         let long_text =
             "the carrier answers again, and what waited for it runs in the order of its stream";
-        let shown = written(&[row("failed", long_text)], Some(80), false);
-        let lines: Vec<&str> = shown.lines().map(str::trim_end).collect();
+        let output = render(&[row("failed", long_text)], Some(80), false);
+        let lines: Vec<&str> = output.lines().map(str::trim_end).collect();
         assert_eq!(
             lines,
             [
@@ -171,28 +176,26 @@ mod tests {
     #[test]
     fn piped_output_is_not_truncated() {
         let long_text = "word ".repeat(50);
-        let shown = written(&[row("failed", &long_text)], None, false);
-        assert!(
-            shown.contains(long_text.trim()) && shown.contains("Shop.Orders.Contracts.Loyalty"),
-            "{shown}"
-        );
-        assert_eq!(shown.lines().count(), 2);
+        let output = render(&[row("failed", &long_text)], None, false);
+        assert!(output.contains(long_text.trim()), "{output}");
+        assert!(output.contains("Shop.Orders.Contracts.Loyalty"), "{output}");
+        assert_eq!(output.lines().count(), 2);
     }
 
     #[test]
     fn colour_does_not_change_the_layout() {
-        let plain = written(&[row("failed", "no")], Some(80), false);
-        let coloured = written(&[row("failed", "no")], Some(80), true);
+        let plain = render(&[row("failed", "no")], Some(80), false);
+        let coloured = render(&[row("failed", "no")], Some(80), true);
         let start = coloured.find('\u{1b}').unwrap();
         assert!(coloured[start..].contains("failed"), "{coloured:?}");
 
         let mut stripped = String::new();
-        let mut escaped = false;
+        let mut in_escape_sequence = false;
         for c in coloured.chars() {
             match c {
-                '\u{1b}' => escaped = true,
-                'm' if escaped => escaped = false,
-                c if !escaped => stripped.push(c),
+                '\u{1b}' => in_escape_sequence = true,
+                'm' if in_escape_sequence => in_escape_sequence = false,
+                c if !in_escape_sequence => stripped.push(c),
                 _ => {}
             }
         }

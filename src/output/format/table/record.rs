@@ -1,4 +1,4 @@
-//! One row as a block of `label  value` lines, followed by its nested rows.
+//! Renders one row as a block of `label  value` lines, followed by its nested rows.
 
 use std::io::{self, Write};
 
@@ -106,9 +106,9 @@ fn write_block(out: &mut dyn Write, label: &str, text: &str, max_lines: usize) -
         writeln!(out, "  {}", escape_terminal(line))?;
     }
 
-    let omitted = lines.count();
-    if omitted > 0 {
-        writeln!(out, "  … {omitted} more lines (use --wide)")?;
+    let omitted_count = lines.count();
+    if omitted_count > 0 {
+        writeln!(out, "  … {omitted_count} more lines (use --wide)")?;
     }
     Ok(())
 }
